@@ -154,6 +154,7 @@ export interface StorageObject {
 export interface HostPool extends StorageObject {
   metadataSizeBytes: number | null;
   metadataUsedBytes: number | null;
+  options: { discards: string; zeroNewBlocks: boolean; errorIfNoSpace: boolean } | null;
 }
 
 export interface HostVolume extends StorageObject {

@@ -254,6 +254,13 @@ function PoolOfHost({ pool }: { pool: HostPool }) {
           <Health of={pool} />
         </Fact>
         <Fact name={t.size}>{bytes(pool.sizeBytes)}</Fact>
+        {pool.options && (
+          <>
+            <Fact name={t.pools.discards}>{pool.options.discards}</Fact>
+            <Fact name={t.pools.newBlocks}>{pool.options.zeroNewBlocks ? t.pools.zeroed : t.pools.notZeroed}</Fact>
+            <Fact name={t.pools.whenFull}>{pool.options.errorIfNoSpace ? t.pools.writesFail : t.pools.writesWait}</Fact>
+          </>
+        )}
         <Fact name="UUID">{pool.uuid}</Fact>
       </Facts>
       {pool.kind !== 'volume-group' && (

@@ -169,6 +169,7 @@ class HostChangesApiTest {
         HOST + "/pools/" + part("vg/pool"),
         "{\"dataSizeBytes\": %d}".formatted(900 * MIB));
     assertThat(host.named("pool").extents()).isEqualTo(225);
+    rehearsedAndDone("PATCH", HOST + "/pools/" + part("vg/pool"), "{\"errorIfNoSpace\": true}");
   }
 
   @Test

@@ -98,7 +98,8 @@ public record Checkup(
   /// @param discards `ignore`, `nopassdown` or `passdown`; empty when LVM did not say
   /// @param monitored whether dmeventd was told to watch it
   /// @param profile the metadata profile it follows, empty for none
-  /// @param reportedTransaction the transaction id in LVM's metadata
+  /// @param reportedTransaction the transaction id in LVM's metadata; empty where LVM keeps none,
+  ///   as another program makes the pool's thin devices
   /// @param kernelTransaction the one in the pool's own metadata, known while it is active
   /// @param metadataSnapshotHeld whether somebody has reserved a metadata snapshot
   /// @param needsCheck whether its metadata must be checked before they are written again

@@ -72,7 +72,9 @@ final class CheckupMapping {
         segment == null ? "" : segment.discards(),
         segment != null && segment.monitored(),
         pool.profile(),
-        segment == null ? OptionalLong.empty() : segment.transactionId(),
+        segment == null || state.isUsedExternally(pool)
+            ? OptionalLong.empty()
+            : segment.transactionId(),
         running == null ? OptionalLong.empty() : OptionalLong.of(running.transactionId()),
         running != null && running.metadataSnapshotHeld(),
         pool.checkNeeded().isYes() || (running != null && running.needsCheck()),

@@ -403,6 +403,19 @@ sealed interface Condition {
     }
   }
 
+  record ErrorsWhenFull(String pool, String name, boolean enabled) implements Condition {
+    @Override
+    public boolean holds(HostState now) {
+      return now.report().volume(pool).filter(v -> v.errorsWhenFull() == enabled).isPresent();
+    }
+
+    @Override
+    public String words() {
+      return "writes that find %s full %s"
+          .formatted(name, enabled ? "fail at once" : "wait for space");
+    }
+  }
+
   record HasProfile(String pool, String name, String profile) implements Condition {
     @Override
     public boolean holds(HostState now) {

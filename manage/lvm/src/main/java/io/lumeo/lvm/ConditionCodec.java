@@ -46,6 +46,8 @@ final class ConditionCodec {
       case Condition.HasDevice(var group, var path) -> node.put("group", group).put("path", path);
       case Condition.Discards(var pool, var name, var mode) ->
           named(node, "pool", pool, name).put("mode", mode);
+      case Condition.ErrorsWhenFull(var pool, var name, var enabled) ->
+          named(node, "pool", pool, name).put("enabled", enabled);
       case Condition.HasProfile(var pool, var name, var profile) ->
           named(node, "pool", pool, name).put("profile", profile);
       case Condition.Monitored(var pool, var name) -> named(node, "pool", pool, name);
@@ -91,6 +93,8 @@ final class ConditionCodec {
       case "Merging" -> new Condition.Merging(text(n, "group"), text(n, "name"));
       case "HasDevice" -> new Condition.HasDevice(text(n, "group"), text(n, "path"));
       case "Discards" -> new Condition.Discards(text(n, "pool"), text(n, "name"), text(n, "mode"));
+      case "ErrorsWhenFull" ->
+          new Condition.ErrorsWhenFull(text(n, "pool"), text(n, "name"), flag(n, "enabled"));
       case "HasProfile" ->
           new Condition.HasProfile(text(n, "pool"), text(n, "name"), text(n, "profile"));
       case "Monitored" -> new Condition.Monitored(text(n, "pool"), text(n, "name"));

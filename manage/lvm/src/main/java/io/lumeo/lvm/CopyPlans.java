@@ -44,6 +44,7 @@ final class CopyPlans {
   private static Draft<Step> empty(Site site, Drafting draft, BeginCopy change, VolumeRow pool) {
     long bytes = site.extents(change.sizeBytes()) * site.extentBytes();
     var arguments = new ArrayList<>(List.of("-T", "-V", bytes + "b", "-n", change.name()));
+    arguments.addAll(SnapshotPlans.skippedAtBoot(true));
     arguments.addAll(SnapshotPlans.tagsOf(site, tagsOf(change, null), change.origin()));
     arguments.add(pool.fullName());
     return draft

@@ -35,10 +35,11 @@ final class GrowthPlans {
       return finishGrowth(site, draft, volume, change.fileSystem());
     }
     Guards.canGrowWhileActive(site, volume);
-    var footprint = Footprint.of(volume, wanted - now);
+    var stored = site.group().behindCache(volume);
+    var footprint = Footprint.of(stored, wanted - now);
     footprint.checkRoom(site);
-    Guards.staysInOnePiece(site, volume, footprint);
-    checkPool(site, draft, volume);
+    Guards.staysInOnePiece(site, stored, footprint);
+    checkPool(site, draft, stored);
     if (change.fileSystem() == WithFileSystem.GROW) {
       growthOfWhatLiesOn(site, volume, true); // refused before the volume is touched, not after
     }

@@ -296,6 +296,24 @@ final class Guards {
     }
   }
 
+  static void isNotCachedThin(Site site, VolumeRow origin) throws Unsupported {
+    if (origin.isCached() && site.group().behindCache(origin).isThin()) {
+      throw new Unsupported(
+          "%1$s is a thin volume with a cache of its own, and LVM takes no thin snapshots of those; cache its pool instead, after: lvconvert --uncache %1$s"
+              .formatted(origin.fullName()));
+    }
+  }
+
+  /// An older LVM fails half way, says that the cache needs a repair, and leaves the store behind.
+  static void cacheTakesSnapshots(Site site, VolumeRow origin) throws Unsupported {
+    var version = site.around().version();
+    if (site.group().hasCacheVolume(origin) && version != null && !version.isAtLeast(2, 3, 24)) {
+      throw new Unsupported(
+          "%s is cached with --cachevol, and LVM %s fails at snapshots of such a volume; cache it with --cachepool, or upgrade LVM to 2.03.24"
+              .formatted(origin.fullName(), version));
+    }
+  }
+
   static void isSnapshotOf(VolumeRow snapshot, VolumeRow volume) throws Refused {
     boolean byLvm = snapshot.origin().equals(volume.name());
     boolean byTag = OwnTags.originIn(snapshot.tags()).filter(volume.uuid()::equals).isPresent();
@@ -326,7 +344,7 @@ final class Guards {
           "the metadata of %s are read-only, as they are full or could not be written; extend them, or deactivate the pool and plan their repair"
               .formatted(pool.fullName()));
     }
-    if (kernel instanceof ThinPool running) {
+    if (kernel instanceof ThinPool running && !host.isUsedExternally(pool)) {
       transactionAgrees(pool, running);
     }
   }
@@ -389,6 +407,11 @@ final class Guards {
   /// `pool_below_threshold` of lvm2.
   static void poolAdmits(Site site, VolumeRow pool) throws Refused, OutOfSpace {
     poolIsWell(site.host(), pool);
+    if (site.host().isUsedExternally(pool)) {
+      throw new Refused(
+          "another program, such as containerd or Docker, keeps its own thin devices in %s, and LVM's would collide with them; use another pool"
+              .formatted(pool.fullName()));
+    }
     int threshold = site.host().settings().ruleFor(pool, site.group().group()).thresholdPercent();
     double data = pool.dataPercent().orElse(0);
     double metadata = pool.metadataPercent().orElse(0);

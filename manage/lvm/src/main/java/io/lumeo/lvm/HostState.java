@@ -35,7 +35,18 @@ record HostState(
         .flatMap(group -> group.volumes().stream())
         .allMatch(pool ->
             !(status.get(pool.uuid()) instanceof TargetStatus.ThinPool running)
-                || pool.hasTransaction(running.transactionId()));
+                || pool.hasTransaction(running.transactionId())
+                || isUsedExternally(pool));
+  }
+
+  /// Whether another program, such as containerd or Docker, makes the thin devices of an active
+  /// pool. LVM then only provides the space and keeps its own transaction id at 0. A `vgcfgrestore`
+  /// can bring back that 0 too, but not the pool's device as it was before LVM's first thin volume.
+  boolean isUsedExternally(VolumeRow pool) {
+    return status.get(pool.uuid()) instanceof TargetStatus.ThinPool running
+        && !running.layered()
+        && pool.hasTransaction(0)
+        && (running.transactionId() != 0 || running.dataUsedChunks() > 0 || pool.open().isYes());
   }
 
   Optional<Content> content(String volume) {

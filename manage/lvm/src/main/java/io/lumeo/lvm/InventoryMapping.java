@@ -124,7 +124,19 @@ final class InventoryMapping {
         new TreeSet<>(pool.tags()),
         Diagnosis.ofPool(pool, status),
         capabilities(pool, group),
-        in.volume(pool.name() + "_tdata").map(Footprint::layout).orElse(Layout.PLAIN));
+        in.volume(pool.name() + "_tdata")
+            .map(in::behindCache)
+            .map(Footprint::layout)
+            .orElse(Layout.PLAIN),
+        options(pool));
+  }
+
+  private static Pool.@Nullable Options options(VolumeRow pool) {
+    if (pool.segments().isEmpty()) {
+      return null;
+    }
+    var segment = pool.segments().getFirst();
+    return new Pool.Options(segment.discards(), segment.zeroes(), pool.errorsWhenFull());
   }
 
   private Pool.@Nullable SelfExtension selfExtension(VolumeRow pool, GroupRow group) {
@@ -139,7 +151,9 @@ final class InventoryMapping {
   private Set<Capability> capabilities(VolumeRow pool, GroupRow group) {
     var can = EnumSet.noneOf(Capability.class);
     if (canBeChanged(group)) {
-      can.add(Capability.THIN_SNAPSHOT);
+      if (!state.isUsedExternally(pool)) {
+        can.add(Capability.THIN_SNAPSHOT);
+      }
       can.add(Capability.EXTEND_DATA);
       can.add(Capability.EXTEND_METADATA);
       can.add(Capability.EXTENDS_ITSELF);
@@ -157,18 +171,19 @@ final class InventoryMapping {
   // --- volumes -----------------------------------------------------------------------------------
 
   private Volume volume(VolumeRow volume, LvmReport.Group group) {
-    var kind = kind(volume);
-    var status = state.status().get(volume.uuid());
+    var stored = group.behindCache(volume);
+    var kind = volume.isCached() && stored.isThin() ? Volume.Kind.THIN : kind(stored);
+    var status = state.status().get(stored.uuid());
     var content = state.contents().get(volume.uuid());
-    var health = Diagnosis.ofVolume(volume, status);
+    var health = health(volume, group);
     return new Volume(
         volume.uuid(),
         volume.name(),
-        volume.poolUuid().isEmpty() ? group.group().uuid() : volume.poolUuid(),
+        stored.poolUuid().isEmpty() ? group.group().uuid() : stored.poolUuid(),
         kind,
         kind == Volume.Kind.CLASSIC_SNAPSHOT ? volume.originBytes() : volume.sizeBytes(),
         volume.path(),
-        kind == Volume.Kind.THICK ? null : UsageMapping.data(volume, status),
+        kind == Volume.Kind.THICK ? null : UsageMapping.data(stored, status),
         origin(volume),
         volume.createdAt(),
         new TreeSet<>(volume.tags()),
@@ -178,7 +193,24 @@ final class InventoryMapping {
         content == null ? null : fileSystem(content),
         health,
         capabilities(volume, kind, group, content, health),
-        Footprint.layout(volume));
+        Footprint.layout(stored));
+  }
+
+  /// A cache hides that the RAID behind it needs a refresh, and that it survives a missing device.
+  private Health health(VolumeRow volume, LvmReport.Group group) {
+    var own = diagnosis(volume);
+    var cache = volume.cache().flatMap(group::volume);
+    boolean isUpToOrigin =
+        cache.isPresent() && (own.isOk() || (isPartial(volume) && !isPartial(cache.get())));
+    return isUpToOrigin ? diagnosis(group.behindCache(volume)) : own;
+  }
+
+  private Health diagnosis(VolumeRow volume) {
+    return Diagnosis.ofVolume(volume, state.status().get(volume.uuid()));
+  }
+
+  private static boolean isPartial(VolumeRow volume) {
+    return volume.healthStatus().equals("partial");
   }
 
   private static Volume.Kind kind(VolumeRow volume) {
@@ -186,19 +218,12 @@ final class InventoryMapping {
       return Volume.Kind.CLASSIC_SNAPSHOT;
     }
     if (volume.isThin()) {
-      return isSnapshot(volume) ? Volume.Kind.THIN_SNAPSHOT : Volume.Kind.THIN;
+      return volume.isThinSnapshot() ? Volume.Kind.THIN_SNAPSHOT : Volume.Kind.THIN;
     }
     var layout = volume.layout();
     return !layout.isEmpty() && layout.stream().allMatch(InventoryMapping::isThick)
         ? Volume.Kind.THICK
         : Volume.Kind.OTHER;
-  }
-
-  /// LVM calls a clone a snapshot too, and forgets an origin when a sibling is merged into it; the
-  /// tags that Lumeo gave tell.
-  private static boolean isSnapshot(VolumeRow volume) {
-    return !volume.tags().contains(OwnTags.CLONE)
-        && (volume.isThinSnapshot() || origin(volume) != null);
   }
 
   /// lvs(8): what a layout without a pool, a cache or another program's target is made of.
@@ -257,7 +282,9 @@ final class InventoryMapping {
         }
       }
       case THIN -> {
-        can.addAll(List.of(Capability.THIN_SNAPSHOT, Capability.CLONE));
+        if (!volume.isCached()) {
+          can.addAll(List.of(Capability.THIN_SNAPSHOT, Capability.CLONE));
+        }
         if (!volume.hasClassicSnapshots()) {
           can.add(Capability.EXTEND_ONLINE);
         }

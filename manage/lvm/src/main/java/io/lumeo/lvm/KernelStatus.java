@@ -65,7 +65,11 @@ final class KernelStatus {
     names.forEach((name, uuid) -> {
       var status = statuses.get(name);
       if (status != null && tells(uuid.layer(), status)) {
-        byVolume.put(uuid.volume(), status);
+        byVolume.put(
+            uuid.volume(),
+            status instanceof TargetStatus.ThinPool pool && uuid.layer().equals("tpool")
+                ? pool.asLayered()
+                : status);
       }
     });
     return byVolume;

@@ -28,6 +28,22 @@ record LvmReport(List<Group> groups, List<DeviceRow> freeDevices, List<String> m
     Optional<VolumeRow> volume(String name) {
       return volumes.stream().filter(volume -> volume.name().equals(name)).findFirst();
     }
+
+    /// The volume whose segments say where the data of this one lie: the hidden one behind its
+    /// cache, or itself.
+    VolumeRow behindCache(VolumeRow volume) {
+      return volume.cacheOrigin().flatMap(this::volume).orElse(volume);
+    }
+
+    /// Whether dm-cache keeps the data and the metadata of a volume's cache in one volume
+    /// (`--cachevol`), and not in a cache pool.
+    boolean hasCacheVolume(VolumeRow volume) {
+      return volume
+          .cache()
+          .flatMap(this::volume)
+          .filter(cache -> cache.layout().containsAll(List.of("cache", "cachevol")))
+          .isPresent();
+    }
   }
 
   Optional<Group> group(String uuid) {

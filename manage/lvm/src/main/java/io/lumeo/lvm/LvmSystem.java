@@ -268,8 +268,17 @@ public final class LvmSystem implements StorageSystem {
       case Change.CreateVolume c when c.keyFile() != null -> toEncrypt(c.keyFile());
       case Change.Unlock c -> toEncrypt(c.keyFile());
       case Change.Lock _ -> toEncrypt(null);
+      case Change.CreateSnapshot c when hasCacheVolume(c.volume(), state) ->
+          new Surroundings(Map.of(), Set.of(), Map.of(), reader.version());
       default -> Surroundings.NONE;
     };
+  }
+
+  private static boolean hasCacheVolume(String uuid, HostState state) throws StorageFailure {
+    var volume = state.report().volume(uuid);
+    return Planner.group(state, uuid)
+        .flatMap(group -> volume.map(group::hasCacheVolume))
+        .orElse(false);
   }
 
   /// @param keyFile which must be there; null for one that was there before

@@ -42,6 +42,7 @@ record Planner(String system, DriverRules rules) {
       case Change.ExtendPoolMetadata c -> PoolPlans.extendMetadata(site, draft, c);
       case Change.RepairPoolMetadata c -> PoolPlans.repair(site, draft, c);
       case Change.SetDiscards c -> PoolPlans.setDiscards(site, draft, c);
+      case Change.SetErrorIfNoSpace c -> PoolPlans.setErrorIfNoSpace(site, draft, c);
       case Change.SetSelfExtension c -> PoolPlans.setSelfExtension(site, draft, c);
       case Change.AddDevices c -> GroupPlans.addDevices(site, draft, c);
       case Change.RestoreGroupMetadata c -> GroupPlans.restoreMetadata(site, draft, c);
@@ -94,6 +95,7 @@ record Planner(String system, DriverRules rules) {
       case Change.ExtendPoolMetadata c -> c.pool();
       case Change.RepairPoolMetadata c -> c.pool();
       case Change.SetDiscards c -> c.pool();
+      case Change.SetErrorIfNoSpace c -> c.pool();
       case Change.SetSelfExtension c -> c.pool();
       case Change.AddDevices c -> c.pool();
       case Change.RestoreGroupMetadata c -> c.group();

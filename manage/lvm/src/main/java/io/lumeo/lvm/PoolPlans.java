@@ -5,6 +5,7 @@ import io.lumeo.storage.Change.ExtendPoolData;
 import io.lumeo.storage.Change.ExtendPoolMetadata;
 import io.lumeo.storage.Change.RepairPoolMetadata;
 import io.lumeo.storage.Change.SetDiscards;
+import io.lumeo.storage.Change.SetErrorIfNoSpace;
 import io.lumeo.storage.Change.SetSelfExtension;
 import io.lumeo.storage.Draft;
 import io.lumeo.storage.OwnTags;
@@ -259,11 +260,14 @@ final class PoolPlans {
     return pool;
   }
 
-  /// The hidden volume that is a pool's data or metadata.
+  /// The hidden volume that is a pool's data or metadata, behind its cache if it has one.
   private static VolumeRow part(Site site, VolumeRow pool, String field, String suffix) {
     var named = pool.row().text(field).replaceAll("[\\[\\]]", "");
     var name = named.isEmpty() ? pool.name() + suffix : named;
-    return site.group().volume(name).orElse(new VolumeRow(pool.row(), List.of()));
+    return site.group()
+        .volume(name)
+        .map(site.group()::behindCache)
+        .orElse(new VolumeRow(pool.row(), List.of()));
   }
 
   static Draft<Step> extendMetadata(Site site, Drafting draft, ExtendPoolMetadata change)
@@ -410,6 +414,33 @@ final class PoolPlans {
                 .undoneBy(LvmCommand.of("lvchange", "--discards", now, pool.fullName())))
         .expect("%s: discards %s → %s", pool.fullName(), now, change.mode())
         .finished();
+  }
+
+  static Draft<Step> setErrorIfNoSpace(Site site, Drafting draft, SetErrorIfNoSpace change)
+      throws StorageFailure {
+    var pool = pool(site, change.pool());
+    var name = pool.fullName();
+    draft.touching(pool);
+    if (pool.errorsWhenFull() == change.enabled()) {
+      return draft.alreadySo("%s does so already".formatted(name));
+    }
+    Guards.poolIsWell(site.host(), pool);
+    var done = new Condition.ErrorsWhenFull(pool.uuid(), name, change.enabled());
+    return draft
+        .backUp()
+        .step(
+            Step.of(
+                    "set what %s does when it is full".formatted(name),
+                    errorWhenFull(name, change.enabled()),
+                    done)
+                .requiring(new Condition.Named(pool.uuid(), pool.name()))
+                .undoneBy(errorWhenFull(name, !change.enabled())))
+        .expect("%s", done.words())
+        .finished();
+  }
+
+  private static List<String> errorWhenFull(String pool, boolean enabled) {
+    return LvmCommand.of("lvchange", "--errorwhenfull", enabled ? "y" : "n", pool);
   }
 
   static Draft<Step> setSelfExtension(Site site, Drafting draft, SetSelfExtension change)

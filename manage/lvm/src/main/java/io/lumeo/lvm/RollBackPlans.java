@@ -92,7 +92,7 @@ final class RollBackPlans {
                 merging,
                 volume.uuid(),
                 snapshot.name(),
-                !snapshot.skipsActivation(),
+                snapshot.active(),
                 snapshot.readOnly(),
                 tags))
         .expect("%s is kept, as a snapshot of itself", snapshot.fullName());

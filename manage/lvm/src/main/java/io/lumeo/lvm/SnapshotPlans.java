@@ -55,6 +55,7 @@ final class SnapshotPlans {
     Guards.visible(origin);
     Guards.isNotAPool(origin);
     Guards.originOfClassic(origin);
+    Guards.isNotCachedThin(site, origin);
     Guards.settled(origin);
     return origin;
   }
@@ -75,7 +76,10 @@ final class SnapshotPlans {
         .step(thinSnapshot(site, source.name(), source.uuid(), name, active, readOnly, tags))
         .expect("a thin %s %s of %s", kind, site.in(name), source.fullName())
         .expect("no data space is taken until one of the two is written to")
-        .note(active ? "active at once" : "left inactive: activate it to read it");
+        .note(
+            active
+                ? "active at once, but not after a reboot"
+                : "left inactive: activate it to read it");
   }
 
   private static void admit(Site site, VolumeRow source) throws StorageFailure {
@@ -96,7 +100,8 @@ final class SnapshotPlans {
       boolean active,
       boolean readOnly,
       Collection<String> tags) {
-    var arguments = new ArrayList<>(List.of("-s", active ? "-kn" : "-ky"));
+    var arguments = new ArrayList<>(List.of("-s"));
+    arguments.addAll(skippedAtBoot(active));
     if (readOnly) {
       arguments.add("-pr");
     }
@@ -111,10 +116,19 @@ final class SnapshotPlans {
         arguments);
   }
 
+  /// The options of `lvcreate` for all that holds another volume's file system, and so its UUID and
+  /// label: activated at boot, it could be mounted in that one's place.
+  ///
+  /// @param active whether it is activated this once
+  static List<String> skippedAtBoot(boolean active) {
+    return active ? List.of("-ky", "-K") : List.of("-ky");
+  }
+
   private static Draft<Step> classic(
       Site site, Drafting draft, CreateSnapshot change, VolumeRow origin, StoreSize size)
       throws StorageFailure {
     Guards.thinTakesNoStore(origin);
+    Guards.cacheTakesSnapshots(site, origin);
     var store = CowStore.of(origin.sizeBytes(), site.extentBytes());
     long extents = store.extents(size);
     site.checkRoom(extents, List.of());
@@ -207,6 +221,9 @@ final class SnapshotPlans {
     var tags = new TreeSet<>(change.tags());
     tags.add(OwnTags.CLONE);
     return thin(site, draft, source, change.name(), change.active(), false, tags, "clone")
+        .note(
+            "a file system on it has the UUID of its source; to have it at boot, give it a new UUID, then: lvchange -kn %s",
+            site.in(change.name()))
         .finished();
   }
 

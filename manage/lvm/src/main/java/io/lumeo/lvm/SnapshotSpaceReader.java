@@ -38,7 +38,7 @@ record SnapshotSpaceReader(HostCommands host, FrozenMetadata frozen) {
               group.volumes().stream()
                   .filter(volume -> volume.isThin() && volume.pool().equals(pool.name()))
                   .toList();
-          if (thin.stream().anyMatch(VolumeRow::isThinSnapshot)) {
+          if (thin.stream().anyMatch(SnapshotSpaceReader::isInALine)) {
             return frozen.during(state, pool, metadata -> read(metadata, thin));
           }
         }
@@ -69,9 +69,14 @@ record SnapshotSpaceReader(HostCommands host, FrozenMetadata frozen) {
     return spaces;
   }
 
+  /// Whether it is a snapshot whose origin LVM still knows.
+  private static boolean isInALine(VolumeRow volume) {
+    return volume.isThinSnapshot() && !volume.originUuid().isEmpty();
+  }
+
   private static List<VolumeRow> oldestFirst(List<VolumeRow> thin) {
     return thin.stream()
-        .filter(volume -> volume.isThinSnapshot() && volume.createdAt() != null)
+        .filter(volume -> isInALine(volume) && volume.createdAt() != null)
         .sorted(Comparator.comparing(VolumeRow::createdAt).thenComparing(VolumeRow::uuid))
         .toList();
   }

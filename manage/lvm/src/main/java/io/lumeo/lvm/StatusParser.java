@@ -82,7 +82,8 @@ final class StatusParser {
         mode(flags),
         flags.contains("error_if_no_space"),
         flags.contains("needs_check"),
-        flags);
+        flags,
+        false);
   }
 
   private static TargetStatus.ThinPool.Mode mode(Set<String> flags) {

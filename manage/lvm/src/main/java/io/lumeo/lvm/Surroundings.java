@@ -3,14 +3,19 @@ package io.lumeo.lvm;
 import io.lumeo.lvm.HostState.Content;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /// What a plan needs to know of a host besides its LVM, looked up for the one change.
 ///
 /// @param devices what lies on the devices that the change names, by path
 /// @param missingTools those of the programs it would run that the host does not have
 /// @param backups the text of the backups that the change names, by name
+/// @param version of the host's LVM; null where the change does not depend on it
 record Surroundings(
-    Map<String, Content> devices, Set<String> missingTools, Map<String, String> backups) {
+    Map<String, Content> devices,
+    Set<String> missingTools,
+    Map<String, String> backups,
+    @Nullable LvmVersion version) {
 
   static final Surroundings NONE = new Surroundings(Map.of(), Set.of(), Map.of());
 
@@ -18,5 +23,10 @@ record Surroundings(
     devices = Map.copyOf(devices);
     missingTools = Set.copyOf(missingTools);
     backups = Map.copyOf(backups);
+  }
+
+  Surroundings(
+      Map<String, Content> devices, Set<String> missingTools, Map<String, String> backups) {
+    this(devices, missingTools, backups, null);
   }
 }

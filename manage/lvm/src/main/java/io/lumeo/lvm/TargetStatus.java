@@ -14,6 +14,8 @@ sealed interface TargetStatus {
   /// @param metadataSnapshotHeld whether a metadata snapshot is reserved: only one can be
   /// @param mode what it can do now
   /// @param needsCheck whether its metadata must be checked before they are written again
+  /// @param layered whether its device is the hidden `-tpool` one, which LVM sets up with the first
+  ///   thin volume of its own
   record ThinPool(
       long transactionId,
       long metadataUsedBlocks,
@@ -24,10 +26,26 @@ sealed interface TargetStatus {
       Mode mode,
       boolean errorsWhenFull,
       boolean needsCheck,
-      Set<String> flags)
+      Set<String> flags,
+      boolean layered)
       implements TargetStatus {
 
     static final int METADATA_BLOCK_BYTES = 4096;
+
+    ThinPool asLayered() {
+      return new ThinPool(
+          transactionId,
+          metadataUsedBlocks,
+          metadataBlocks,
+          dataUsedChunks,
+          dataChunks,
+          metadataSnapshotHeld,
+          mode,
+          errorsWhenFull,
+          needsCheck,
+          flags,
+          true);
+    }
 
     enum Mode {
       WRITE,

@@ -27,7 +27,7 @@ final class UsageReader {
     for (var group : known.report().groups()) {
       for (var volume : group.volumes()) {
         var status = statuses.get(volume.uuid());
-        if (status != null) {
+        if (status != null && InventoryMapping.isShown(volume)) {
           samples.add(sample(volume, status));
         }
       }

@@ -3,6 +3,7 @@ package io.lumeo.lvm;
 import io.lumeo.storage.OwnTags;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -76,22 +77,39 @@ record VolumeRow(Row row, List<SegmentRow> segments) {
     return new TreeSet<>(row.list("lv_role"));
   }
 
-  /// The name of its thin pool, empty when it has none.
+  /// The name of its thin pool, empty when it has none. LVM names caches and VDO pools in the same
+  /// field.
   String pool() {
-    return bare(row.text("pool_lv"));
+    return isThin() ? bare(row.text("pool_lv")) : "";
   }
 
   String poolUuid() {
-    return row.text("pool_lv_uuid");
+    return isThin() ? row.text("pool_lv_uuid") : "";
   }
 
   /// The name of its origin as far as LVM still knows: a merge of a sibling can empty it.
   String origin() {
-    return bare(row.text("origin"));
+    return isCached() ? "" : bare(row.text("origin"));
   }
 
   String originUuid() {
-    return row.text("origin_uuid");
+    return isCached() ? "" : row.text("origin_uuid");
+  }
+
+  /// Whether dm-cache or dm-writecache lies in front of it: lvmcache(7).
+  boolean isCached() {
+    var layout = row.list("lv_layout");
+    return layout.equals(List.of("cache")) || layout.equals(List.of("writecache"));
+  }
+
+  /// The name of the hidden volume that is its cache, if it is cached.
+  Optional<String> cache() {
+    return isCached() ? Optional.of(bare(row.text("pool_lv"))) : Optional.empty();
+  }
+
+  /// The name of the hidden volume behind its cache, if it is cached.
+  Optional<String> cacheOrigin() {
+    return isCached() ? Optional.of(bare(row.text("origin"))) : Optional.empty();
   }
 
   long originBytes() {
@@ -167,9 +185,9 @@ record VolumeRow(Row row, List<SegmentRow> segments) {
     return row.text("lv_health_status");
   }
 
-  /// What a full thin pool does with writes: `queue`, `error`, or empty.
-  String whenFull() {
-    return row.text("lv_when_full");
+  /// Whether it is a thin pool that fails writes at once when it is full, and does not queue them.
+  boolean errorsWhenFull() {
+    return row.text("lv_when_full").equals("error");
   }
 
   OptionalDouble dataPercent() {
@@ -223,8 +241,20 @@ record VolumeRow(Row row, List<SegmentRow> segments) {
     return role().contains("thicksnapshot");
   }
 
+  /// Whether it is thin and serves as a snapshot. LVM calls so all that `lvcreate -s` made, which
+  /// is also how a virtual machine or a container gets its disk. Of what Lumeo made the tags tell,
+  /// even after LVM has forgotten the origin; of the rest, whether it is set up to be written.
   boolean isThinSnapshot() {
-    return role().contains("thinsnapshot");
+    var tags = tags();
+    if (!isThin() || tags.contains(OwnTags.CLONE)) {
+      return false;
+    }
+    if (OwnTags.originIn(tags).isPresent()) {
+      return true;
+    }
+    boolean hasOrigin = role().contains("thinsnapshot") || !originUuid().isEmpty();
+    boolean isAtRest = readOnly() || (skipsActivation() && !open().isYes());
+    return hasOrigin && (tags.contains(OwnTags.MANAGED) || isAtRest || Diagnosis.isMerging(this));
   }
 
   /// Whether it has classic snapshots: then it cannot be extended while active.

@@ -56,6 +56,7 @@ class JournalTest {
           new Condition.Merging("g", "n"),
           new Condition.HasDevice("g", "/dev/a"),
           new Condition.Discards("p", "n", "passdown"),
+          new Condition.ErrorsWhenFull("p", "vg/p", true),
           new Condition.HasProfile("p", "n", "f"),
           new Condition.Monitored("p", "n"),
           new Condition.Holds("g", TAGS),

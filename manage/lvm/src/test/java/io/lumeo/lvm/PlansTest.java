@@ -261,7 +261,7 @@ class PlansTest {
     assertThat(commands(inactive).getFirst()).startsWith("lvcreate -s -ky -pr -n s --addtag");
     var active = system.plan(new Change.CreateClone(home.uuid, "c", true, NONE));
     assertThat(commands(active).getFirst())
-        .startsWith("lvcreate -s -kn -n c --addtag lumeo.clone --addtag lumeo.managed");
+        .startsWith("lvcreate -s -ky -K -n c --addtag lumeo.clone --addtag lumeo.managed");
     system.apply(inactive, Progress.none());
     assertThat(apply(new Change.Activate(host.named("s").uuid, true)).result())
         .isEqualTo(Result.DONE);
@@ -457,7 +457,7 @@ class PlansTest {
             "lvcreate -s -ky -n before --addtag lumeo.managed --addtag lumeo.origin=%s --addtag lumeo.run=ID vg/home"
                 .formatted(home.uuid),
             "lvrename vg snap lumeo-merge-BRIEF",
-            "lvcreate -s -ky -n snap --addtag lumeo.created=1700000000 --addtag lumeo.managed --addtag lumeo.origin=%s --addtag lumeo.policy=p --addtag lumeo.run=ID vg/lumeo-merge-BRIEF"
+            "lvcreate -s -ky -K -n snap --addtag lumeo.created=1700000000 --addtag lumeo.managed --addtag lumeo.origin=%s --addtag lumeo.policy=p --addtag lumeo.run=ID vg/lumeo-merge-BRIEF"
                 .formatted(home.uuid),
             "lvconvert --merge -i 1 vg/lumeo-merge-BRIEF");
     assertThat(system.apply(plan, Progress.none()).result()).isEqualTo(Result.DONE);

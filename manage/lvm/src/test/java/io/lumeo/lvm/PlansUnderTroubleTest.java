@@ -163,6 +163,7 @@ class PlansUnderTroubleTest {
             new Change.RollBack(uuid(host, "mail"), uuid(host, "mail-snap"), true, "safety"),
             new Change.Trim(uuid(host, "mail")),
             new Change.SetDiscards(uuid(host, "pool"), "nopassdown"),
+            new Change.SetErrorIfNoSpace(uuid(host, "pool"), true),
             new Change.Activate(uuid(host, "home"), false),
             new Change.Rename(uuid(host, "home"), "house"),
             new Change.SetTags(uuid(host, "data"), new TreeSet<>(Set.of("a=b")), none),

@@ -83,6 +83,7 @@ public final class SimulatedHost implements Commands {
     boolean monitored;
     String discards = "passdown";
     boolean zeroes = true;
+    boolean errorsWhenFull;
     String profile = "";
     String data = "10.00";
     String metadata = "10.00";
@@ -135,8 +136,9 @@ public final class SimulatedHost implements Commands {
       return extents;
     }
 
-    /// It is a snapshot of that volume.
+    /// It is a snapshot of that volume, skipped at activation as LVM makes them.
     public Lv of(String volume) {
+      skip = true;
       origin = volume;
       return this;
     }
@@ -213,6 +215,7 @@ public final class SimulatedHost implements Commands {
   final Map<String, String> groupFields = new TreeMap<>();
   long sequence = 7;
   int threshold = 100;
+  String version = "2.03.16";
   boolean monitoring = true;
 
   /// What the kernel says of its devices.
@@ -323,7 +326,7 @@ public final class SimulatedHost implements Commands {
                   lv.extents,
                   lv.metadataExtents,
                   lv.tags,
-                  lv.discards,
+                  lv.discards + (lv.errorsWhenFull ? ",error" : ""),
                   lv.profile,
                   lv.active,
                   lv.origin));
@@ -676,7 +679,7 @@ public final class SimulatedHost implements Commands {
 
   private CommandResult lvm(String command, List<String> a) {
     return switch (command) {
-      case "version" -> ok("  LVM version:     2.03.16(2) (2022-05-18)\n");
+      case "version" -> ok("  LVM version:     %s(2) (2022-05-18)\n".formatted(version));
       case "systemid" -> ok("  system ID: \n");
       case "lvmconfig" ->
           ok(
@@ -790,8 +793,6 @@ public final class SimulatedHost implements Commands {
       var origin = named(bare(a.getLast()));
       made = thin ? thin(name, origin.pool, origin.extents) : classic(name, origin.name, extents);
       made.origin = origin.name;
-      made.skip = a.contains("-ky");
-      made.active = !made.skip;
       made.content = origin.content;
       made.inside = origin.inside;
       made.contentBytes = origin.contentBytes;
@@ -802,6 +803,8 @@ public final class SimulatedHost implements Commands {
       made = thick(name, extents);
       made.content = newVolumesHold;
     }
+    made.skip = a.contains("-ky");
+    made.active = !made.skip || a.contains("-K");
     made.readOnly = a.contains("-pr");
     made.tags.addAll(options(a, "--addtag"));
     return ok("");
@@ -895,6 +898,9 @@ public final class SimulatedHost implements Commands {
     }
     lv.tags.removeAll(options(a, "--deltag"));
     lv.tags.addAll(options(a, "--addtag"));
+    if (a.contains("--errorwhenfull")) {
+      lv.errorsWhenFull = option(a, "--errorwhenfull").equals("y");
+    }
     if (a.contains("--discards")) {
       lv.discards = option(a, "--discards");
     }
@@ -1046,7 +1052,7 @@ public final class SimulatedHost implements Commands {
             .put("vg_name", GROUP)
             .put("lv_path", lv.kind.equals("thin-pool") || lv.hidden ? "" : device(lv))
             .put("lv_dm_path", "/dev/mapper/" + GROUP + "-" + lv.name)
-            .put("lv_attr", letters(lv))
+            .put("lv_attr", letters(lv).substring(0, 9) + (lv.skip ? "k" : "-"))
             .put("lv_size", Long.toString(lv.extents * EXTENT))
             .put("lv_metadata_size", Long.toString(lv.metadataExtents * EXTENT))
             .put("lv_layout", layout(lv.kind))
@@ -1067,6 +1073,7 @@ public final class SimulatedHost implements Commands {
             .put("lv_snapshot_invalid", lv.invalid ? "snapshot invalid" : "")
             .put("lv_check_needed", lv.checkNeeded ? "check needed" : "")
             .put("lv_health_status", lv.health)
+            .put("lv_when_full", lv.errorsWhenFull ? "error" : "queue")
             .put("data_percent", lv.active ? lv.data : "")
             .put("metadata_percent", lv.kind.equals("thin-pool") && lv.active ? lv.metadata : "")
             .put("lv_kernel_major", lv.unlockedAs.isEmpty() ? "-1" : "254")

@@ -419,6 +419,31 @@ sealed interface PoolAction {
     }
   }
 
+  /// Sets whether a write that finds the pool full fails at once.
+  record ErrorIfNoSpace(boolean enabled) implements PoolAction {
+    @Override
+    public List<String> words() {
+      return List.of("pool", "set", "--error-if-no-space", Boolean.toString(enabled));
+    }
+
+    @Override
+    public Optional<String> hindrance(PoolState now) {
+      return Optional.empty();
+    }
+
+    @Override
+    public boolean isDone(PoolState now) {
+      return now.pool().errorIfNoSpace() == enabled;
+    }
+
+    @Override
+    public String run(VolumeService pool, Progress progress) throws IOException {
+      pool.changePool(
+          new PoolChange(null, null, null, null, null, null, enabled, null, null, null));
+      return "";
+    }
+  }
+
   private static List<String> tagged(Collection<String> tags, String... words) {
     var all = new ArrayList<>(List.of(words));
     tags.forEach(tag -> all.addAll(List.of("--tag", tag)));

@@ -63,6 +63,7 @@ final class PoolActionCodec {
       case PoolAction.Trim a -> node.put("uuid", a.uuid()).put("name", a.name());
       case PoolAction.ExtendData a -> node.put("sizeBytes", a.sizeBytes());
       case PoolAction.ExtendMetadata a -> node.put("sizeBytes", a.sizeBytes());
+      case PoolAction.ErrorIfNoSpace a -> node.put("enabled", a.enabled());
       case PoolAction.Configure a ->
           node.put("discard", a.discard() == null ? null : a.discard().name())
               .put("lowWaterBytes", a.lowWaterBytes())
@@ -112,6 +113,7 @@ final class PoolActionCodec {
       case "Trim" -> new PoolAction.Trim(text(n, "uuid"), text(n, "name"));
       case "ExtendData" -> new PoolAction.ExtendData(number(n, "sizeBytes"));
       case "ExtendMetadata" -> new PoolAction.ExtendMetadata(number(n, "sizeBytes"));
+      case "ErrorIfNoSpace" -> new PoolAction.ErrorIfNoSpace(flag(n, "enabled"));
       case "Configure" -> {
         var discard = textOrNull(n, "discard");
         yield new PoolAction.Configure(

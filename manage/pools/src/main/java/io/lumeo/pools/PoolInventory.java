@@ -3,6 +3,7 @@ package io.lumeo.pools;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Layout;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
@@ -65,7 +66,19 @@ final class PoolInventory {
         selfExtension(pool),
         new TreeSet<>(),
         PoolCondition.health(pool),
-        capabilities());
+        capabilities(),
+        Layout.PLAIN,
+        options(pool));
+  }
+
+  private static Pool.Options options(PoolView pool) {
+    var discards =
+        switch (pool.discard()) {
+          case IGNORE -> "ignore";
+          case NO_PASSDOWN -> "nopassdown";
+          case PASSDOWN -> "passdown";
+        };
+    return new Pool.Options(discards, pool.zeroNewBlocks(), pool.errorIfNoSpace());
   }
 
   private static Usage data(PoolView pool) {

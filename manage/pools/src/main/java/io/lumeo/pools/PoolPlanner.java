@@ -11,6 +11,7 @@ import io.lumeo.storage.Change.ExtendVolume;
 import io.lumeo.storage.Change.Rename;
 import io.lumeo.storage.Change.RollBack;
 import io.lumeo.storage.Change.SetDiscards;
+import io.lumeo.storage.Change.SetErrorIfNoSpace;
 import io.lumeo.storage.Change.SetSelfExtension;
 import io.lumeo.storage.Change.SetTags;
 import io.lumeo.storage.Change.Trim;
@@ -52,6 +53,7 @@ record PoolPlanner(String system, List<String> options) {
       case RollBack c -> rollBack(changeable(state), draft, c, id);
       case Trim c -> trim(changeable(state), draft, c);
       case SetDiscards c -> setDiscards(changeable(state), draft, c);
+      case SetErrorIfNoSpace c -> setErrorIfNoSpace(changeable(state), draft, c);
       case SetSelfExtension c -> setSelfExtension(changeable(state), draft, c);
       case Activate c -> activate(state, draft, c);
       case Rename c -> rename(changeable(state), draft, c);
@@ -408,6 +410,21 @@ record PoolPlanner(String system, List<String> options) {
                     new PoolAction.Configure(mode, null, null, null))
                 .undoneBy(new PoolAction.Configure(now, null, null, null)))
         .expect("discards: %s", change.mode())
+        .finished();
+  }
+
+  private static Draft<PoolStep> setErrorIfNoSpace(
+      PoolState state, PoolDrafting draft, SetErrorIfNoSpace change) throws StorageFailure {
+    PoolGuards.isThisPool(state, change.pool());
+    var wanted = new PoolAction.ErrorIfNoSpace(change.enabled());
+    if (wanted.isDone(state)) {
+      return draft.alreadySo("the pool does so already");
+    }
+    return draft
+        .step(
+            PoolStep.of("set what the pool does when it is full", wanted)
+                .undoneBy(new PoolAction.ErrorIfNoSpace(!change.enabled())))
+        .expect("writes that find it full %s", change.enabled() ? "fail at once" : "wait for space")
         .finished();
   }
 

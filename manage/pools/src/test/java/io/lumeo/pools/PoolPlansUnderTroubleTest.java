@@ -73,6 +73,7 @@ class PoolPlansUnderTroubleTest {
         new Scenario(
             "roll back and use up",
             pool -> new Change.RollBack(pool.uuid("v"), pool.uuid("s"), false, "before")),
+        new Scenario("when full", pool -> new Change.SetErrorIfNoSpace(pool.pool(), false)),
         new Scenario("discards", pool -> new Change.SetDiscards(pool.pool(), "nopassdown")),
         new Scenario(
             "extends itself",

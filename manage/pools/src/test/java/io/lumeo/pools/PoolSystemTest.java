@@ -539,6 +539,17 @@ class PoolSystemTest {
   }
 
   @Test
+  void whatAFullPoolDoesCanBeChangedAndIsShown() throws Exception {
+    var change = new Change.SetErrorIfNoSpace(pool.pool(), false);
+    var plan = pool.system.plan(change);
+    assertThat(undo(plan, 0)).startsWith("lumeo", "pool", "set", "--error-if-no-space", "true");
+    pool.apply(plan);
+    assertThat(pool.system.inventory().pools().getFirst().options())
+        .isEqualTo(new Pool.Options("passdown", true, false));
+    assertThat(pool.system.plan(change).isEmpty()).isTrue();
+  }
+
+  @Test
   void whatDiscardsDoCanBeChangedAndIsTakenBackByItsUndo() throws Exception {
     var plan = pool.system.plan(new Change.SetDiscards(pool.pool(), "nopassdown"));
     assertThat(command(plan, 0)).startsWith("lumeo", "pool", "set", "--discard", "no-passdown");

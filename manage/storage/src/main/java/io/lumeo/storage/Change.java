@@ -21,7 +21,7 @@ public sealed interface Change {
   /// A snapshot of a volume.
   ///
   /// @param store the size of a classic snapshot's store; null for thin snapshots
-  /// @param active whether it can be read at once
+  /// @param active whether it can be read at once; a thin one is never activated at boot
   record CreateSnapshot(
       String volume,
       String name,
@@ -41,7 +41,8 @@ public sealed interface Change {
     record OfOrigin(int percent) implements StoreSize {}
   }
 
-  /// A writable volume that begins as a copy of a snapshot or volume and shares its blocks.
+  /// A writable volume that begins as a copy of a snapshot or volume and shares its blocks. It is
+  /// not activated at boot, as its file system has the UUID of the source's.
   record CreateClone(String source, String name, boolean active, SortedSet<String> tags)
       implements Change {}
 
@@ -143,6 +144,11 @@ public sealed interface Change {
   ///
   /// @param mode `ignore`, `nopassdown` or `passdown`
   record SetDiscards(String pool, String mode) implements Change {}
+
+  /// Says what a full pool does with a write that needs space.
+  ///
+  /// @param enabled whether the write fails at once; else it waits for the pool to be extended
+  record SetErrorIfNoSpace(String pool, boolean enabled) implements Change {}
 
   record Activate(String volume, boolean active) implements Change {}
 

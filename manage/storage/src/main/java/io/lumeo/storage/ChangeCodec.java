@@ -83,6 +83,7 @@ public final class ChangeCodec {
               .put("keepSnapshot", c.keepSnapshot())
               .put("safetySnapshot", c.safetySnapshot());
       case Change.Trim c -> node.put("volume", c.volume());
+      case Change.SetErrorIfNoSpace c -> node.put("pool", c.pool()).put("enabled", c.enabled());
       case Change.SetDiscards c -> node.put("pool", c.pool()).put("mode", c.mode());
       case Change.Activate c -> node.put("volume", c.volume()).put("active", c.active());
       case Change.Unlock c -> node.put("volume", c.volume()).put("keyFile", c.keyFile());
@@ -184,6 +185,7 @@ public final class ChangeCodec {
               flag(n, "keepSnapshot"),
               textOrNull(n, "safetySnapshot"));
       case "Trim" -> new Change.Trim(text(n, "volume"));
+      case "SetErrorIfNoSpace" -> new Change.SetErrorIfNoSpace(text(n, "pool"), flag(n, "enabled"));
       case "SetDiscards" -> new Change.SetDiscards(text(n, "pool"), text(n, "mode"));
       case "Activate" -> new Change.Activate(text(n, "volume"), flag(n, "active"));
       case "Unlock" -> new Change.Unlock(text(n, "volume"), textOrNull(n, "keyFile"));

@@ -42,6 +42,7 @@ public final class Loss {
               Change.AddDevices _,
               Change.Trim _,
               Change.SetDiscards _,
+              Change.SetErrorIfNoSpace _,
               Change.Activate _,
               Change.Unlock _,
               Change.Lock _,

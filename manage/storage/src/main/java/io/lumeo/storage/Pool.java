@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 ///   was made at
 /// @param selfExtension what the system does by itself when the pool fills, or null when nothing
 /// @param layout how its data lie in its group
+/// @param options how a thin pool treats discards and writes; null for a volume group
 public record Pool(
     String uuid,
     String name,
@@ -29,9 +30,10 @@ public record Pool(
     SortedSet<String> tags,
     Health health,
     Set<Capability> capabilities,
-    Layout layout) {
+    Layout layout,
+    @Nullable Options options) {
 
-  /// A pool whose data lie plainly.
+  /// A pool whose data lie plainly, without options.
   public Pool(
       String uuid,
       String name,
@@ -58,7 +60,8 @@ public record Pool(
         tags,
         health,
         capabilities,
-        Layout.PLAIN);
+        Layout.PLAIN,
+        null);
   }
 
   public enum Kind {
@@ -75,6 +78,14 @@ public record Pool(
   /// @param maximumBytes where it stops, or null when it does not
   public record SelfExtension(
       int thresholdPercent, int stepPercent, boolean watched, @Nullable Long maximumBytes) {}
+
+  /// The features of dm-thin that a pool is set to.
+  ///
+  /// @param discards `ignore`, `nopassdown` or `passdown`
+  /// @param zeroNewBlocks whether a block is zeroed before a volume gets it
+  /// @param errorIfNoSpace whether a write that finds the pool full fails at once, and does not
+  ///   wait
+  public record Options(String discards, boolean zeroNewBlocks, boolean errorIfNoSpace) {}
 
   public boolean can(Capability capability) {
     return capabilities.contains(capability);

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /// @param path where its device is, or null when it has none now
 /// @param data what it uses: a thin volume's mapped bytes of its size, a classic snapshot's use of
 ///   its store; null when the system does not say
-/// @param origin the uuid of what it is a snapshot of, as far as the system still knows; **not** an
-///   identity: a merge can empty it
+/// @param origin the uuid of what it is a snapshot or clone of, as far as the system still knows;
+///   **not** an identity: a merge can empty it
 /// @param createdAt when it was made, or null when the system does not say
 /// @param fileSystem what was found on it, or null when nothing was or nobody looked
 /// @param layout how it lies in its group
@@ -76,13 +76,14 @@ public record Volume(
   }
 
   public enum Kind {
-    /// Fully allocated: linear, striped, mirrored or RAID.
+    /// Fully allocated: linear, striped, mirrored or RAID, with or without a cache.
     THICK,
     THIN,
     /// A copy-on-write snapshot with a store of its own size.
     CLASSIC_SNAPSHOT,
     THIN_SNAPSHOT,
-    /// Something the model only shows: cache, VDO, and what is newer than this program.
+    /// Something the model only shows: an unused cache pool, VDO, and what is newer than this
+    /// program.
     OTHER
   }
 

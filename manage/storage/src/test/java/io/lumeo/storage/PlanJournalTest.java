@@ -53,6 +53,7 @@ class PlanJournalTest {
           new Change.RollBack("v", "s", false, null),
           new Change.Trim("v"),
           new Change.SetDiscards("p", "ignore"),
+          new Change.SetErrorIfNoSpace("p", true),
           new Change.Activate("v", true),
           new Change.Unlock("v", "/etc/keys/n"),
           new Change.Unlock("v", null),

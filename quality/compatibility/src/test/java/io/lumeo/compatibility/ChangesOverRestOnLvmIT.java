@@ -96,6 +96,8 @@ class ChangesOverRestOnLvmIT {
         .satisfies(size -> assertThat(Integer.parseInt(size)).isGreaterThan(100));
     change("PATCH", "/pools/vg%2Fpool", "{\"dataSizeBytes\": %d}".formatted(160 * MIB));
     assertThat(guest.mib("pool")).isEqualTo(160);
+    change("PATCH", "/pools/vg%2Fpool", "{\"errorIfNoSpace\": true}");
+    assertThat(guest.output("dmsetup status vg-pool-tpool")).contains("error_if_no_space");
 
     guest.shell("echo second >/mnt/web/page; umount /mnt/web");
     change("POST", "/volumes", "{\"name\": \"copy\", \"origin\": \"web-first\"}");

@@ -103,6 +103,7 @@ class LvmOfDebian13IT {
     make(new Change.ExtendPoolMetadata(guest.uuid("pool"), 8 * MIB));
     assertThat(guest.mib("lvol0_pmspare")).isEqualTo(8);
     make(new Change.SetDiscards(guest.uuid("pool"), "nopassdown"));
+    make(new Change.SetErrorIfNoSpace(guest.uuid("pool"), true));
     assertThat(guest.output("lvs --noheadings -o discards vg/pool")).isEqualTo("nopassdown");
     make(
         new Change.SetSelfExtension(

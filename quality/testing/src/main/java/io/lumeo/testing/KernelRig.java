@@ -173,6 +173,12 @@ public final class KernelRig implements AutoCloseable {
     shell(loads).expectSuccess();
   }
 
+  /// Loads what cached volumes need: lvmcache(7).
+  public void loadCaches() {
+    var modules = Stream.of("dm-cache", "dm-cache-smq", "dm-writecache");
+    shell(loads(kernelFolder, modules.map(name -> "kernel/drivers/md/" + name))).expectSuccess();
+  }
+
   /// Loads what encrypted volumes need. `cryptsetup` makes a key from a passphrase in a second or
   /// two, whatever the processor; that is many seconds of a guest's, so its own is told not to.
   public void loadEncryption() {

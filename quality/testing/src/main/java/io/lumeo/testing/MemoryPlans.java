@@ -72,6 +72,7 @@ final class MemoryPlans {
       case Change.RollBack c -> rollBack(c);
       case Change.Trim c -> trim(c);
       case Change.SetDiscards c -> throw unsupported(c);
+      case Change.SetErrorIfNoSpace c -> throw unsupported(c);
       case Change.Activate c -> activate(c);
       case Change.Unlock c -> throw unsupported(c);
       case Change.Lock c -> throw unsupported(c);

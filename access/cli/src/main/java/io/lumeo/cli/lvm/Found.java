@@ -2,6 +2,7 @@ package io.lumeo.cli.lvm;
 
 import io.lumeo.cli.Printer;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
@@ -37,6 +38,11 @@ record Found(Inventory inventory) {
   /// The snapshot of that name.
   Volume snapshot(String name) throws StorageFailure {
     var volume = volume(name);
+    if (!volume.isSnapshot() && volume.origin() != null && !volume.tags().contains(OwnTags.CLONE)) {
+      throw new StorageFailure.NotFound(
+          "%1$s is no snapshot but a clone, as it is there to be written; if it is meant as a snapshot, close it and run: lvchange -ky %1$s"
+              .formatted(fullName(volume)));
+    }
     if (!volume.isSnapshot()) {
       throw new StorageFailure.NotFound("%s is no snapshot".formatted(fullName(volume)));
     }

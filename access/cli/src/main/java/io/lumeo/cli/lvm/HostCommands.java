@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -84,7 +85,14 @@ final class HostCommands {
         Column.number("META%", pool -> percent(pool.metadata())),
         Column.text("GROWS AT", pool -> selfExtension(pool)),
         Column.text("HEALTH", pool -> Records.word(pool.health().state())),
+        option("DISCARDS", Pool.Options::discards),
+        option("ZERO", options -> options.zeroNewBlocks() ? "yes" : "no"),
+        option("WHEN FULL", options -> options.errorIfNoSpace() ? "error" : "queue"),
         Column.text("UUID", Pool::uuid).ifWide());
+  }
+
+  private static Column<Pool> option(String title, Function<Pool.Options, String> word) {
+    return Column.text(title, pool -> pool.options() == null ? null : word.apply(pool.options()));
   }
 
   private static @Nullable String selfExtension(Pool pool) {

@@ -160,6 +160,24 @@ final class PoolVerbs {
         options, found -> new Change.SetDiscards(found.thinPool(name).uuid(), mode.lvm()));
   }
 
+  @Command(name = "set", description = "Says what a full thin pool does with writes.")
+  int set(
+      @Mixin HostChange options,
+      @Parameters(paramLabel = "POOL", description = "GROUP/POOL.") String name,
+      @Option(
+              names = "--error-if-no-space",
+              required = true,
+              arity = "1",
+              paramLabel = "BOOL",
+              description =
+                  "Whether writes that need space and find none fail at once instead of waiting.")
+          boolean errorIfNoSpace)
+      throws StorageFailure, IOException {
+    return session.change(
+        options,
+        found -> new Change.SetErrorIfNoSpace(found.thinPool(name).uuid(), errorIfNoSpace));
+  }
+
   @Command(
       name = "autoextend",
       description = {

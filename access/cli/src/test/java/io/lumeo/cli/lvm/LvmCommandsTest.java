@@ -45,8 +45,8 @@ class LvmCommandsTest {
           lvm snapshot create vg/data s --store 20% --read-only | lvcreate -s -l 11 -pr -n s --addtag lumeo.managed
           lvm snapshot create /dev/vg/data s --store 100M       | lvcreate -s -l 25 -n s --addtag lumeo.managed
           lvm snapshot create vg/home s --tag a=b --inactive    | lvcreate -s -ky -n s --addtag a=b
-          lvm snapshot create vg/home s                         | lvcreate -s -kn -n s
-          lvm snapshot clone vg/home-snap c                     | lvcreate -s -kn -n c --addtag lumeo.clone
+          lvm snapshot create vg/home s                         | lvcreate -s -ky -K -n s
+          lvm snapshot clone vg/home-snap c                     | lvcreate -s -ky -K -n c --addtag lumeo.clone
           lvm volume create vg v 41M                            | lvcreate -y -Wy -l 11 -n v
           lvm volume create vg/pool v 40M                       | lvcreate -T -V 41943040b -n v
           lvm volume create vg v 40M --encrypt --key-file /etc/k | lvcreate -y -Wy -l 10 -n v --addtag lumeo.key-file=/etc/k;cryptsetup luksFormat --type luks2 --batch-mode --key-file /etc/k /dev/vg/v;cryptsetup open --type luks --key-file /etc/k /dev/vg/v vg-v-crypt
@@ -67,6 +67,7 @@ class LvmCommandsTest {
           lvm pool extend vg/pool --data +40M                   | lvextend -l 210 vg/pool
           lvm pool extend vg/pool --metadata 32M                | lvextend --poolmetadatasize 33554432b vg/pool
           lvm pool discard vg/pool no-passdown                  | lvchange --discards nopassdown vg/pool
+          lvm pool set vg/pool --error-if-no-space true         | lvchange --errorwhenfull y vg/pool
           lvm pool autoextend vg/pool --threshold 70            | tee /etc/lvm/profile/lumeo-70-20.profile;lvchange --metadataprofile lumeo-70-20 vg/pool;lvchange --monitor y vg/pool
           lvm pool autoextend vg/pool --off                     | tee /etc/lvm/profile/lumeo-never.profile
           lvm group extend vg /dev/sdc                          | vgextend vg /dev/sdc

@@ -118,7 +118,11 @@ final class ChangeResources implements ResourceGroup {
                 "puts a snapshot into the trash",
                 (named, call) -> trashed(named.snapshot(call.segment("snapshot")), call))
             .asking(KEEP_HOURS, "integer"),
-        change("PATCH", SYSTEM + "/pools/{pool}", "extends a pool", ChangeResources::extended)
+        change(
+                "PATCH",
+                SYSTEM + "/pools/{pool}",
+                "extends a pool, or sets what it does when full",
+                ChangeResources::changedPool)
             .taking(Shape.one(HeldPoolChange.class)),
         Route.of("GET", TRASH, "what was removed and can come back", this::trash)
             .giving(Shape.many(TrashView.class)),
@@ -240,9 +244,12 @@ final class ChangeResources implements ResourceGroup {
             : Restores.safetyName(volume, estate.now()));
   }
 
-  private static Change extended(Named named, Call call) throws IOException {
+  private static Change changedPool(Named named, Call call) throws IOException {
     var wanted = call.body(HeldPoolChange.class);
     Pool pool = named.pool(call.segment("pool"));
+    if (wanted.errorIfNoSpace() != null) {
+      return new Change.SetErrorIfNoSpace(pool.uuid(), wanted.errorIfNoSpace());
+    }
     if (wanted.dataSizeBytes() != null) {
       return new Change.ExtendPoolData(pool.uuid(), wanted.dataSizeBytes());
     }

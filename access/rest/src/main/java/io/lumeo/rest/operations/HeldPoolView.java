@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// @param virtualBytes what its volumes come to, snapshots included
 /// @param promisedBytes the same without snapshots
 /// @param healthReason what is wrong, or empty
+/// @param options how a thin pool treats discards and writes; null for a volume group
 public record HeldPoolView(
     String name,
     String path,
@@ -33,7 +34,8 @@ public record HeldPoolView(
     List<String> tags,
     Health.State health,
     String healthReason,
-    List<Capability> capabilities) {
+    List<Capability> capabilities,
+    Pool.@Nullable Options options) {
 
   static List<HeldPoolView> of(Inventory inventory) {
     return inventory.pools().stream().map(pool -> of(inventory, pool)).toList();
@@ -64,6 +66,7 @@ public record HeldPoolView(
         List.copyOf(pool.tags()),
         pool.health().state(),
         pool.health().reason(),
-        pool.capabilities().stream().sorted().toList());
+        pool.capabilities().stream().sorted().toList(),
+        pool.options());
   }
 }

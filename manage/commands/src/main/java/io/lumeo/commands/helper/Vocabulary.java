@@ -104,11 +104,11 @@ public final class Vocabulary {
       lvm fullreport --config {CONFIG} [-qq|--all|--foreign|--reportformat json|--configreport {FIELDS} -o {FIELDS}]*
       lvm pvs --config {CONFIG} -a --noheadings -o {FIELDS}
       lvm lvmconfig --type full --config global{} [--metadataprofile {NAME}]* {SETTING}+
-      lvm lvcreate --config {CONFIG} [-y|-s|-T|-Wy|-ky|-kn|-pr|-l {NUMBER}|-V {SIZE}|-L {SIZE}|-n {NAME}|-c {SIZE}|--thinpool {VOLUME}|--thinpool {NAME}|--type thin|--type thin-pool|--metadataprofile {NAME}|--discards {NAME}|--addtag {TAG}]* [{VOLUME}|{NAME}|{DEVICE}]*
+      lvm lvcreate --config {CONFIG} [-y|-s|-T|-Wy|-ky|-kn|-K|-pr|-l {NUMBER}|-V {SIZE}|-L {SIZE}|-n {NAME}|-c {SIZE}|--thinpool {VOLUME}|--thinpool {NAME}|--type thin|--type thin-pool|--metadataprofile {NAME}|--discards {NAME}|--addtag {TAG}]* [{VOLUME}|{NAME}|{DEVICE}]*
       lvm lvextend --config {CONFIG} [-l {NUMBER}|--poolmetadatasize {SIZE}]* {VOLUME} [{DEVICE}]*
       lvm lvremove --config {CONFIG} -y {VOLUME}
       lvm lvrename --config {CONFIG} {NAME} {NAME} {NAME}
-      lvm lvchange --config {CONFIG} [-y|-ay|-an|-K|--refresh|--monitor y|--discards {NAME}|--metadataprofile {NAME}|--detachprofile|--addtag {TAG}|--deltag {TAG}|--permission {NAME}]* {VOLUME}
+      lvm lvchange --config {CONFIG} [-y|-ay|-an|-K|--refresh|--monitor y|--errorwhenfull y|--errorwhenfull n|--discards {NAME}|--metadataprofile {NAME}|--detachprofile|--addtag {TAG}|--deltag {TAG}|--permission {NAME}]* {VOLUME}
       lvm lvconvert --config {CONFIG} [-y|--repair|--merge|-i {NUMBER}|--type thin-pool|-c {SIZE}|--poolmetadata {VOLUME}|--metadataprofile {NAME}|--discards {NAME}|-Zy|-Zn]* {VOLUME}
       lvm lvpoll --config {CONFIG} --polloperation merge -i {NUMBER} {VOLUME}
       lvm vgextend --config {CONFIG} {NAME} {DEVICE}+

@@ -166,7 +166,7 @@ record VolumeChecks(Host host, Findings findings) {
           "Every write to it waits, and LVM's commands behind it.",
           List.of("dmsetup info -c", "dmsetup resume " + Words.device(name)));
     }
-    if (facts.skipsActivation() && !volume.isSnapshot()) {
+    if (facts.skipsActivation() && !volume.isSnapshot() && !mayPassForAnother(volume)) {
       findings.warning(
           Trouble.ACTIVATION_SKIPPED,
           name,
@@ -184,6 +184,25 @@ record VolumeChecks(Host host, Findings findings) {
     }
     readOnlyMount(volume, facts);
     behind(volume, facts);
+  }
+
+  /// A clone is rightly skipped at boot until its file system is known to have a UUID of its own.
+  private boolean mayPassForAnother(Volume volume) {
+    if (volume.origin() == null) {
+      return false;
+    }
+    var uuid = fileSystemUuid(volume);
+    return uuid.isEmpty()
+        || host.originOf(volume)
+            .filter(origin -> !origin.isSnapshot() && !origin.active())
+            .isPresent()
+        || host.inventory().volumes().stream()
+            .filter(other -> !other.isSnapshot() && !other.uuid().equals(volume.uuid()))
+            .anyMatch(other -> fileSystemUuid(other).equals(uuid));
+  }
+
+  private static Optional<String> fileSystemUuid(Volume volume) {
+    return Optional.ofNullable(volume.fileSystem()).map(FileSystem::uuid);
   }
 
   private void readOnlyMount(Volume volume, Checkup.LogicalVolume facts) {

@@ -42,7 +42,8 @@ public final class Fresher {
             pool.tags(),
             sample.health(),
             pool.capabilities(),
-            pool.layout());
+            pool.layout(),
+            pool.options());
   }
 
   private static Volume volume(Volume volume, Map<String, UsageSample> samples) {
