@@ -267,6 +267,10 @@ class OperationsApiTest {
     var day = object(list(preview, "calendar").getFirst());
     assertThat(object(list(day, "kept").getFirst())).containsKeys("at", "until", "reasons");
 
+    var boundless = "{\"schedule\": \"@daily\", \"retention\": {\"last\": 2000000000}}";
+    assertThat(json(send("POST", "/policies/preview", boundless), 400))
+        .asString()
+        .contains("give at most 100000");
     assertThat(json(send("POST", "/policies/preview", "{\"schedule\": \"often\"}"), 400))
         .asString()
         .contains("the schedule \"often\" is wrong at column 1");

@@ -5,6 +5,8 @@ import com.password4j.Password;
 import com.password4j.types.Bcrypt;
 import io.lumeo.block.StorageException;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Passwords, kept as bcrypt hashes. It needs next to no memory, so that the process stays as small
@@ -40,7 +42,7 @@ final class Passwords {
   }
 
   synchronized String hash(String password) {
-    return Password.hash(password).with(function).getResult();
+    return preemptibly(() -> Password.hash(password).with(function).getResult());
   }
 
   /// Whether it is the password of which this is the hash. Takes as long when there is none, or the
@@ -48,7 +50,14 @@ final class Passwords {
   synchronized boolean matches(String password, @Nullable String hash) {
     var isRight =
         !password.isEmpty()
-            && Password.check(password, hash == null ? nobodys : hash).with(function);
+            && preemptibly(
+                () -> Password.check(password, hash == null ? nobodys : hash).with(function));
     return isRight && hash != null;
+  }
+
+  /// On a platform thread: a virtual one would keep its carrier from all other requests meanwhile.
+  private static <T> T preemptibly(Supplier<T> work) {
+    return CompletableFuture.supplyAsync(work, Thread.ofPlatform().daemon().name("bcrypt")::start)
+        .join();
   }
 }

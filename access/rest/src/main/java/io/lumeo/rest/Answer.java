@@ -3,6 +3,8 @@ package io.lumeo.rest;
 import io.lumeo.block.StorageException;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +22,7 @@ public record Answer(
   @SuppressWarnings("ArrayRecordComponent")
   record Whole(byte[] bytes) implements Content {}
 
-  /// Written as it comes to be, by the thread that answers.
+  /// Written as it comes to be.
   record Flowing(Source source) implements Content {}
 
   /// Writes a body whose length is not known before.
@@ -63,6 +65,28 @@ public record Answer(
   public static Answer flowing(String mediaType, Source source) {
     var flowing = new Flowing(source);
     return new Answer(200, mediaType, flowing, flowing, Map.of());
+  }
+
+  /// A file that no longer changes, read while it is sent.
+  ///
+  /// @throws java.nio.file.NoSuchFileException if it is not there
+  public static Answer file(String mediaType, Path file) throws IOException {
+    return flowing(mediaType, out -> Files.copy(file, out))
+        .with("Content-Length", Long.toString(Files.size(file)));
+  }
+
+  /// The same; what is computed while it is sent is computed by a [worker][Workers].
+  Answer writtenByWorker() {
+    if (!(content instanceof Flowing(var source))) {
+      return this;
+    }
+    Source moved =
+        out ->
+            Workers.call(() -> {
+              source.writeTo(out);
+              return out;
+            });
+    return new Answer(status, mediaType, new Flowing(moved), kept, headers);
   }
 
   /// The same; of what is sent for long, nobody is sent more who may no longer have it.

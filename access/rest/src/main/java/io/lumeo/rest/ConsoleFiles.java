@@ -3,6 +3,7 @@ package io.lumeo.rest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -13,6 +14,9 @@ import java.util.regex.Pattern;
 /// `assets/` has its content's hash in its name, so a browser may keep it for good.
 final class ConsoleFiles {
   private static final String ROOT = "io/lumeo/console/";
+
+  /// Matching takes stack for each segment of a name.
+  private static final int LONGEST_NAME = 255;
 
   /// One file: no segment begins with a dot, so none leads upwards.
   private static final Pattern FILE = Pattern.compile("(?:[\\w-][\\w.-]*/)*[\\w-]+(?:\\.[\\w-]+)+");
@@ -48,6 +52,9 @@ final class ConsoleFiles {
 
   private final ClassLoader files;
 
+  /// Each file once, for all who ask. Names that lead nowhere are not kept.
+  private final Map<String, byte[]> shared = new HashMap<>();
+
   ConsoleFiles(ClassLoader files) {
     this.files = files;
   }
@@ -58,7 +65,7 @@ final class ConsoleFiles {
     if (!name.contains(".")) {
       return Optional.of(page());
     }
-    return FILE.matcher(name).matches()
+    return name.length() <= LONGEST_NAME && FILE.matcher(name).matches()
         ? read(name).map(body -> file(name, body))
         : Optional.empty();
   }
@@ -88,7 +95,14 @@ final class ConsoleFiles {
     return TYPES.getOrDefault(extension, "application/octet-stream");
   }
 
-  private Optional<byte[]> read(String name) {
+  private synchronized Optional<byte[]> read(String name) {
+    if (!shared.containsKey(name)) {
+      load(name).ifPresent(bytes -> shared.put(name, bytes));
+    }
+    return Optional.ofNullable(shared.get(name));
+  }
+
+  private Optional<byte[]> load(String name) {
     try (var in = files.getResourceAsStream(ROOT + name)) {
       return in == null ? Optional.empty() : Optional.of(in.readAllBytes());
     } catch (IOException e) {

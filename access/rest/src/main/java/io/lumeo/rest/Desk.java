@@ -16,11 +16,9 @@ import java.io.UncheckedIOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
-import java.net.SocketAddress;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 import org.slf4j.MDC;
 
 /// Takes requests from the web server to the [Reception], and sends what comes back.
@@ -31,22 +29,31 @@ final class Desk {
   private final Reception reception;
   private final SlowRequests slow;
   private final Proxies proxies;
-  private final Consumer<SocketAddress> known;
+  private final ConnectionLimits connections;
+  private final WriteDeadline deadline;
   private final AtomicLong count = new AtomicLong();
 
-  /// @param known is told from where somebody comes who has shown who it is
-  Desk(Reception reception, SlowRequests slow, Proxies proxies, Consumer<SocketAddress> known) {
+  Desk(
+      Reception reception,
+      SlowRequests slow,
+      Proxies proxies,
+      ConnectionLimits connections,
+      WriteDeadline deadline) {
     this.reception = reception;
     this.slow = slow;
     this.proxies = proxies;
-    this.known = known;
+    this.connections = connections;
+    this.deadline = deadline;
   }
 
   /// Answers a request, by whose number the log names it, and the list of slow ones.
   void handle(ServerRequest received, ServerResponse response) {
     long number = count.incrementAndGet();
-    try (var _ = MDC.putCloseable("request", Long.toString(number))) {
-      answer(number, received, response);
+    var ends =
+        new ConnectionLimits.Ends(received.localPeer().address(), received.remotePeer().address());
+    try (var _ = MDC.putCloseable("request", Long.toString(number));
+        var exchange = new Exchange(connections, ends, deadline)) {
+      answer(number, received, response, exchange);
     } catch (CloseConnectionException | SocketWriterException | UncheckedIOException e) {
       throw e; // the client is gone, or is to go
     } catch (RuntimeException e) {
@@ -56,10 +63,11 @@ final class Desk {
     }
   }
 
-  private void answer(long number, ServerRequest received, ServerResponse response) {
+  private void answer(
+      long number, ServerRequest received, ServerResponse response, Exchange exchange) {
     long begun = System.nanoTime();
-    var request = request(received);
-    var lines = new ProgressLines(() -> begin(response));
+    var request = request(received, exchange);
+    var lines = new ProgressLines(() -> exchange.body(begin(response)));
     var answer = reception.answer(request, isWatched(request) ? lines : Progress.NONE);
     if (!(answer.content() instanceof Answer.Flowing)) {
       slow.done(number, request, System.nanoTime() - begun);
@@ -69,7 +77,7 @@ final class Desk {
     } else if (isOnlyHead(received)) {
       sendHead(answer, response);
     } else {
-      send(answer, response);
+      send(answer, response, exchange);
     }
     if (response.headers().containsToken(HeaderValues.CONNECTION_CLOSE)) {
       // The web server says so, and then waits for the next request all the same.
@@ -86,7 +94,7 @@ final class Desk {
     return received.prologue().method().equals(Method.HEAD);
   }
 
-  private Request request(ServerRequest received) {
+  private Request request(ServerRequest received, Exchange exchange) {
     var headers = received.headers();
     return new Request(
         isOnlyHead(received) ? "GET" : received.prologue().method().text(),
@@ -98,7 +106,7 @@ final class Desk {
         new ReceivedBody(
             headers.first(HeaderNames.CONTENT_TYPE).orElse(""),
             () -> received.content().inputStream()),
-        () -> known.accept(received.remotePeer().address()));
+        exchange);
   }
 
   /// The address itself: its name is whatever its owner lets it be called, and is written down and
@@ -131,12 +139,15 @@ final class Desk {
     response.header("X-Content-Type-Options", "nosniff");
   }
 
-  /// What flows has no length that could be told beforehand.
+  /// What flows has no length that could be told beforehand, unless it is a file.
   private static void sendHead(Answer answer, ServerResponse response) {
     if (answer.content() instanceof Answer.Whole(var bytes)) {
+      response.contentLength(bytes.length);
+    }
+    if (answer.content() instanceof Answer.Whole
+        || answer.headers().containsKey("Content-Length")) {
       begin(answer, response);
       response.header("Content-Type", answer.mediaType());
-      response.header("Content-Length", Integer.toString(bytes.length));
       response.send();
     } else {
       sendHead(
@@ -153,27 +164,31 @@ final class Desk {
     answer.headers().forEach(response::header);
   }
 
-  private static void send(Answer answer, ServerResponse response) {
+  private static void send(Answer answer, ServerResponse response, Exchange exchange) {
     begin(answer, response);
     switch (answer.content()) {
       case Answer.Whole(var bytes) when bytes.length == 0 -> response.send();
       case Answer.Whole(var bytes) -> {
         response.header("Content-Type", answer.mediaType());
-        response.send(bytes);
+        response.contentLength(bytes.length);
+        flow(out -> out.write(bytes), response, exchange);
       }
       case Answer.Flowing(var source) -> {
         response.header("Content-Type", answer.mediaType());
-        flow(source, response);
+        flow(source, response, exchange);
       }
     }
   }
 
   /// The web server tells of a lost connection in exceptions of its own.
-  private static void flow(Answer.Source source, ServerResponse response) {
-    try (var out = response.outputStream()) {
+  private static void flow(Answer.Source source, ServerResponse response, Exchange exchange) {
+    try (var out = exchange.body(response.outputStream())) {
       source.writeTo(out);
     } catch (IOException | UncheckedIOException | CloseConnectionException e) {
       LOG.log(Level.DEBUG, "A client that was being answered is gone", e);
+      if (response.headers().contains(HeaderNames.CONTENT_LENGTH)) {
+        throw new CloseConnectionException("the answer is shorter than was announced", e);
+      }
     }
   }
 }

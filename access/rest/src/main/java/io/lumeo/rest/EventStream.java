@@ -1,6 +1,5 @@
 package io.lumeo.rest;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -22,12 +21,10 @@ final class EventStream {
 
   private final Events events;
   private final OutputStream out;
-  private final WriteDeadline deadline;
 
-  EventStream(Events events, OutputStream out, WriteDeadline deadline) {
+  EventStream(Events events, OutputStream out) {
     this.events = events;
     this.out = out;
-    this.deadline = deadline;
   }
 
   /// Returns when there will be no more events, or after a while; throws when the watcher is gone.
@@ -42,20 +39,11 @@ final class EventStream {
     for (var next = events.after(last, HEARTBEAT);
         next != null && System.nanoTime() < end;
         next = events.after(last, HEARTBEAT)) {
-      send(text(next, last));
+      send(next, last);
       if (!next.events().isEmpty()) {
         last = next.events().getLast().number();
       }
     }
-  }
-
-  private byte[] text(Events.Next next, long last) {
-    var text = new ByteArrayOutputStream();
-    if (next.isBroken()) {
-      text.writeBytes(reset(last));
-    }
-    next.events().forEach(event -> text.writeBytes(event.text()));
-    return text.size() == 0 ? bytes(":\n\n") : text.toByteArray();
   }
 
   private byte[] reset(long last) {
@@ -66,10 +54,22 @@ final class EventStream {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
+  /// Each event as it is kept for all: no watcher gets a copy of its own.
+  private void send(Events.Next next, long last) throws IOException {
+    if (next.isBroken()) {
+      out.write(reset(last));
+    }
+    if (next.events().isEmpty()) {
+      out.write(bytes(":\n\n"));
+    }
+    for (var event : next.events()) {
+      out.write(event.text());
+    }
+    out.flush();
+  }
+
   private void send(byte[] text) throws IOException {
-    deadline.hold(() -> {
-      out.write(text);
-      out.flush();
-    });
+    out.write(text);
+    out.flush();
   }
 }

@@ -20,14 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// kept for each watcher: one that is too slow finds what it should read next gone, and is told to
 /// begin anew. Safe for use by several threads.
 public final class Events implements AutoCloseable {
-  public Events() {
-    this(SLOWEST_WRITE);
-  }
-
-  /// @param slowest write to a watcher; one that reads slower is let go
-  Events(Duration slowest) {
-    this.deadline = new WriteDeadline(slowest);
-  }
+  public Events() {}
 
   /// What an event is about.
   public enum Type {
@@ -40,7 +33,6 @@ public final class Events implements AutoCloseable {
   }
 
   private static final int MOST_KEPT = 1024;
-  private static final Duration SLOWEST_WRITE = Duration.ofSeconds(20);
 
   /// Names this run: a number of an earlier one means nothing here.
   private final String run = Long.toString(System.currentTimeMillis(), Character.MAX_RADIX);
@@ -48,7 +40,6 @@ public final class Events implements AutoCloseable {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private final ArrayDeque<Event> kept = new ArrayDeque<>();
-  private final WriteDeadline deadline;
   private final AtomicInteger watchers = new AtomicInteger();
   private long published;
   private boolean isClosed;
@@ -97,7 +88,7 @@ public final class Events implements AutoCloseable {
   void stream(Optional<String> seen, OutputStream out) throws IOException {
     watchers.incrementAndGet();
     try {
-      new EventStream(this, out, deadline).run(seen);
+      new EventStream(this, out).run(seen);
     } finally {
       watchers.decrementAndGet();
     }
@@ -155,7 +146,6 @@ public final class Events implements AutoCloseable {
   /// Lets everybody who watches go.
   @Override
   public void close() {
-    deadline.close();
     lock.lock();
     try {
       isClosed = true;

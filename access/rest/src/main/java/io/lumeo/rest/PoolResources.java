@@ -83,6 +83,7 @@ final class PoolResources implements ResourceGroup {
             Route.of("GET", VOLUME, "one volume", call -> show(call, volume(call)))
                 .versionedBy("uuid", "name", "sizeBytes", "tags", "quotaBytes")
                 .asking("usage", "boolean")
+                .within(Route.LONG_DEADLINE)
                 .giving(one(VolumeView.class)),
             Route.of("PATCH", VOLUME, "changes a volume", call -> change(call, volume(call)))
                 .taking(one(VolumeChange.class))
@@ -103,6 +104,7 @@ final class PoolResources implements ResourceGroup {
             Route.of("GET", SNAPSHOT, "one snapshot", call -> show(call, snapshot(call)))
                 .versionedBy("uuid", "name", "sizeBytes", "tags", "quotaBytes")
                 .asking("usage", "boolean")
+                .within(Route.LONG_DEADLINE)
                 .giving(one(VolumeView.class)),
             Route.of("PATCH", SNAPSHOT, "changes a snapshot", call -> change(call, snapshot(call)))
                 .taking(one(VolumeChange.class))
@@ -111,6 +113,7 @@ final class PoolResources implements ResourceGroup {
                 "DELETE", SNAPSHOT, "deletes a snapshot", call -> delete(call, snapshot(call))),
             Route.of("GET", SNAPSHOT + "/changes", "where it differs from another", this::changes)
                 .asking("since", "string")
+                .within(Route.LONG_DEADLINE)
                 .paged()
                 .giving(many(ChangedExtent.class)),
             Route.of("GET", EXPORTS, "what is served", this::exports)

@@ -20,6 +20,7 @@ final class Reception {
   private final Router router;
   private final Changes changes;
   private final ConsoleFiles console;
+  private final Bulkheads bulkheads = new Bulkheads();
 
   Reception(Doorkeeper doorkeeper, Router router, Changes changes, ConsoleFiles console) {
     this.doorkeeper = doorkeeper;
@@ -58,7 +59,7 @@ final class Reception {
     if (isOpen) {
       request.body().isOfStranger();
     } else {
-      request.known().run();
+      request.exchange().authenticated(caller);
     }
     return switch (found) {
       case Router.Found.Resource(var asked, var named) ->
@@ -79,11 +80,26 @@ final class Reception {
       return changes.make(route, call, request);
     }
     route.admit(call.caller(), request.rawPath());
-    var answer = route.action().answer(call);
-    if (route.gives() instanceof Shape.One && !route.isChange()) {
-      return EntityTag.of(route, answer).map(tag -> answer.with("ETag", tag)).orElse(answer);
+    return read(request, route, call)
+        .guardedBy(() -> route.admit(doorkeeper.identify(request), request.rawPath()));
+  }
+
+  /// What is open to everybody is small and at hand, and events are shared: neither needs a slot.
+  private Answer read(Request request, Route route, Call call) throws IOException {
+    if (route.role() == null || route.gives().equals(Shape.other(EventStream.MEDIA_TYPE))) {
+      return tagged(route, call);
     }
-    return answer.guardedBy(() -> route.admit(doorkeeper.identify(request), request.rawPath()));
+    if (request.isChange()) {
+      request.body().raw(); // no worker waits for a client that sends slowly
+    }
+    return bulkheads.answer(route, call, request.exchange(), asked -> tagged(route, asked));
+  }
+
+  private static Answer tagged(Route route, Call call) throws IOException {
+    var answer = route.action().answer(call);
+    return route.gives() instanceof Shape.One && !route.isChange()
+        ? EntityTag.of(route, answer).map(tag -> answer.with("ETag", tag)).orElse(answer)
+        : answer;
   }
 
   /// Whether it is only asked what would be done: that changes nothing, and is not written down as

@@ -8,7 +8,7 @@ import java.util.Map;
 /// @param authority the host and port it asks for
 /// @param address it comes from
 /// @param body all of it, read when it is asked for
-/// @param known is run when whoever asks has shown who it is
+/// @param exchange that it is part of
 record Request(
     String method,
     String rawPath,
@@ -17,7 +17,7 @@ record Request(
     Map<String, String> query,
     Call.Headers headers,
     ReceivedBody body,
-    Runnable known) {
+    Exchange exchange) {
 
   /// Whether it can change anything.
   boolean isChange() {

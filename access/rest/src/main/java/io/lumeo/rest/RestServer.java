@@ -33,15 +33,12 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A request goes from the [Desk], where the web server ends, to the [Reception]. There the
 /// [Doorkeeper] says who asks and the [Router] what is asked; and what changes something goes
-/// through [Changes].
+/// through [Changes], the rest through [Bulkheads].
 public final class RestServer implements AutoCloseable {
   private static final Duration STOP_GRACE = Duration.ofSeconds(5);
 
   /// As the web server has it.
   private static final int MOST_HEADERS_KIB = 16;
-
-  /// As a browser comes with a handful of connections, and has soon shown who uses it.
-  private static final int MOST_STRANGERS = 1000;
 
   /// What the web server calls the door for other machines.
   private static final String OPEN = "open";
@@ -49,6 +46,8 @@ public final class RestServer implements AutoCloseable {
   private final InetSocketAddress wanted;
   private final Events events;
   private final @Nullable Tasks tasks;
+  private final ConnectionLimits connections;
+  private final WriteDeadline deadline;
   private final WebServer server;
   private final @Nullable Open open;
   private final Optional<CertificateWatch> certificates;
@@ -59,17 +58,22 @@ public final class RestServer implements AutoCloseable {
     this.events = wishes.events;
     this.tasks = wishes.tasks;
     this.routes = wishes.routes();
-    var strangers = new Strangers(wishes.mostStrangers);
+    this.connections = new ConnectionLimits(wishes.limits, wishes.proxies);
+    this.deadline = new WriteDeadline(wishes.limits.writeTimeout());
     var desk =
         new Desk(
-            wishes.reception(routes), wishes.slow, new Proxies(wishes.proxies), strangers::isKnown);
+            wishes.reception(routes),
+            wishes.slow,
+            new Proxies(wishes.proxies),
+            connections,
+            deadline);
     var builder =
         WebServer.builder()
             .address(wanted.getAddress())
             .port(wanted.getPort())
             .shutdownHook(false)
             .shutdownGracePeriod(STOP_GRACE)
-            .connectionOptions(strangers)
+            .connectionOptions(connections)
             .maxPayloadSize(ReceivedBody.LONGEST_BYTES)
             .directHandlers(RestServer::refuseAll)
             .routing(routing -> routing.any(desk::handle));
@@ -87,7 +91,7 @@ public final class RestServer implements AutoCloseable {
                       socket
                           .address(open.address().getAddress())
                           .port(open.address().getPort())
-                          .connectionOptions(strangers)
+                          .connectionOptions(connections)
                           .maxPayloadSize(ReceivedBody.LONGEST_BYTES)
                           .directHandlers(RestServer::refuseAll)
                           .useNio(false) // which would ask a name server about each who comes
@@ -146,7 +150,7 @@ public final class RestServer implements AutoCloseable {
     private @Nullable Replies replies;
     private @Nullable Open open;
     private Set<InetAddress> proxies = Set.of();
-    private int mostStrangers = MOST_STRANGERS;
+    private HttpLimits limits = HttpLimits.DEFAULT;
 
     private Builder(InetSocketAddress address, Token token, String instance, String version) {
       this.address = address;
@@ -245,9 +249,9 @@ public final class RestServer implements AutoCloseable {
       return this;
     }
 
-    /// Lets so many be connected who have not shown who they are.
-    Builder mostStrangers(int most) {
-      mostStrangers = most;
+    /// Sets other limits than the usual ones.
+    Builder limits(HttpLimits other) {
+      limits = other;
       return this;
     }
 
@@ -337,6 +341,8 @@ public final class RestServer implements AutoCloseable {
     }
     certificates.ifPresent(CertificateWatch::close);
     server.stop();
+    connections.closeAll();
+    deadline.close();
   }
 
   /// What never reached a resource: a request that is not HTTP, too large, or of another version.

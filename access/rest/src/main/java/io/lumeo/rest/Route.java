@@ -5,6 +5,7 @@ import io.lumeo.accounts.Role;
 import io.lumeo.accounts.Scope;
 import io.lumeo.block.StorageException;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// @param takes the body of the request
 /// @param status of the answer, when it goes well
 /// @param gives the body of the answer
+/// @param deadline after which a request that changes nothing is given up; of a change, its dry run
 public record Route(
     String method,
     String template,
@@ -36,10 +38,15 @@ public record Route(
     Shape takes,
     int status,
     Shape gives,
+    Duration deadline,
     Action action) {
   /// The query parameter that asks what a change would do, and has nothing done.
   public static final String DRY_RUN = "dryRun";
 
+  /// The deadline of what reads a whole volume or record, or asks other hosts.
+  public static final Duration LONG_DEADLINE = Duration.ofMinutes(15);
+
+  private static final Duration USUAL_DEADLINE = Duration.ofMinutes(1);
   private static final List<String> API = List.of("api", "v1");
 
   /// What it does.
@@ -62,6 +69,7 @@ public record Route(
         Shape.nothing(),
         204,
         Shape.nothing(),
+        isChange ? LONG_DEADLINE : USUAL_DEADLINE,
         action);
   }
 
@@ -77,7 +85,24 @@ public record Route(
 
   /// The same of something that only computes: who may read may ask for it.
   public Route harmless() {
-    return with(Role.VIEWER, false);
+    return with(Role.VIEWER, false).within(USUAL_DEADLINE);
+  }
+
+  /// The same with another deadline.
+  public Route within(Duration limit) {
+    return new Route(
+        method,
+        template,
+        summary,
+        role,
+        isChange,
+        versionedBy,
+        queries,
+        takes,
+        status,
+        gives,
+        limit,
+        action);
   }
 
   private Route with(@Nullable Role needed, boolean changes) {
@@ -92,6 +117,7 @@ public record Route(
         takes,
         status,
         gives,
+        deadline,
         action);
   }
 
@@ -109,6 +135,7 @@ public record Route(
         takes,
         status,
         gives,
+        deadline,
         action);
   }
 
@@ -119,7 +146,18 @@ public record Route(
     var all = new TreeMap<>(queries);
     all.put(query, type);
     return new Route(
-        method, template, summary, role, isChange, versionedBy, all, takes, status, gives, action);
+        method,
+        template,
+        summary,
+        role,
+        isChange,
+        versionedBy,
+        all,
+        takes,
+        status,
+        gives,
+        deadline,
+        action);
   }
 
   /// The same of a list that can be narrowed to items with certain values in these fields: see
@@ -162,6 +200,7 @@ public record Route(
         taken,
         answered,
         given,
+        deadline,
         action);
   }
 

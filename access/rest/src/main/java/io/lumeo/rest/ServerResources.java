@@ -23,6 +23,7 @@ final class ServerResources implements ResourceGroup {
   private final Events events;
   private final SlowRequests slow;
   private final Supplier<List<Route>> all;
+  private @Nullable Answer description;
 
   /// @param pool that is served, or null
   /// @param pages metrics of other parts, in Prometheus' text format
@@ -60,6 +61,7 @@ final class ServerResources implements ResourceGroup {
         Route.of("GET", "/debug/jfr", "a recording of the Java process", new Recorder()::answer)
             .needs(Role.ADMINISTRATOR)
             .asking("seconds", "integer")
+            .within(Route.LONG_DEADLINE)
             .giving(other(Recorder.MEDIA_TYPE)),
         Route.of("GET", "/metrics", "figures in Prometheus' format", _ -> metrics())
             .giving(other("text/plain")),
@@ -113,8 +115,12 @@ final class ServerResources implements ResourceGroup {
         });
   }
 
-  private Answer description() {
-    return Answer.ok(OpenApi.describe(all.get(), version));
+  /// Made once, and shared by all who ask.
+  private synchronized Answer description() {
+    if (description == null) {
+      description = Answer.ok(OpenApi.describe(all.get(), version));
+    }
+    return description;
   }
 
   private Answer events(Call call) {

@@ -3,10 +3,11 @@ package io.lumeo.rest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/// Ends writes to clients that have stopped reading. A socket has no limit of time for writing, so
-/// the thread is interrupted, which closes the connection when the thread is a virtual one.
+/// Ends writes to clients that have stopped reading. A socket has no time limit for writing, so its
+/// connection is closed under the writer. Safe for use by several threads.
 final class WriteDeadline implements AutoCloseable {
   private final ScheduledThreadPoolExecutor clock;
   private final Duration limit;
@@ -17,6 +18,8 @@ final class WriteDeadline implements AutoCloseable {
         new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().daemon().name("write-deadline").factory());
     clock.setRemoveOnCancelPolicy(true);
+    // Once the server has stopped, no connection is left to close.
+    clock.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
   }
 
   /// Something that is written.
@@ -24,35 +27,13 @@ final class WriteDeadline implements AutoCloseable {
     void run() throws IOException;
   }
 
-  /// Runs `writing`, which fails when it takes longer than the limit.
-  void hold(Writing writing) throws IOException {
-    var turn = new Turn(Thread.currentThread());
-    var alarm = clock.schedule(turn::interrupt, limit.toNanos(), TimeUnit.NANOSECONDS);
+  /// Runs `writing`, and `hangUp` on another thread if that takes longer than the limit.
+  void hold(Writing writing, Runnable hangUp) throws IOException {
+    var alarm = clock.schedule(hangUp, limit.toNanos(), TimeUnit.NANOSECONDS);
     try {
       writing.run();
     } finally {
-      turn.end();
       alarm.cancel(false);
-    }
-  }
-
-  /// Sees to it that nobody is interrupted who has done.
-  private static final class Turn {
-    private final Thread writer;
-    private boolean isOver;
-
-    Turn(Thread writer) {
-      this.writer = writer;
-    }
-
-    synchronized void interrupt() {
-      if (!isOver) {
-        writer.interrupt();
-      }
-    }
-
-    synchronized void end() {
-      isOver = true;
     }
   }
 

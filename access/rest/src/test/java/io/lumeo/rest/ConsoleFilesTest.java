@@ -79,4 +79,11 @@ class ConsoleFilesTest {
       assertThat(text(page)).contains("The console was not built", "install Node.js");
     }
   }
+
+  @Test
+  void allWhoAskForAFileShareOneCopy() {
+    var first = (Answer.Whole) console.answer("/assets/a-1.js").orElseThrow().content();
+    var second = (Answer.Whole) console.answer("/assets/a-1.js").orElseThrow().content();
+    assertThat(second.bytes()).isSameAs(first.bytes());
+  }
 }

@@ -1,6 +1,7 @@
 package io.lumeo.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -20,19 +21,25 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Watchers of a real server, without a pool.
-@Timeout(20)
+@Timeout(300)
 class EventsTest {
   @TempDir Path directory;
 
-  private final Events events = new Events(Duration.ofMillis(200));
+  private Events events;
   private Token token;
   private RestServer server;
 
   @BeforeEach
   void serve() throws IOException {
+    serve(HttpLimits.DEFAULT);
+  }
+
+  private void serve(HttpLimits limits) throws IOException {
+    events = new Events();
     token = Token.in(directory);
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    server = RestServer.builder(address, token, "test", "0.0").events(events).start();
+    server =
+        RestServer.builder(address, token, "test", "0.0").events(events).limits(limits).start();
   }
 
   @AfterEach
@@ -126,12 +133,14 @@ class EventsTest {
   /// It would hold a thread and its buffers for as long as it likes.
   @Test
   void whoDoesNotReadIsLetGo() throws Exception {
+    server.close();
+    serve(new HttpLimits(9, 9, 9, Duration.ofSeconds(2)));
     try (var watcher = new Watcher()) {
       var large = Map.of("name", "x".repeat(1 << 20));
-      while (events.watchers() > 0) {
+      for (int i = 0; i < 32; i++) {
         events.publish(Events.Type.VOLUME, large);
-        Thread.onSpinWait();
       }
+      await().atMost(Duration.ofMinutes(3)).until(() -> events.watchers() == 0);
       assertThat(isCut(watcher)).isTrue();
     }
   }

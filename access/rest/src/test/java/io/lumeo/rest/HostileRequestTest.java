@@ -8,6 +8,7 @@ import java.net.Socket;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
@@ -222,7 +223,11 @@ class HostileRequestTest {
   @Test
   void whoSaysNothingMakesRoomForTheNext() throws Exception {
     api.close();
-    api = new Api(directory, UnaryOperator.identity(), http -> http.mostStrangers(2));
+    api =
+        new Api(
+            directory,
+            UnaryOperator.identity(),
+            http -> http.limits(new HttpLimits(2, 9, 9, Duration.ofMinutes(1))));
     var question = "GET %s HTTP/1.1\r\nHost: localhost\r\nAuthorization: %s\r\n";
     try (var known = connect();
         var silent = connect()) {

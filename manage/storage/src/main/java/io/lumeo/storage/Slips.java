@@ -12,8 +12,13 @@ public final class Slips {
   public static Optional<String> meant(String word, Collection<String> known) {
     var limit = Math.max(1, word.length() / 3);
     var best = Optional.<String>empty();
+    var folded = fold(word);
     for (var candidate : known) {
-      var distance = distance(fold(word), fold(candidate));
+      var other = fold(candidate);
+      if (Math.abs(folded.length() - other.length()) > limit) {
+        continue; // the distance is at least that, and a long word would take long to measure
+      }
+      var distance = distance(folded, other);
       if (distance <= limit) {
         limit = distance - 1;
         best = Optional.of(candidate);

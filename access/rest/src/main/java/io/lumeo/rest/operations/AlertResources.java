@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 /// What is wrong, and what somebody knows of already.
 final class AlertResources implements ResourceGroup {
   private static final String SILENCES = "/api/v1/silences";
+  private static final int MOST_MATCHERS = 20;
+  private static final int LONGEST_MATCHER = 500;
 
   private static final String[] NARROWED = {"state", "severity", "system"};
 
@@ -167,6 +169,12 @@ final class AlertResources implements ResourceGroup {
     }
     if (wanted.alert() != null) {
       return matchers(wanted.alert());
+    }
+    if (wanted.matchers().size() > MOST_MATCHERS
+        || wanted.matchers().stream().anyMatch(text -> text.length() > LONGEST_MATCHER)) {
+      throw new StorageException.InvalidArgument(
+          "a silence has at most %d matchers of %d characters each; make several silences"
+              .formatted(MOST_MATCHERS, LONGEST_MATCHER));
     }
     var matchers = new ArrayList<LabelMatcher>();
     for (var text : wanted.matchers()) {

@@ -122,7 +122,8 @@ final class ConfigurationResources implements ResourceGroup {
   }
 
   private static List<MistakeView> mistakes(List<SourceText> sources) {
-    return switch (new ConfigurationReader().read(sources)) {
+    // A request is interrupted at its deadline.
+    return switch (new ConfigurationReader().read(sources, Thread.currentThread()::isInterrupted)) {
       case ReadResult.Valid _ -> List.of();
       case ReadResult.Refused(var mistakes) -> mistakes.stream().map(MistakeView::of).toList();
     };

@@ -15,6 +15,7 @@ import io.lumeo.agent.runs.RetentionExplanation;
 import io.lumeo.agent.runs.RunNow;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.PolicySettings;
+import io.lumeo.configuration.RetentionSettings;
 import io.lumeo.configuration.Selector;
 import io.lumeo.policies.Bucket;
 import io.lumeo.policies.CronSchedule;
@@ -238,8 +239,8 @@ final class PolicyResources implements ResourceGroup {
     put(buckets, Bucket.MONTH, wanted.monthly());
     put(buckets, Bucket.QUARTER, wanted.quarterly());
     put(buckets, Bucket.YEAR, wanted.yearly());
-    var last = wanted.last() == null ? 0 : wanted.last();
-    var minimum = wanted.minKeep() == null ? 2 : wanted.minKeep();
+    var last = wanted.last() == null ? 0 : count("last", wanted.last());
+    var minimum = wanted.minKeep() == null ? 2 : count("minKeep", wanted.minKeep());
     var kept = last + minimum + buckets.values().stream().mapToInt(count -> count).sum();
     return new RetentionPolicy(
         "preview",
@@ -255,8 +256,17 @@ final class PolicyResources implements ResourceGroup {
 
   private static void put(Map<Bucket, Integer> buckets, Bucket bucket, @Nullable Integer count) {
     if (count != null && count != 0) {
-      buckets.put(bucket, count);
+      buckets.put(bucket, count(bucket.adverb(), count));
     }
+  }
+
+  private static int count(String key, int count) {
+    if (count > RetentionSettings.MAX_KEPT) {
+      throw new IllegalArgumentException(
+          "'%s' is %d, more than a policy can keep; give at most %d"
+              .formatted(key, count, RetentionSettings.MAX_KEPT));
+    }
+    return count;
   }
 
   // --- a policy that runs now

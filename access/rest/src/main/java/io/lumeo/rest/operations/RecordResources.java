@@ -11,8 +11,8 @@ import io.lumeo.rest.Call;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
+import io.lumeo.rest.Workers;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.time.Instant;
@@ -56,6 +56,7 @@ final class RecordResources implements ResourceGroup {
         Route.of(
                 "POST", AUDIT + "/verify", "whether somebody has changed the record", _ -> verify())
             .harmless()
+            .within(Route.LONG_DEADLINE)
             .giving(Shape.one(VerificationView.class)),
         Route.of("GET", REPORTS, "the reports that were made, the latest first", _ -> reports())
             .giving(Shape.many(ReportView.class)),
@@ -237,12 +238,16 @@ final class RecordResources implements ResourceGroup {
           "a report of %d days is not possible; ask for 1 to 731".formatted(period.toDays()));
     }
     try {
-      var made =
-          estate.watch().makeReport(Optional.ofNullable(wanted.report()), period, estate.now());
+      var made = make(Optional.ofNullable(wanted.report()), period);
       return Answer.created(REPORTS + "/" + made.id(), ReportView.of(made));
     } catch (IllegalArgumentException e) {
       throw new StorageException.NotFound(String.valueOf(e.getMessage()));
     }
+  }
+
+  /// One at a time: a report reads the history of everything.
+  private synchronized MadeReport make(Optional<String> name, Duration period) throws IOException {
+    return Workers.call(() -> estate.watch().makeReport(name, period, estate.now()));
   }
 
   private Answer page(Call call) throws IOException {
@@ -255,10 +260,8 @@ final class RecordResources implements ResourceGroup {
                 () -> new StorageException.NotFound("there is no report '%s'".formatted(id)));
     var isPage = report.file().toString().endsWith(".html");
     try {
-      return Answer.of(
-              200,
-              isPage ? "text/html; charset=utf-8" : "text/markdown; charset=utf-8",
-              Files.readAllBytes(report.file()))
+      return Answer.file(
+              isPage ? "text/html; charset=utf-8" : "text/markdown; charset=utf-8", report.file())
           .with("Content-Security-Policy", REPORT_POLICY);
     } catch (NoSuchFileException _) {
       throw new StorageException.NotFound(

@@ -1,6 +1,7 @@
 package io.lumeo.alerts;
 
 import java.util.Map;
+import java.util.concurrent.CancellationException;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
@@ -14,6 +15,9 @@ public record LabelMatcher(String label, boolean equal, boolean expression, Stri
   private static final Pattern FORM =
       Pattern.compile(
           "\\s*([a-zA-Z_]\\w*)\\s*(=~|!~|!=|=)\\s*(?:\"([^\"]*)\"|((?:[^\"\\s=~][^\"\\s]*)?))\\s*");
+
+  /// How often an expression may look at a character of one label. Sound ones need some hundreds.
+  private static final int MOST_READS = 200_000;
 
   /// Reads one matcher.
   ///
@@ -39,8 +43,47 @@ public record LabelMatcher(String label, boolean equal, boolean expression, Stri
     return matcher;
   }
 
+  /// An expression that backtracks without end would stop all alerts. It is given up and silences
+  /// nothing.
   boolean matches(Map<String, String> labels) {
-    return pattern().matcher(labels.getOrDefault(label, "")).matches() == equal;
+    try {
+      return pattern().matcher(new Metered(labels.getOrDefault(label, ""))).matches() == equal;
+    } catch (CancellationException _) {
+      return false; // the alert is announced, which shows that its silence does not work
+    }
+  }
+
+  /// A text that can be read only so often.
+  private static final class Metered implements CharSequence {
+    private final String text;
+    private int reads;
+
+    Metered(String text) {
+      this.text = text;
+    }
+
+    @Override
+    public char charAt(int index) {
+      if (++reads > MOST_READS) {
+        throw new CancellationException();
+      }
+      return text.charAt(index);
+    }
+
+    @Override
+    public int length() {
+      return text.length();
+    }
+
+    @Override
+    public CharSequence subSequence(int start, int end) {
+      return text.substring(start, end);
+    }
+
+    @Override
+    public String toString() {
+      return text;
+    }
   }
 
   private Pattern pattern() {

@@ -96,4 +96,10 @@ class SilenceTest {
   private static Alert alert(String host) {
     return Alert.unseen("PoolDataFull", new TreeMap<>(Map.of("host", host)), NOW);
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"host=~(.*a){30}b", "host!~(.*a){30}b"})
+  void anExpressionThatBacktracksWithoutEndSilencesNothing(String matcher) {
+    assertThat(silence(matcher).covers(alert("a".repeat(60)), Severity.WARNING, NOW)).isFalse();
+  }
 }

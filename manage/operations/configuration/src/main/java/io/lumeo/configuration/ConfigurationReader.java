@@ -2,9 +2,11 @@ package io.lumeo.configuration;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
-/// Text → [Configuration]. Finds every mistake at once, and says where each is. Reads nothing but
-/// what it is given. Safe for use by several threads.
+/// Text → [Configuration]. Finds every mistake at once, up to a thousand, and says where each is.
+/// Reads nothing but what it is given. Safe for use by several threads.
 public final class ConfigurationReader {
 
   public ConfigurationReader() {}
@@ -12,14 +14,25 @@ public final class ConfigurationReader {
   /// Reads a configuration from its files, in this order: lists of several files are one after the
   /// other, blocks are merged, and what two files say about the same key is a mistake.
   public ReadResult read(List<SourceText> sources) {
+    return read(sources, () -> false);
+  }
+
+  /// The same, refused as soon as `cancelled` says so.
+  public ReadResult read(List<SourceText> sources, BooleanSupplier cancelled) {
     var mistakes = new ArrayList<Mistake>();
     var merge = new Merge(mistakes);
     for (var source : sources) {
       YamlText.parse(source, mistakes).ifPresent(merge::add);
     }
-    var reading = new Reading(mistakes);
-    var configuration = ConfigurationKeys.SHAPE.read(merge.whole(), "", reading);
-    reading.end();
+    var reading = new Reading(mistakes, cancelled);
+    var configuration = Optional.<Configuration>empty();
+    try {
+      configuration = ConfigurationKeys.SHAPE.read(merge.whole(), "", reading);
+      reading.end();
+    } catch (Reading.Abandoned e) {
+      var place = merge.whole().place();
+      mistakes.add(new Mistake(place.file(), 1, 1, "", String.valueOf(e.getMessage())));
+    }
     return configuration
         .filter(any -> mistakes.isEmpty())
         .<ReadResult>map(ReadResult.Valid::new)

@@ -49,6 +49,7 @@ record CopyClaim(
   /// @param hosts the names of all
   /// @param pools the names of those that are pools of Lumeo's own
   void check(List<Selector> volumes, Set<String> hosts, Set<String> pools, Reading reading) {
+    reading.checkpoint();
     if (!hosts.contains(to)) {
       return; // which is said already
     }

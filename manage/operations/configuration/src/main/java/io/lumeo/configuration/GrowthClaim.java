@@ -10,6 +10,7 @@ record GrowthClaim(
   static void contradictions(List<GrowthClaim> claims, Reading reading) {
     for (int i = 0; i < claims.size(); i++) {
       for (var earlier : claims.subList(0, i)) {
+        reading.checkpoint();
         claims.get(i).contradict(earlier, reading);
       }
     }

@@ -1,5 +1,7 @@
 package io.lumeo.configuration;
 
+import static io.lumeo.configuration.RetentionSettings.MAX_KEPT;
+
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.MinimumFree;
 import java.nio.file.Path;
@@ -9,7 +11,6 @@ import java.util.stream.Stream;
 
 /// `policies:`.
 final class PolicyKeys {
-  private static final int MAX_KEPT = 100_000;
 
   private static final Key<String> ID =
       Key.required(

@@ -7,12 +7,17 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /// What is noted while a configuration is read: mistakes, the names that are given, and what refers
 /// to them. Names may be referred to before they are given, so references are looked at in the end.
 final class Reading {
+  /// Rules that contradict each other make a mistake for each pair.
+  static final int MAX_MISTAKES = 1000;
+
   private final List<Mistake> mistakes;
+  private final BooleanSupplier cancelled;
   private final Map<Names, Map<String, Place>> given = new EnumMap<>(Names.class);
   private final List<Reference> references = new ArrayList<>();
   private final List<GrowthClaim> growth = new ArrayList<>();
@@ -44,11 +49,34 @@ final class Reading {
 
   private record Carrier(String channel, Place place, String path) {}
 
-  Reading(List<Mistake> mistakes) {
+  /// Ends a reading early; the message says why.
+  static final class Abandoned extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    Abandoned(String why) {
+      super(why);
+    }
+  }
+
+  Reading(List<Mistake> mistakes, BooleanSupplier cancelled) {
     this.mistakes = mistakes;
+    this.cancelled = cancelled;
+  }
+
+  /// Called wherever the work grows faster than the text.
+  ///
+  /// @throws Abandoned if there is no point in going on
+  void checkpoint() {
+    if (mistakes.size() >= MAX_MISTAKES) {
+      throw new Abandoned("has too many mistakes to list; mend these and check it again");
+    }
+    if (cancelled.getAsBoolean()) {
+      throw new Abandoned("was not read to its end: the check was cancelled");
+    }
   }
 
   void mistake(Place place, String path, String message) {
+    checkpoint();
     mistakes.add(new Mistake(place.file(), place.line(), place.column(), path, message));
   }
 
@@ -98,7 +126,9 @@ final class Reading {
 
   /// Looks at everything that needs the whole.
   void end() {
+    checkpoint();
     for (var reference : references) {
+      checkpoint();
       var known = given.getOrDefault(reference.names(), Map.of()).keySet();
       if (known.stream().noneMatch(reference.matches())) {
         mistake(

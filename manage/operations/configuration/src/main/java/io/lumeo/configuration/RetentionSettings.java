@@ -26,6 +26,9 @@ public record RetentionSettings(
     Duration clockLimit,
     Keep keep) {
 
+  /// The most that any of the counts can be.
+  public static final int MAX_KEPT = 100_000;
+
   /// Which snapshot of a bucket is kept.
   public enum Keep {
     NEWEST,

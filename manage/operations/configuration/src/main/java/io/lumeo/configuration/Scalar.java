@@ -24,6 +24,9 @@ record Scalar<T>(
     boolean hasUnit)
     implements Shape<T> {
 
+  /// Of a number with its unit. Thousands of digits would take minutes, or the whole stack.
+  private static final int LONGEST_QUANTITY = 100;
+
   /// Text → value.
   interface Parser<T> {
     T parse(String text) throws WrongValue;
@@ -75,6 +78,9 @@ record Scalar<T>(
       return Optional.empty();
     }
     try {
+      if (hasUnit && scalar.text().length() > LONGEST_QUANTITY) {
+        throw new WrongValue("is too long for " + what);
+      }
       var value = parser.parse(scalar.text());
       for (var meaning : meanings) {
         meaning.note(value, scalar, path, reading);

@@ -6,6 +6,7 @@ import java.util.Collection;
 /// Words in messages: what was probably meant, and how a stranger's text is shown.
 final class Words {
   private static final int SHOWN_CHARACTERS = 60;
+  private static final int LISTED_NAMES = 100;
 
   private Words() {}
 
@@ -13,7 +14,10 @@ final class Words {
   static String suggestion(String word, Collection<String> known) {
     return Slips.meant(word, known)
         .map("; did you mean '%s'?"::formatted)
-        .orElseGet(() -> known.isEmpty() ? "" : "; there are: " + String.join(", ", known));
+        .orElseGet(() ->
+            known.isEmpty() || known.size() > LISTED_NAMES
+                ? ""
+                : "; there are: " + String.join(", ", known));
   }
 
   /// On one line, not too long, without anything a terminal would obey.

@@ -30,9 +30,13 @@ final class YamlText {
   /// Aliases repeat what they stand for, so that a short file can be a large configuration.
   static final int MAX_VALUES = 50_000;
 
+  /// The same for long values and keys.
+  private static final int MAX_EXPANDED_CHARACTERS = 4 * MAX_CHARACTERS;
+
   private final String file;
   private final List<Mistake> mistakes;
   private int values;
+  private long characters;
 
   private YamlText(String file, List<Mistake> mistakes) {
     this.file = file;
@@ -141,7 +145,10 @@ final class YamlText {
   }
 
   private Optional<Yaml> convert(Node node, int depth) {
-    if (++values > MAX_VALUES || depth > MAX_DEPTH) {
+    if (node instanceof ScalarNode scalar) {
+      characters += scalar.getValue().length();
+    }
+    if (++values > MAX_VALUES || characters > MAX_EXPANDED_CHARACTERS || depth > MAX_DEPTH) {
       if (values <= MAX_VALUES + 1) {
         mistakes.add(at(place(node), "has more values than we take; are its aliases in a circle?"));
         values = MAX_VALUES + 1;
@@ -160,11 +167,15 @@ final class YamlText {
     var entries = new ArrayList<Yaml.Entry>();
     var seen = new HashMap<String, Place>();
     for (var tuple : node.getValue()) {
+      if (isOverLimit()) {
+        break;
+      }
       if (!(tuple.getKeyNode() instanceof ScalarNode keyNode)) {
         mistakes.add(at(place(tuple.getKeyNode()), "a key is a word here"));
         continue;
       }
       var key = keyNode.getValue();
+      characters += key.length();
       var place = place(keyNode);
       var first = seen.putIfAbsent(key, place);
       if (first != null) {
@@ -184,9 +195,17 @@ final class YamlText {
   private Yaml.Sequence sequence(SequenceNode node, int depth) {
     var items = new ArrayList<Yaml>();
     for (var item : node.getValue()) {
+      if (isOverLimit()) {
+        break;
+      }
       convert(item, depth + 1).ifPresent(items::add);
     }
     return new Yaml.Sequence(place(node), List.copyOf(items));
+  }
+
+  /// The file is refused by now, and each alias would repeat its mistakes.
+  private boolean isOverLimit() {
+    return values > MAX_VALUES || mistakes.size() >= Reading.MAX_MISTAKES;
   }
 
   private Yaml.Scalar scalar(ScalarNode node) {

@@ -21,6 +21,10 @@ public record RetentionCalendar(List<Day> days) {
   /// The time that is played through has so many runs at most: what a page can wait for.
   private static final int MOST_RUNS = 6000;
 
+  /// Each run judges all snapshots that are there, so the work grows with the square of what is
+  /// kept. This is enough for all runs with 80 snapshots.
+  private static final int MOST_VERDICTS = 500_000;
+
   /// What is deleted later than that is kept as good as for ever.
   private static final Duration FARTHEST = Duration.ofDays(800);
 
@@ -45,7 +49,8 @@ public record RetentionCalendar(List<Day> days) {
     }
   }
 
-  /// Plays it through for one volume that has no snapshots yet.
+  /// Plays it through for one volume that has no snapshots yet. The work is bounded: the calendar
+  /// of a policy that runs very often or keeps very many ends early.
   ///
   /// @param days how many the calendar has, at least 1
   public static RetentionCalendar of(
@@ -55,7 +60,7 @@ public record RetentionCalendar(List<Day> days) {
     var farthest = from.plus(FARTHEST);
     var at = timetable.next(from);
     for (var runs = 0; runs < MOST_RUNS && at.isBefore(farthest); runs++) {
-      if (!at.isBefore(end) && play.isOver()) {
+      if (play.verdicts >= MOST_VERDICTS || (!at.isBefore(end) && play.isOver())) {
         break;
       }
       play.run(at, at.isBefore(end));
@@ -70,6 +75,7 @@ public record RetentionCalendar(List<Day> days) {
     private final List<SnapshotFacts> there = new ArrayList<>();
     private final Map<String, Snapshot> wanted = new TreeMap<>();
     private final Map<String, Snapshot> open = new HashMap<>();
+    private int verdicts;
 
     Play(RetentionPolicy policy) {
       this.policy = policy;
@@ -84,6 +90,7 @@ public record RetentionCalendar(List<Day> days) {
       if (isShown) {
         open.put(name, new Snapshot(at, null, List.of()));
       }
+      verdicts += there.size();
       for (var verdict : Retention.plan(there, policy, at).verdicts()) {
         var snapshot = verdict.snapshot();
         var shown = open.get(snapshot.name());

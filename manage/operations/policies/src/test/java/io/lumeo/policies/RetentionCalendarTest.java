@@ -82,4 +82,22 @@ class RetentionCalendarTest {
     }
     assertThat(foreseen).isEmpty();
   }
+
+  @Test
+  void theCalendarOfAPolicyThatKeepsEverythingEndsEarly() {
+    var policy =
+        new RetentionPolicy(
+            "p",
+            ZoneId.of("UTC"),
+            Map.of(),
+            RetentionPolicy.Pick.NEWEST,
+            100_000,
+            null,
+            2,
+            Duration.ofHours(6),
+            100_001);
+    var days = RetentionCalendar.of(Timetable.of("p", "* * * * *"), policy, MONDAY, 366).days();
+    assertThat(days).hasSize(1);
+    assertThat(days.getFirst().kept()).hasSize(1000);
+  }
 }

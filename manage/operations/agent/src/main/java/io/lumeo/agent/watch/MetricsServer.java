@@ -5,16 +5,26 @@ import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import io.lumeo.alerts.MetricsPage;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.locks.ReentrantLock;
 
 /// Serves the page for Prometheus, and `/health`, on the loopback address only. What it answers was
 /// collected before: nobody can make the agent look at storage by asking.
 final class MetricsServer implements AutoCloseable {
+  static final int MOST_SCRAPES = 4;
+
+  /// The JDK keeps a buffer for each connection, twice as large as the largest write.
+  private static final int SLICE_BYTES = 8 << 10;
+
   private static final String HEALTHY = "{\"status\":\"ok\"}";
 
   private final HttpServer server;
@@ -41,22 +51,71 @@ final class MetricsServer implements AutoCloseable {
           e);
     }
     var threads = Executors.newVirtualThreadPerTaskExecutor();
+    var scrapes = new Scrapes(page, clock);
     server.setExecutor(threads);
-    server.createContext(
-        "/metrics",
-        getting("/metrics", MetricsPage.CONTENT_TYPE, () -> page.text(clock.instant())));
+    server.createContext("/metrics", getting("/metrics", scrapes::answer));
     server.createContext(
         "/health",
-        getting("/health", "application/json", () -> HEALTHY.getBytes(StandardCharsets.UTF_8)));
+        getting(
+            "/health",
+            exchange ->
+                answer(
+                    exchange, 200, "application/json", HEALTHY.getBytes(StandardCharsets.UTF_8))));
     server.start();
     return new MetricsServer(server, threads);
   }
 
-  private interface Body {
-    byte[] bytes();
+  /// The scrapes under way. Each holds a page and every user of the machine may ask, so there are
+  /// only a few: the oldest is interrupted for a new one, which closes its connection.
+  private static final class Scrapes {
+    private final MetricsPage page;
+    private final InstantSource clock;
+    private final Deque<Thread> running = new ArrayDeque<>();
+    private final ReentrantLock rendering = new ReentrantLock();
+
+    Scrapes(MetricsPage page, InstantSource clock) {
+      this.page = page;
+      this.clock = clock;
+    }
+
+    void answer(HttpExchange exchange) throws IOException {
+      enter();
+      try {
+        MetricsServer.answer(exchange, 200, MetricsPage.CONTENT_TYPE, render());
+      } catch (InterruptedException _) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException("a scrape made room for a newer one");
+      } finally {
+        leave();
+      }
+    }
+
+    private synchronized void enter() {
+      running.addLast(Thread.currentThread());
+      if (running.size() > MOST_SCRAPES) {
+        running.removeFirst().interrupt();
+      }
+    }
+
+    /// One at a time, and on a platform thread: the agent's own work needs the virtual ones.
+    private byte[] render() throws InterruptedException {
+      rendering.lockInterruptibly();
+      try {
+        return CompletableFuture.supplyAsync(
+                () -> page.text(clock.instant()),
+                Thread.ofPlatform().daemon().name("metrics")::start)
+            .join();
+      } finally {
+        rendering.unlock();
+      }
+    }
+
+    private synchronized void leave() {
+      running.remove(Thread.currentThread());
+    }
   }
 
-  private static HttpHandler getting(String path, String type, Body body) {
+  private static HttpHandler getting(String path, HttpHandler get) {
     return exchange -> {
       try (exchange) {
         if (!exchange.getRequestURI().getPath().equals(path)) {
@@ -65,7 +124,7 @@ final class MetricsServer implements AutoCloseable {
           exchange.getResponseHeaders().add("Allow", "GET");
           answer(exchange, 405, "text/plain", new byte[0]);
         } else {
-          answer(exchange, 200, type, body.bytes());
+          get.handle(exchange);
         }
       }
     };
@@ -75,8 +134,8 @@ final class MetricsServer implements AutoCloseable {
       throws IOException {
     exchange.getResponseHeaders().add("Content-Type", type);
     exchange.sendResponseHeaders(status, body.length == 0 ? -1 : body.length);
-    if (body.length > 0) {
-      exchange.getResponseBody().write(body);
+    for (int done = 0; done < body.length; done += SLICE_BYTES) {
+      exchange.getResponseBody().write(body, done, Math.min(SLICE_BYTES, body.length - done));
     }
   }
 

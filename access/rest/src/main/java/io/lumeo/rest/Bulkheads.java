@@ -1,0 +1,102 @@
+package io.lumeo.rest;
+
+import io.lumeo.accounts.Caller;
+import io.lumeo.thin.Progress;
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/// Runs requests that change nothing so that no account can hold up another.
+///
+/// An account has a few slots. A request keeps one while a [worker][Workers] computes its response
+/// and until the client has read it, which bounds processors and memory alike; further requests of
+/// the account wait. At its route's deadline a request is answered with a problem and its work is
+/// told to stop. Safe for use by several threads.
+final class Bulkheads {
+  /// More than the six connections of a browser.
+  static final int READS = 8;
+
+  /// Previews, checks and dry runs have slots of their own, and leave the account's reads alone.
+  static final int COMPUTATIONS = 2;
+
+  private final Map<Key, Semaphore> slots = new ConcurrentHashMap<>();
+
+  private record Key(Caller.Via via, String account, boolean isRead) {}
+
+  /// Runs `action` for a call of `route`.
+  ///
+  /// @throws HttpProblem if the deadline passes while it waits for a slot, or while it runs
+  Answer answer(Route route, Call call, Exchange exchange, Route.Action action) throws IOException {
+    long endNanos = System.nanoTime() + route.deadline().toNanos();
+    var leave = enter(route, call.caller());
+    exchange.onClose(leave);
+    var progress = new Cancellable(call.progress());
+    var task = Workers.start(() -> action.answer(call.watchedBy(progress)), leave);
+    try {
+      return task.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS).writtenByWorker();
+    } catch (ExecutionException e) {
+      throw Workers.unwrap(e);
+    } catch (InterruptedException _) {
+      throw Workers.stopping();
+    } catch (TimeoutException _) {
+      throw new HttpProblem(
+          Problem.Kind.DEADLINE_EXCEEDED,
+          "%s %s was not done within %d s and was given up; ask for less, or try again later"
+              .formatted(route.method(), route.template(), route.deadline().toSeconds()));
+    } finally {
+      progress.cancel();
+      task.cancel(true);
+    }
+  }
+
+  /// Takes a slot. It is free again when both the worker and the exchange have run what is
+  /// returned.
+  private Runnable enter(Route route, Caller caller) throws IOException {
+    var key = new Key(caller.via(), caller.name(), route.method().equals("GET"));
+    int most = key.isRead() ? READS : COMPUTATIONS;
+    var free = slots.computeIfAbsent(key, _ -> new Semaphore(most, true));
+    try {
+      if (!free.tryAcquire(route.deadline().toNanos(), TimeUnit.NANOSECONDS)) {
+        throw new HttpProblem(
+            Problem.Kind.TOO_MANY,
+            "%s has %d such requests under way; read their responses, then ask again"
+                .formatted(caller.name(), most),
+            "Retry-After",
+            "1");
+      }
+    } catch (InterruptedException _) {
+      throw Workers.stopping();
+    }
+    var holders = new AtomicInteger(2);
+    return () -> {
+      if (holders.decrementAndGet() == 0) {
+        free.release();
+      }
+    };
+  }
+
+  /// Stops work that was given up, and keeps it from writing to a response that is no longer its
+  /// own.
+  private static final class Cancellable implements Progress {
+    private final Progress watcher;
+    private boolean isCancelled;
+
+    Cancellable(Progress watcher) {
+      this.watcher = watcher;
+    }
+
+    @Override
+    public synchronized boolean update(long done, long total) {
+      return !isCancelled && watcher.update(done, total);
+    }
+
+    synchronized void cancel() {
+      isCancelled = true;
+    }
+  }
+}

@@ -1,0 +1,163 @@
+package io.lumeo.rest;
+
+import io.helidon.common.socket.SocketOptions;
+import io.lumeo.accounts.Caller;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.SocketOption;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/// Bounds the open connections: those of an address until somebody authenticates on them, and from
+/// then on those of that account.
+///
+/// Each takes memory of the process that serves the volumes too. Whoever is over a limit loses its
+/// own oldest connection, so a client that sits there and says nothing keeps nobody else out.
+///
+/// The web server has no such thing, but asks for the options of each connection that it accepts.
+/// Safe for use by several threads.
+final class ConnectionLimits implements SocketOptions {
+  /// What else there is to choose is left as it is.
+  private static final SocketOptions USUAL = SocketOptions.create();
+
+  /// One IPv6 host can use every address of its /64.
+  private static final int NETWORK_BYTES = 8;
+
+  private static final Logger LOG = System.getLogger(ConnectionLimits.class.getName());
+
+  private final HttpLimits limits;
+  private final Set<InetAddress> proxies;
+  private final SequencedMap<Ends, Connection> connections = new LinkedHashMap<>();
+
+  /// What tells one connection from another.
+  record Ends(SocketAddress local, SocketAddress remote) {}
+
+  /// An open connection, and the address or account that it counts against.
+  private record Connection(SocketChannel channel, String holder, boolean isAnonymous) {}
+
+  /// @param proxies stand for many clients, so the limit per address is not theirs
+  ConnectionLimits(HttpLimits limits, Set<InetAddress> proxies) {
+    this.limits = limits;
+    this.proxies = proxies;
+  }
+
+  /// Somebody comes.
+  @Override
+  public void configureSocket(SocketChannel channel) {
+    USUAL.configureSocket(channel);
+    try {
+      enter(channel);
+    } catch (IOException e) {
+      throw new UncheckedIOException("a connection was lost as it came", e);
+    }
+  }
+
+  private synchronized void enter(SocketChannel channel) throws IOException {
+    var remote = (InetSocketAddress) channel.getRemoteAddress();
+    var holder = network(remote.getAddress());
+    connections.values().removeIf(known -> !known.channel().isOpen());
+    connections.putLast(
+        new Ends(channel.getLocalAddress(), remote), new Connection(channel, holder, true));
+    if (!proxies.contains(remote.getAddress())) {
+      keep(limits.perAddress(), known -> known.holder().equals(holder));
+    }
+    keep(limits.anonymous(), Connection::isAnonymous);
+  }
+
+  private static String network(InetAddress address) {
+    var bytes = address.getAddress();
+    return HexFormat.of().formatHex(bytes, 0, Math.min(bytes.length, NETWORK_BYTES));
+  }
+
+  /// Counts a connection as the newest of an account.
+  synchronized void authenticated(Ends ends, Caller caller) {
+    var before = connections.get(ends);
+    if (before == null) {
+      return; // closed meanwhile
+    }
+    var holder = caller.via() + " " + caller.name();
+    connections.putLast(ends, new Connection(before.channel(), holder, false));
+    if (!before.holder().equals(holder)) {
+      keep(limits.perAccount(), known -> known.holder().equals(holder));
+    }
+  }
+
+  /// Closes all but the newest `most` of a group.
+  private void keep(int most, Predicate<Connection> group) {
+    connections.reversed().entrySet().stream()
+        .filter(entry -> group.test(entry.getValue()))
+        .skip(most)
+        .map(Map.Entry::getKey)
+        .toList()
+        .forEach(this::close);
+  }
+
+  /// Closes a connection; whoever is reading or writing it fails.
+  synchronized void close(Ends ends) {
+    var connection = connections.remove(ends);
+    if (connection != null) {
+      try {
+        connection.channel().close();
+      } catch (IOException e) {
+        LOG.log(Level.DEBUG, "A connection was broken when it was closed", e);
+      }
+    }
+  }
+
+  /// Closes what is still open.
+  synchronized void closeAll() {
+    keep(0, _ -> true);
+  }
+
+  @Override
+  public Map<SocketOption<?>, Object> socketOptions() {
+    return USUAL.socketOptions();
+  }
+
+  @Override
+  public Duration connectTimeout() {
+    return USUAL.connectTimeout();
+  }
+
+  @Override
+  public Duration readTimeout() {
+    return USUAL.readTimeout();
+  }
+
+  @Override
+  public Optional<Integer> socketReceiveBufferSize() {
+    return USUAL.socketReceiveBufferSize();
+  }
+
+  @Override
+  public Optional<Integer> socketSendBufferSize() {
+    return USUAL.socketSendBufferSize();
+  }
+
+  @Override
+  public boolean socketReuseAddress() {
+    return USUAL.socketReuseAddress();
+  }
+
+  @Override
+  public boolean socketKeepAlive() {
+    return USUAL.socketKeepAlive();
+  }
+
+  @Override
+  public boolean tcpNoDelay() {
+    return USUAL.tcpNoDelay();
+  }
+}

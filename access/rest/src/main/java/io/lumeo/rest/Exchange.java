@@ -1,0 +1,72 @@
+package io.lumeo.rest;
+
+import io.lumeo.accounts.Caller;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.List;
+
+/// One request and its response on a connection, with what they hold until the response is sent.
+final class Exchange implements AutoCloseable {
+  /// The web server copies what it is given, and keeps the copy until the client has read it.
+  private static final int SLICE_BYTES = 16 << 10;
+
+  private final ConnectionLimits connections;
+  private final ConnectionLimits.Ends ends;
+  private final WriteDeadline deadline;
+  private final List<Runnable> releases = new ArrayList<>();
+
+  Exchange(ConnectionLimits connections, ConnectionLimits.Ends ends, WriteDeadline deadline) {
+    this.connections = connections;
+    this.ends = ends;
+    this.deadline = deadline;
+  }
+
+  /// The client has shown who it is.
+  void authenticated(Caller caller) {
+    connections.authenticated(ends, caller);
+  }
+
+  /// Has `release` run when the response is sent, or the client is gone.
+  void onClose(Runnable release) {
+    releases.add(release);
+  }
+
+  /// The body of the response, written in slices that each have a deadline.
+  OutputStream body(OutputStream out) {
+    return new OutputStream() {
+      @Override
+      public void write(int octet) throws IOException {
+        inTime(() -> out.write(octet));
+      }
+
+      @Override
+      public void write(byte[] bytes, int from, int lengthBytes) throws IOException {
+        for (int done = 0; done < lengthBytes; done += SLICE_BYTES) {
+          int begin = from + done;
+          int sliceBytes = Math.min(SLICE_BYTES, lengthBytes - done);
+          inTime(() -> out.write(bytes, begin, sliceBytes));
+        }
+      }
+
+      @Override
+      public void flush() throws IOException {
+        inTime(out::flush);
+      }
+
+      @Override
+      public void close() throws IOException {
+        inTime(out::close);
+      }
+    };
+  }
+
+  private void inTime(WriteDeadline.Writing writing) throws IOException {
+    deadline.hold(writing, () -> connections.close(ends));
+  }
+
+  @Override
+  public void close() {
+    releases.forEach(Runnable::run);
+  }
+}

@@ -1,0 +1,13 @@
+package io.lumeo.rest;
+
+import java.time.Duration;
+
+/// How much of the server its clients can hold. The manual's page on the server lists the same.
+///
+/// @param anonymous connections on which nobody has authenticated, from all addresses together
+/// @param perAddress the same from one address
+/// @param perAccount connections of one user or token
+/// @param writeTimeout for which a client may read nothing of a response
+record HttpLimits(int anonymous, int perAddress, int perAccount, Duration writeTimeout) {
+  static final HttpLimits DEFAULT = new HttpLimits(1000, 250, 500, Duration.ofMinutes(1));
+}

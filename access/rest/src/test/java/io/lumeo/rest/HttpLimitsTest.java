@@ -1,0 +1,209 @@
+package io.lumeo.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Clients that take all they can get, and what is left for the others.
+@Timeout(300)
+class HttpLimitsTest {
+  /// More than the kernel buffers for a client that does not read.
+  private static final int LARGE_BYTES = 32 << 20;
+
+  private static final Duration NEVER = Duration.ofHours(1);
+  private static final HttpLimits PATIENT = new HttpLimits(99, 99, 99, NEVER);
+
+  @TempDir Path directory;
+  private final List<Socket> sockets = new ArrayList<>();
+  private Api api;
+
+  @AfterEach
+  void stop() throws IOException {
+    for (var socket : sockets) {
+      socket.close();
+    }
+    api.close();
+  }
+
+  @Test
+  void clientsThatReadNothingHoldNoCopyOfTheResponse() throws Exception {
+    serve(PATIENT, large().open());
+    long before = heapBytes();
+    for (int i = 0; i < 16; i++) {
+      assertThat(status(ask("GET /api/large", "none"))).isEqualTo(200);
+    }
+    assertThat(heapBytes() - before).isLessThan(8L * LARGE_BYTES);
+  }
+
+  @Test
+  void anAddressOverItsLimitLosesItsOwnOldestConnection() throws Exception {
+    serve(new HttpLimits(99, 2, 99, NEVER));
+    var bystander = connect("127.0.0.2");
+    var oldest = connect("127.0.0.1");
+    connect("127.0.0.1");
+    connect("127.0.0.1");
+
+    assertThat(oldest.getInputStream().read()).isNegative();
+    assertThat(status(ask(bystander, "GET /health/live", "none"))).isEqualTo(200);
+  }
+
+  @Test
+  void anAccountOverItsLimitLosesItsOwnOldestConnection() throws Exception {
+    serve(new HttpLimits(99, 99, 2, NEVER));
+    var viewer = viewer();
+    for (int i = 0; i < 3; i++) {
+      assertThat(status(ask("GET /api/v1/volumes", viewer))).isEqualTo(200);
+    }
+    assertThat(sockets.getFirst().getInputStream().readAllBytes()).asString().endsWith("[]");
+  }
+
+  @Test
+  void anAccountLeavesOnlyAFewResponsesUnread() throws Exception {
+    var impatient = Route.of("GET", "/api/soon", "", _ -> Answer.nothing());
+    serve(PATIENT, large(), impatient.within(Duration.ofMillis(10)));
+    var viewer = viewer();
+    for (int i = 0; i < Bulkheads.READS; i++) {
+      assertThat(status(ask("GET /api/large", viewer))).isEqualTo(200);
+    }
+
+    assertThat(status(ask("GET /api/soon", viewer))).isEqualTo(429);
+    assertThat(status(ask("GET /api/large", api.token.authorization()))).isEqualTo(200);
+    var waiting = ask("GET /api/large", viewer);
+    sockets.getFirst().close();
+    assertThat(status(waiting)).isEqualTo(200);
+  }
+
+  @Test
+  void computationsHoldUpNeitherOtherAccountsNorReads() throws Exception {
+    var begun = new Semaphore(0);
+    var end = new Semaphore(0);
+    Route.Action compute =
+        _ -> {
+          begun.release();
+          end.acquireUninterruptibly();
+          assertThat(Thread.currentThread().isVirtual()).as("cannot be preempted").isFalse();
+          return Answer.nothing();
+        };
+    serve(
+        PATIENT,
+        Route.of("POST", "/api/long", "", compute).harmless().within(NEVER),
+        Route.of("POST", "/api/soon", "", compute).harmless().within(Duration.ofMillis(10)));
+    var viewer = viewer();
+    for (int i = 0; i < Bulkheads.COMPUTATIONS; i++) {
+      ask("POST /api/long", viewer);
+    }
+    ask("POST /api/long", api.token.authorization());
+    var computing = List.copyOf(sockets);
+    begun.acquire(computing.size());
+
+    assertThat(status(ask("POST /api/soon", viewer))).isEqualTo(429);
+    assertThat(status(ask("GET /api/v1/volumes", viewer))).isEqualTo(200);
+    end.release(computing.size());
+    for (var socket : computing) {
+      assertThat(status(socket)).isEqualTo(204);
+    }
+  }
+
+  @Test
+  void atItsDeadlineARequestIsAnsweredAndItsWorkIsStopped() throws Exception {
+    var stopped = new CountDownLatch(1);
+    Route.Action endless =
+        call -> {
+          while (call.isAt(0, 1) || !Thread.currentThread().isInterrupted()) {
+            LockSupport.park();
+          }
+          stopped.countDown();
+          return Answer.nothing();
+        };
+    serve(PATIENT, Route.of("GET", "/api/endless", "", endless).within(Duration.ofMillis(100)));
+
+    // On a busy machine the deadline may pass before the work has begun.
+    await()
+        .atMost(Duration.ofMinutes(3))
+        .untilAsserted(() -> {
+          var response = api.own("GET", "/api/endless", "");
+          assertThat(response.statusCode()).isEqualTo(503);
+          assertThat(response.body()).contains("deadline-exceeded", "GET /api/endless");
+          assertThat(stopped.getCount()).isZero();
+        });
+  }
+
+  @Test
+  void aFileIsSentWithItsLength() throws Exception {
+    var text = "0123456789".repeat(10_000);
+    var file = Files.writeString(directory.resolve("report"), text);
+    serve(PATIENT, Route.of("GET", "/api/file", "", _ -> Answer.file("text/plain", file)));
+
+    assertThat(api.own("GET", "/api/file", "").body()).isEqualTo(text);
+    assertThat(api.own("HEAD", "/api/file", "").headers().firstValue("Content-Length"))
+        .hasValue("100000");
+  }
+
+  private void serve(HttpLimits limits, Route... routes) throws IOException {
+    api =
+        new Api(
+            directory,
+            UnaryOperator.identity(),
+            http -> http.limits(limits).resources(() -> List.of(routes)));
+  }
+
+  private static Route large() {
+    var shared = Answer.of(200, "text/plain", new byte[LARGE_BYTES]);
+    return Route.of("GET", "/api/large", "", _ -> shared);
+  }
+
+  private String viewer() throws Exception {
+    var made = api.own("POST", "/api/v1/tokens", "{\"name\":\"eve\",\"role\":\"viewer\"}");
+    return "Bearer " + Api.json(made).get("secret");
+  }
+
+  private Socket connect(String from) throws IOException {
+    var socket = new Socket();
+    sockets.add(socket);
+    socket.setSoTimeout(180_000);
+    socket.bind(new InetSocketAddress(InetAddress.ofLiteral(from), 0));
+    socket.connect(api.server.address());
+    return socket;
+  }
+
+  private Socket ask(String line, String authorization) throws IOException {
+    return ask(connect("127.0.0.1"), line, authorization);
+  }
+
+  private static Socket ask(Socket socket, String line, String authorization) throws IOException {
+    var request =
+        "%s HTTP/1.1\r\nHost: localhost\r\nAuthorization: %s\r\n\r\n"
+            .formatted(line, authorization);
+    socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+    return socket;
+  }
+
+  private static int status(Socket socket) throws IOException {
+    socket.getInputStream().skipNBytes("HTTP/1.1 ".length());
+    return Integer.parseInt(
+        new String(socket.getInputStream().readNBytes(3), StandardCharsets.US_ASCII));
+  }
+
+  private static long heapBytes() {
+    System.gc();
+    return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
+  }
+}
