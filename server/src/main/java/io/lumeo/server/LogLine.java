@@ -5,6 +5,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
+import io.lumeo.storage.UrlCredentials;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Locale;
@@ -66,7 +67,8 @@ public final class LogLine extends EncoderBase<ILoggingEvent> {
     return message == null ? thrown.getClassName() : thrown.getClassName() + ": " + message;
   }
 
-  private static void field(StringBuilder line, String name, String value) {
+  private static void field(StringBuilder line, String name, String said) {
+    var value = UrlCredentials.masked(said);
     line.append(",\"").append(name).append("\":\"");
     var special = SPECIAL.matcher(value);
     int done = 0;

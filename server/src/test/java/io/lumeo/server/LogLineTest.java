@@ -81,4 +81,10 @@ class LogLineTest {
     assertThat(fields(record).get("message")).isEqualTo(message.toString());
     assertThat(line(record)).doesNotContainPattern("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}&&[^\n]]");
   }
+
+  @Test
+  void thePasswordOfAUrlIsNotLogged() throws IOException {
+    var record = record(Level.WARN, "https://ann:hunter2@db does not answer");
+    assertThat(fields(record).get("message")).isEqualTo("https://ann:***@db does not answer");
+  }
 }

@@ -1,6 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.storage.UrlCredentials;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -52,6 +53,13 @@ public record Console(
     }
   }
 
+  /// Tells of a failure or a warning: on one line, and without the credentials of URLs.
+  public void warn(String message) {
+    out.flush();
+    err.println("lumeo: " + Printer.oneLine(UrlCredentials.masked(message)));
+    err.flush();
+  }
+
   /// Whether a person sits there.
   public boolean interactive() {
     return terminal.getAsBoolean();
@@ -59,7 +67,7 @@ public record Console(
 
   /// Asks; only yes is yes.
   boolean confirm(String question) throws IOException {
-    err.print(question + " [y/N] ");
+    err.print(Printer.oneLine(question) + " [y/N] ");
     err.flush();
     @Nullable String answer = in.readLine();
     return answer != null && answer.strip().matches("(?i)y(es)?");

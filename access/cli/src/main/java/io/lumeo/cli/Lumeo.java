@@ -4,9 +4,12 @@ import io.lumeo.block.StorageException;
 import io.lumeo.rest.Records;
 import io.lumeo.storage.Slips;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.UrlCredentials;
 import io.lumeo.thin.DiscardMode;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
@@ -223,9 +226,9 @@ public final class Lumeo {
         return ExitCode.USAGE.code();
       }
       var command = e.getCommandLine().getCommandSpec().qualifiedName(" ");
-      tell(misuse(e, arguments) + "; see '" + command + " --help'");
+      console.warn(misuse(e, arguments) + "; see '" + command + " --help'");
       if (debug) {
-        e.printStackTrace(console.err());
+        trace(e);
       }
       return ExitCode.USAGE.code();
     };
@@ -305,20 +308,21 @@ public final class Lumeo {
   private IExecutionExceptionHandler failed() {
     return (Exception e, CommandLine _, ParseResult _) -> {
       if (e instanceof Declined declined) {
-        tell(String.valueOf(declined.getMessage()));
+        console.warn(String.valueOf(declined.getMessage()));
         return ExitCode.UNEXPECTED.code();
       }
-      tell(explain(e));
+      console.warn(explain(e));
       if (debug) {
-        e.printStackTrace(console.err());
+        trace(e);
       }
       return ExitCode.of(e).code();
     };
   }
 
-  private void tell(String message) {
-    console.out().flush();
-    console.err().println("lumeo: " + Printer.plain(message));
+  private void trace(Exception failure) {
+    var trace = new StringWriter();
+    failure.printStackTrace(new PrintWriter(trace));
+    console.err().print(Printer.plain(UrlCredentials.masked(trace.toString())));
     console.err().flush();
   }
 

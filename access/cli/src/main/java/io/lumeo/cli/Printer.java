@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Prints results as tables for people, as JSON, YAML or CSV for programs. The fields of the latter
@@ -18,8 +19,9 @@ public final class Printer {
   /// What the documents for programs are: within it fields are added and none is changed.
   static final String API_VERSION = "lumeo/v1";
 
-  /// Control characters, those of eight bits too, and those that turn the direction of writing.
-  private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Cf}&&[^\n]]");
+  /// Control characters, those of eight bits too, those that turn the direction of writing, and
+  /// Unicode's own line breaks.
+  private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}&&[^\n\t]]");
 
   private final PrintWriter out;
   private final OutputFormat format;
@@ -68,8 +70,9 @@ public final class Printer {
     for (var item : items) {
       rows.add(columns.stream().map(column -> cell(column.value().apply(item))).toList());
     }
+    var widths = widths(rows);
     for (var row : rows) {
-      out.println(line(row, columns, widths(rows)));
+      out.println(line(row, columns, widths));
     }
     out.flush();
   }
@@ -95,7 +98,7 @@ public final class Printer {
   }
 
   private static String cell(@Nullable Object value) {
-    return value == null || value.equals("") ? "-" : plain(value.toString());
+    return value == null || value.equals("") ? "-" : oneLine(value.toString());
   }
 
   /// One thing: a line for every field, sizes with their unit.
@@ -131,8 +134,8 @@ public final class Printer {
       case List<?> items ->
           items.isEmpty()
               ? "-"
-              : plain(String.join(", ", items.stream().map(Object::toString).toList()));
-      default -> plain(value.toString());
+              : oneLine(String.join(", ", items.stream().map(Object::toString).toList()));
+      default -> oneLine(value.toString());
     };
   }
 
@@ -167,17 +170,27 @@ public final class Printer {
 
   /// A line for people.
   public void line(String text) {
-    out.println(plain(text));
+    out.println(oneLine(text));
   }
 
-  /// Without characters that a terminal would obey: names and messages come from hosts.
-  static String plain(String text) {
-    return CONTROL.matcher(text).replaceAll("?");
+  /// Without characters that a terminal would obey: names and messages come from hosts. Line feeds
+  /// and tabs stay.
+  public static String plain(String text) {
+    return CONTROL.matcher(text.replace("\r\n", "\n")).replaceAll("?");
   }
 
   /// The same on one line.
   public static String oneLine(String text) {
-    return plain(text).replace('\n', '?');
+    return plain(text).replace('\n', '?').replace('\t', '?');
+  }
+
+  /// JSON or YAML of the same meaning, in which such characters are escaped. Both have them only
+  /// within quotes.
+  private static String escaped(String document) {
+    return CONTROL
+        .matcher(document)
+        .replaceAll(found ->
+            found.group().chars().mapToObj("\\\\u%04x"::formatted).collect(Collectors.joining()));
   }
 
   private boolean structured(Object value) {
@@ -186,9 +199,9 @@ public final class Printer {
       case TABLE, WIDE -> {
         return false;
       }
-      case JSON -> out.println(Json.pretty(versioned(tree)));
-      case YAML -> out.println(Yaml.write(versioned(tree)));
-      case CSV -> out.print(Csv.write(tree));
+      case JSON -> out.println(escaped(Json.pretty(versioned(tree))));
+      case YAML -> out.println(escaped(Yaml.write(versioned(tree))));
+      case CSV -> out.print(plain(Csv.write(tree)));
     }
     out.flush();
     return true;

@@ -14,7 +14,7 @@ final class ProgressBar implements Progress, AutoCloseable {
 
   ProgressBar(PrintWriter out, String label, boolean shown) {
     this.out = out;
-    this.label = label;
+    this.label = Printer.oneLine(label);
     this.shown = shown;
   }
 

@@ -2,9 +2,18 @@ package io.lumeo.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.rest.Json;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class PrinterTest {
   /// Each clears the screen, if a terminal is given it: with an escape, and in one character.
@@ -26,5 +35,51 @@ class PrinterTest {
         CommandLineFixture.run(null, new String[] {"pool", "list", "--dir", "" + strange});
     assertThat(outcome.err()).contains("x?[2J").doesNotContain("\u001b");
     assertThat(outcome.exitCode()).isEqualTo(ExitCode.NOT_FOUND.code());
+  }
+
+  /// What somebody typed as a name to log in with.
+  public record Attempt(String name, List<String> groups) {}
+
+  private static final String HOSTILE =
+      "eve\n7  root  done\r" + CLEAR + CLEAR_IN_EIGHT_BITS + "\u007f\u202e\u2028";
+
+  @ParameterizedTest
+  @EnumSource(OutputFormat.class)
+  void noFormatPrintsWhatATerminalWouldObey(OutputFormat format) {
+    assertThat(printed(format, HOSTILE)).doesNotContainPattern("[\\p{Cc}\\p{Cf}\\p{Zl}&&[^\n]]");
+  }
+
+  /// CSV has line breaks within quotes, as its RFC says.
+  @ParameterizedTest
+  @EnumSource(value = OutputFormat.class, mode = EnumSource.Mode.EXCLUDE, names = "CSV")
+  void noValueForgesALine(OutputFormat format) {
+    assertThat(printed(format, HOSTILE).lines())
+        .hasSameSizeAs(printed(format, "eve").lines().toList());
+  }
+
+  @Test
+  void programsReadFromJsonWhatWasThere() throws IOException {
+    var text = new StringWriter();
+    new Printer(new PrintWriter(text), OutputFormat.JSON).show(new Attempt(HOSTILE, List.of()));
+    var tree = (Map<?, ?>) Json.read(text.toString().getBytes(StandardCharsets.UTF_8));
+    assertThat(tree.get("name")).isEqualTo(HOSTILE);
+  }
+
+  @Test
+  void neitherAFailureNorItsTraceRepeatsAPassword() {
+    var words = new String[] {"pool", "list", "--debug", "https://ann:hunter2@db" + CLEAR};
+    assertThat(CommandLineFixture.run(null, words).err())
+        .contains("https://ann:***@db", "\tat ")
+        .doesNotContain("hunter2", CLEAR);
+  }
+
+  private static String printed(OutputFormat format, String name) {
+    var text = new StringWriter();
+    var printer = new Printer(new PrintWriter(text), format);
+    var attempt = new Attempt(name, List.of(name));
+    printer.list(List.of(attempt), List.of(Printer.Column.text("NAME", Attempt::name)));
+    printer.show(attempt);
+    printer.line(name);
+    return text.toString();
   }
 }

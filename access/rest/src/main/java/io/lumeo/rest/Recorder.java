@@ -4,8 +4,10 @@ import io.lumeo.block.StorageException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.text.ParseException;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import jdk.jfr.Configuration;
@@ -13,6 +15,7 @@ import jdk.jfr.FlightRecorder;
 import jdk.jfr.FlightRecorderListener;
 import jdk.jfr.Recording;
 import jdk.jfr.RecordingState;
+import jdk.jfr.consumer.RecordingFile;
 
 /// Records what the Java process does, with the JDK's flight recorder, one recording at a time.
 final class Recorder {
@@ -20,6 +23,27 @@ final class Recorder {
 
   private static final String DEFAULT_SECONDS = "30";
   private static final int MOST_SECONDS = 300;
+
+  /// Events that hold environments, command lines, properties or the messages of exceptions.
+  /// Secrets are in all of these, and recordings are handed to others.
+  private static final Set<String> CONFIDENTIAL =
+      Set.of(
+          "jdk.InitialEnvironmentVariable",
+          "jdk.InitialSecurityProperty",
+          "jdk.InitialSystemProperty",
+          "jdk.JVMInformation",
+          "jdk.JavaAgent",
+          "jdk.JavaErrorThrow",
+          "jdk.JavaExceptionThrow",
+          "jdk.NativeAgent",
+          "jdk.ProcessStart",
+          "jdk.SecurityPropertyModification",
+          "jdk.StringFlag",
+          "jdk.StringFlagChanged",
+          "jdk.SystemProcess");
+
+  /// It is sent from memory; of a larger one the beginning is dropped.
+  private static final long MOST_BYTES = 16 << 20;
 
   private final Semaphore turn = new Semaphore(1);
 
@@ -59,11 +83,13 @@ final class Recorder {
               }
             }
           });
+      CONFIDENTIAL.forEach(recording::disable);
+      recording.setMaxSize(MOST_BYTES);
       recording.setDuration(duration);
       recording.start();
       over.await();
       recording.dump(file);
-      return Files.readAllBytes(file);
+      return scrubbed(file);
     } catch (ParseException e) {
       throw new IOException("the JDK's settings for recordings cannot be read", e);
     } catch (InterruptedException e) {
@@ -71,6 +97,17 @@ final class Recorder {
       throw new InterruptedIOException("the recording was interrupted");
     } finally {
       Files.delete(file);
+    }
+  }
+
+  /// A recording also gets the events that any other recording of the process has enabled.
+  private static byte[] scrubbed(Path file) throws IOException {
+    var clean = Files.createTempFile("lumeo", ".jfr");
+    try (var events = new RecordingFile(file)) {
+      events.write(clean, event -> !CONFIDENTIAL.contains(event.getEventType().getName()));
+      return Files.readAllBytes(clean);
+    } finally {
+      Files.delete(clean);
     }
   }
 }

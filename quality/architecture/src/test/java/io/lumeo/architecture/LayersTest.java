@@ -123,6 +123,7 @@ class LayersTest {
                       "cli",
                       "cli.lvm",
                       "cli.operations",
+                      "storage",
                       "agent",
                       "agent.watch",
                       "configuration",

@@ -2,6 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.configuration.AutoscalerImport;
 import io.lumeo.configuration.Configuration;
@@ -95,7 +96,9 @@ final class ConfigurationCommands {
   public record Text(String text) {}
 
   private void print(ConfigurationOptions options, String text) {
-    session.printer(options).document(new Text(text), () -> session.console().out().print(text));
+    session
+        .printer(options)
+        .document(new Text(text), () -> session.console().out().print(Printer.plain(text)));
   }
 
   @Command(name = "schema", description = "Prints the JSON Schema of the configuration.")
@@ -230,7 +233,7 @@ final class ConfigurationCommands {
       throws IOException {
     var source = new SourceText(String.valueOf(file.getFileName()), Files.readString(file));
     var imported = AutoscalerImport.convert(source);
-    session.console().out().print(imported.yaml());
+    session.console().out().print(Printer.plain(imported.yaml()));
     session.console().out().flush();
     if (!imported.mistakes().isEmpty()) {
       throw new StorageException.InvalidArgument(

@@ -57,8 +57,7 @@ final class RetentionCommands {
       warnings.addAll(explained.warnings());
     }
     session.printer(options).list(lines, COLUMNS);
-    warnings.forEach(warning -> session.console().err().println("lumeo: " + warning));
-    session.console().err().flush();
+    warnings.forEach(session.console()::warn);
   }
 
   private static List<PolicyTerms> policies(Configuration configuration, @Nullable String id)

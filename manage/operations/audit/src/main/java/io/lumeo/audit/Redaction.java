@@ -1,5 +1,6 @@
 package io.lumeo.audit;
 
+import io.lumeo.storage.UrlCredentials;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.function.Supplier;
@@ -15,7 +16,8 @@ public interface Redaction {
     return text -> text;
   }
 
-  /// Puts `***` in the place of each secret that `secrets` knows of at that moment.
+  /// Puts `***` in the place of each secret that `secrets` knows of at that moment, and of the
+  /// credentials of any URL.
   static Redaction of(Supplier<? extends Collection<String>> secrets) {
     return text -> {
       var redacted = text;
@@ -27,7 +29,7 @@ public interface Redaction {
               .toList()) {
         redacted = redacted.replace(secret, "***");
       }
-      return redacted;
+      return UrlCredentials.masked(redacted);
     };
   }
 }

@@ -226,6 +226,7 @@ class AuditLogTest {
       assertThat(journal.log().find(AuditQuery.latest(1)).toString()).doesNotContain("hunter2");
     }
     assertThat(Redaction.of(() -> List.of("ab", "abc", "")).redact("abc ab")).isEqualTo("*** ***");
+    assertThat(Redaction.of(List::of).redact("https://a:b@c")).isEqualTo("https://a:***@c");
     assertThat(Redaction.none().redact("abc")).isEqualTo("abc");
   }
 

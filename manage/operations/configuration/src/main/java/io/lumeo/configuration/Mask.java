@@ -1,5 +1,6 @@
 package io.lumeo.configuration;
 
+import io.lumeo.storage.UrlCredentials;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -25,7 +26,7 @@ final class Mask {
   private Mask() {}
 
   static String text(SourceText source) {
-    var masked = maskKnown(source);
+    var masked = UrlCredentials.masked(maskKnown(source));
     masked = NAMED.matcher(masked).replaceAll("$1" + MASKED);
     return USER_IN_ADDRESS.matcher(masked).replaceAll("$1" + MASKED + "@");
   }

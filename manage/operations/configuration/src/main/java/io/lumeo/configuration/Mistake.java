@@ -1,5 +1,7 @@
 package io.lumeo.configuration;
 
+import io.lumeo.storage.UrlCredentials;
+
 /// Something in a configuration that is not right.
 ///
 /// @param line from 1
@@ -8,6 +10,10 @@ package io.lumeo.configuration;
 /// @param message what is wrong and what to write instead, on one line, without any secret
 public record Mistake(String file, int line, int column, String path, String message)
     implements Comparable<Mistake> {
+
+  public Mistake {
+    message = UrlCredentials.masked(message);
+  }
 
   /// By file, then as one reads.
   @Override

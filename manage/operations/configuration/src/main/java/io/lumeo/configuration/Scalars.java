@@ -386,7 +386,9 @@ final class Scalars {
     try {
       return CronSchedule.parse(text).toString();
     } catch (CronSyntaxException e) {
-      throw new WrongValue("is no schedule: " + e.problem(), e.column() - 1);
+      // The problem quotes a part of the text, and that of an address may be its password.
+      var problem = Words.mayHoldSecret(text) ? "it looks like an address" : e.problem();
+      throw new WrongValue("is no schedule: " + problem, e.column() - 1);
     }
   }
 

@@ -20,8 +20,10 @@ final class Words {
                 : "; there are: " + String.join(", ", known));
   }
 
-  /// On one line, not too long, without anything a terminal would obey.
-  static String shown(String text) {
+  /// On one line, not too long, without anything a terminal would obey, and without the secrets of
+  /// an address.
+  static String shown(String written) {
+    var text = withoutSecrets(written);
     var shown = new StringBuilder();
     text.codePoints()
         .limit(SHOWN_CHARACTERS)
@@ -38,5 +40,23 @@ final class Words {
     return text.codePointCount(0, text.length()) > SHOWN_CHARACTERS
         ? shown.append('…').toString()
         : shown.toString();
+  }
+
+  /// Whether [#shown] hides a part of it.
+  static boolean mayHoldSecret(String text) {
+    return !withoutSecrets(text).equals(text);
+  }
+
+  /// Of an address only scheme and host: a webhook's secret is its path. What is shown is wrong or
+  /// misplaced, so no parser can be asked where its password ends.
+  private static String withoutSecrets(String text) {
+    int scheme = text.indexOf("://");
+    int at = text.lastIndexOf('@');
+    if (scheme < 0) {
+      return at > 0 && text.lastIndexOf(':', at) >= 0 ? "***" + text.substring(at) : text;
+    }
+    int authority = scheme + "://".length();
+    var rest = at < authority ? text.substring(authority) : "***" + text.substring(at);
+    return text.substring(0, authority) + rest.replaceFirst("(?s)([/?#]).+", "$1***");
   }
 }

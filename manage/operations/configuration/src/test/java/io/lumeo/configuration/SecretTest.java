@@ -11,8 +11,11 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SecretTest {
   private static final String HIDDEN = "hunter2";
@@ -145,5 +148,25 @@ class SecretTest {
             -  - {name: a, kind: webhook, url: ***}
             +  - {name: a, kind: webhook, url: ***}
             """);
+  }
+
+  /// Each value of the example in turn is replaced by an address with a secret in it.
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "https://ann:hunter2@example.com/",
+        "https://ann:a b/hunter2@example.com/",
+        "ann:hunter2@example.com",
+        "htps://example.com/hooks/hunter2"
+      })
+  void noMistakeRepeatsTheSecretOfAnAddress(String address) throws IOException {
+    var example = Sample.example().replaceAll("(?m)(^| +)#.*$", "");
+    var values = Pattern.compile("(?m)(?<=\\w: ).+$").matcher(example).results().toList();
+    assertThat(values).hasSizeGreaterThan(50);
+    for (var value : values) {
+      var yaml =
+          new StringBuilder(example).replace(value.start(), value.end(), '"' + address + '"');
+      assertThat(Sample.mistakes(yaml.toString())).noneMatch(line -> line.contains(HIDDEN));
+    }
   }
 }
