@@ -58,14 +58,14 @@
     <!-- Libraries -->
     <jspecify.version>1.0.1</jspecify.version>
     <picocli.version>4.7.7</picocli.version>
-    <jackson.version>3.2.4</jackson.version>
+    <jackson.version>3.3.0</jackson.version>
     <helidon.version>4.5.0</helidon.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.8</logback.version>
-    <prometheus-metrics.version>1.6.1</prometheus-metrics.version>
+    <prometheus-metrics.version>1.10.0</prometheus-metrics.version>
     <sqlite-jdbc.version>3.54.1.0</sqlite-jdbc.version>
-    <postgresql.version>42.7.13</postgresql.version>
+    <postgresql.version>42.7.15</postgresql.version>
     <jdbi.version>3.55.0</jdbi.version>
     <angus-mail.version>2.0.5</angus-mail.version>
     <password4j.version>1.8.4</password4j.version>

@@ -132,6 +132,18 @@
             </configuration>
           </execution>
           <execution>
+            <id>class-path</id>
+            <phase>package</phase>
+            <goals>
+              <goal>build-classpath</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <outputProperty>lumeo.libraries</outputProperty>
+              <outputFile>${project.build.directory}/libraries.txt</outputFile>
+            </configuration>
+          </execution>
+          <execution>
             <!-- Taken out of its jar once, and not at every start. -->
             <id>sqlite</id>
             <phase>package</phase>
@@ -142,6 +154,27 @@
               <includeArtifactIds>sqlite-jdbc</includeArtifactIds>
               <includes>org/sqlite/native/Linux/x86_64/*,org/sqlite/native/Linux/aarch64/*</includes>
               <outputDirectory>${project.build.directory}/lumeo/native</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <version>${exec-maven-plugin.version}</version>
+        <executions>
+          <execution>
+            <id>prune-lib</id>
+            <phase>package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>${project.basedir}/prune-lib</executable>
+              <arguments>
+                <argument>${project.build.directory}/lumeo</argument>
+                <argument>${lumeo.libraries}:lib/${project.build.finalName}.jar</argument>
+              </arguments>
             </configuration>
           </execution>
         </executions>

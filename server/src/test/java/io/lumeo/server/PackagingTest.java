@@ -80,4 +80,25 @@ class PackagingTest {
         .contains("lumeo agent --config /etc/lumeo/lumeo.yaml")
         .contains("ExecReload=/bin/kill -HUP $MAINPID");
   }
+
+  @Test
+  void aBuildLeavesNoJarOfAnEarlierOne() throws IOException, InterruptedException {
+    var lib = Files.createDirectory(folder.resolve("lib"));
+    var current = Files.createFile(lib.resolve("json-core-2.jar"));
+    var cache = Files.createFile(folder.resolve("server.aot"));
+    prune("repository/json-core-2.jar");
+    assertThat(cache).exists();
+
+    Files.createFile(lib.resolve("json-core-1.jar"));
+    Files.createFile(lib.resolve("core-2.jar"));
+    prune("repository/json-core-2.jar:repository/other.jar");
+    assertThat(lib.toFile().listFiles()).containsExactly(current.toFile());
+    assertThat(cache).doesNotExist();
+  }
+
+  private void prune(String classPath) throws IOException, InterruptedException {
+    var script = Path.of(System.getProperty("lumeo.root"), "server/prune-lib");
+    var process = new ProcessBuilder(script.toString(), folder.toString(), classPath).start();
+    assertThat(process.waitFor()).isZero();
+  }
 }
