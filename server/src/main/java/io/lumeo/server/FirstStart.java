@@ -1,12 +1,12 @@
 package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedFolder;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
-import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
-import java.nio.file.Path;
+import java.nio.file.NoSuchFileException;
 import java.util.Set;
 
 /// The start that makes a pool, with its first volume. That takes a moment, in which the process
@@ -20,21 +20,23 @@ final class FirstStart {
 
   private final ServerOptions options;
   private final PoolFiles files;
-  private final Path mark;
 
   FirstStart(ServerOptions options) {
     this.options = options;
     this.files = options.files();
-    this.mark = options.directory().resolve(MARK);
   }
 
   /// Whether there is a pool to be made, or one that was begun to be.
-  boolean isDue() {
+  boolean isDue() throws IOException {
     return isBegun() || isNothingThere();
   }
 
-  private boolean isBegun() {
-    return Files.exists(mark);
+  private boolean isBegun() throws IOException {
+    try (var folder = TrustedFolder.open(options.directory())) {
+      return folder.has(MARK);
+    } catch (NoSuchFileException _) {
+      return false;
+    }
   }
 
   private boolean isNothingThere() {
@@ -48,15 +50,23 @@ final class FirstStart {
           "there is no pool in %s to be read; leave out --read-only to make one"
               .formatted(files.metadata().toAbsolutePath().getParent()));
     }
-    Files.createDirectories(options.directory());
-    begin();
-    var volumes = makeOrOpen();
+    try (var folder = TrustedFolder.make(options.directory())) {
+      folder.requireOwn();
+      return make(folder);
+    }
+  }
+
+  private Volumes make(TrustedFolder folder) throws IOException {
+    if (!folder.has(MARK)) {
+      folder.create(MARK, TrustedFolder.READABLE).close();
+    }
+    var volumes = makeOrOpen(folder);
     try {
       if (volumes.list().isEmpty()) {
         volumes.createVolume(
             options.firstVolume(), options.firstVolumeBytes(), Set.of(), null, null);
       }
-      Files.delete(mark);
+      folder.delete(MARK);
       return volumes;
     } catch (IOException | RuntimeException e) {
       volumes.close();
@@ -64,22 +74,14 @@ final class FirstStart {
     }
   }
 
-  private void begin() throws IOException {
+  private Volumes makeOrOpen(TrustedFolder folder) throws IOException {
     try {
-      Files.createFile(mark);
-    } catch (FileAlreadyExistsException _) {
-      return; // an earlier start was killed
-    }
-  }
-
-  private Volumes makeOrOpen() throws IOException {
-    try {
-      return Volumes.create(files, options.format().format(files.data()));
+      return Volumes.create(files, options.format().format(files));
     } catch (StorageException.AlreadyExists _) {
       return Volumes.open(files, null); // all of it but the volume was made
     } catch (IOException | RuntimeException e) {
       if (isNothingThere()) {
-        Files.deleteIfExists(mark);
+        folder.delete(MARK);
       }
       throw e;
     }

@@ -1,15 +1,17 @@
 package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedFolder;
+import io.lumeo.cli.operations.PoolConfiguration;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationFolder;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.HostSettings.LumeoPool;
 import io.lumeo.configuration.ReadResult;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -18,7 +20,7 @@ import java.util.stream.Stream;
 /// What looks after the pool of a folder is told by a file in that folder. The first `lumeo up`
 /// writes it; from then on it is its owner's.
 final class OwnConfiguration {
-  static final String NAME = "lumeo.yaml";
+  static final String NAME = PoolConfiguration.FILE;
 
   private final Path folder;
 
@@ -35,15 +37,26 @@ final class OwnConfiguration {
   /// or copied.
   ///
   /// @throws StorageException.InvalidArgument if it has mistakes, or is not about this folder
+  /// @throws StorageException.Denied if another user could have written it, or the state
   Configuration read() throws IOException {
-    if (Files.notExists(file()) || Files.size(file()) == 0) {
-      Server.makePrivate(folder.resolve("state"));
-      write(text());
+    try (var trusted = TrustedFolder.open(folder)) {
+      trusted.makeFolder(PoolConfiguration.STATE, "rwx------");
+      if (trusted.isShared()) {
+        trusted.makeFolder(PoolConfiguration.MORE, "rwxr-xr-x"); // or another user could, later
+      }
+      PoolConfiguration.requireOwn(trusted);
+      return read(trusted);
+    }
+  }
+
+  private Configuration read(TrustedFolder trusted) throws IOException {
+    if (!trusted.has(NAME) || trusted.check(NAME).size() == 0) {
+      write(trusted, text());
     }
     var configuration = valid();
     var pools = pools(configuration);
     if (pools.size() == 1 && !pools.contains(folder)) {
-      write(moved(Files.readString(file()), pools.getFirst()));
+      write(trusted, moved(Files.readString(file()), pools.getFirst()));
       configuration = valid();
     }
     if (!pools(configuration).contains(folder)) {
@@ -80,10 +93,8 @@ final class OwnConfiguration {
   }
 
   /// It is there whole or not at all, whatever ends this process.
-  private void write(String text) throws IOException {
-    var next = file().resolveSibling("." + NAME + ".new");
-    Files.writeString(next, text);
-    Files.move(next, file(), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+  private static void write(TrustedFolder trusted, String text) throws IOException {
+    trusted.write(NAME, text.getBytes(StandardCharsets.UTF_8), TrustedFolder.READABLE);
   }
 
   private String text() {

@@ -11,6 +11,7 @@ import io.lumeo.configuration.ListenAddress;
 import io.lumeo.configuration.ServerSettings;
 import io.lumeo.configuration.ServerSettings.ServedPool;
 import io.lumeo.nbd.SocketAddresses;
+import io.lumeo.rest.RunningServer;
 import io.lumeo.thin.PoolFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -86,7 +87,7 @@ final class ServeCommand implements Callable<Integer> {
   }
 
   private static ServerOptions options(ServedPool pool, InetSocketAddress rest) throws IOException {
-    var socket = pool.socket().orElse(pool.folder().resolve("nbd.sock"));
+    var socket = pool.socket().orElse(pool.folder().resolve(RunningServer.SOCKET));
     return new ServerOptions(
         pool.folder(),
         PoolFiles.in(pool.folder()),

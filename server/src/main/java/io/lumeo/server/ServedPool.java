@@ -1,6 +1,7 @@
 package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedFolder;
 import io.lumeo.nbd.Command;
 import io.lumeo.nbd.CommandStatistics;
 import io.lumeo.nbd.NbdServer;
@@ -27,7 +28,6 @@ import java.net.InetSocketAddress;
 import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -88,7 +88,9 @@ final class ServedPool implements Closeable {
       if (!isNew) {
         Vacancy.require(options); // who has the pool was more to the point
       }
-      Files.createDirectories(options.directory());
+      try (var folder = TrustedFolder.make(options.directory())) {
+        folder.requireOwn(); // who can choose its token or its configuration commands this process
+      }
       return new ServedPool(options, volumes, isNew);
     } catch (IOException | RuntimeException e) {
       try {

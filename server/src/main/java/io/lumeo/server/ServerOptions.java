@@ -2,6 +2,7 @@ package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.PoolFormat;
+import io.lumeo.rest.RunningServer;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
@@ -54,7 +55,7 @@ public record ServerOptions(
     this(directory, files, format, firstVolume, firstVolumeBytes, nbd, rest, false);
   }
 
-  /// The defaults, on ports that are free: for a test.
+  /// The defaults and NBD over TCP, on ports that are free: for a test.
   public static ServerOptions onFreePorts(Path directory) {
     var free = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     return new ServerOptions(
@@ -63,7 +64,7 @@ public record ServerOptions(
         new PoolFormat(),
         FIRST_VOLUME,
         FIRST_VOLUME_BYTES,
-        new NbdDoors(directory.resolve("nbd.sock"), free),
+        new NbdDoors(directory.resolve(RunningServer.SOCKET), free),
         free);
   }
 

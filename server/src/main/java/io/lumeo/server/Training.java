@@ -63,7 +63,7 @@ final class Training {
   }
 
   private void run() throws IOException, InterruptedException {
-    run(this::useAll, "up", directory.toString(), "--nbd", "0", "--rest", "0");
+    run(this::useAll, "up", directory.toString(), "--rest", "0");
     run(this::browse, "serve", "--config", configuration().toString());
     Rehearsal.in(directory).agent(Watch.factory(Version.current()));
   }
@@ -106,7 +106,7 @@ final class Training {
   }
 
   private void write() throws IOException {
-    var socket = UnixDomainSocketAddress.of(directory.resolve("nbd.sock"));
+    var socket = UnixDomainSocketAddress.of(directory.resolve(RunningServer.SOCKET));
     try (var client = NbdClient.connect(socket, "trained")) {
       var bytes = MemorySegment.ofArray(new byte[4096]);
       client.write(0, bytes);

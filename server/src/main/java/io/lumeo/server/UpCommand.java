@@ -8,6 +8,7 @@ import io.lumeo.cli.Size;
 import io.lumeo.cli.Stop;
 import io.lumeo.cli.TwoFiles;
 import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.rest.RunningServer;
 import io.lumeo.thin.PoolFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,15 +40,15 @@ final class UpCommand implements Callable<Integer> {
       names = "--nbd",
       paramLabel = "WHERE",
       description = {
-        "Where NBD is let in: none, unix (only the socket, which is the owner's), or besides the"
-            + " socket an address (default: "
+        "Where NBD is let in: none, unix (the default: only the socket, which is the owner's), or"
+            + " besides the socket an address such as "
             + ServerOptions.NBD_ADDRESS
-            + ").",
+            + ".",
         "NBD on TCP asks for no password: every user of this machine can read and write the"
             + " volumes there."
       },
-      defaultValue = ServerOptions.NBD_ADDRESS)
-  private String nbd = ServerOptions.NBD_ADDRESS;
+      defaultValue = NbdDoors.UNIX)
+  private String nbd = NbdDoors.UNIX;
 
   @Option(
       names = "--rest",
@@ -107,7 +108,7 @@ final class UpCommand implements Callable<Integer> {
         format,
         firstVolume,
         firstVolumeSize.bytes(),
-        NbdDoors.of(nbd, socket == null ? directory.resolve("nbd.sock") : socket),
+        NbdDoors.of(nbd, socket == null ? directory.resolve(RunningServer.SOCKET) : socket),
         ServerOptions.address(rest));
   }
 

@@ -1,6 +1,7 @@
 package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedFolder;
 import io.lumeo.nbd.SocketAddresses;
 import java.io.Closeable;
 import java.io.IOException;
@@ -8,7 +9,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
-import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -62,8 +63,8 @@ final class Vacancy {
     return port < 65535 ? port + 1 : port - 1;
   }
 
-  private void requireNobodyAt(@Nullable Path socket) throws StorageException {
-    if (socket != null && isAnsweredAt(socket)) {
+  private void requireNobodyAt(@Nullable Path socket) throws IOException {
+    if (socket != null && isThere(socket) && isAnsweredAt(socket)) {
       throw new StorageException.Busy(
           "the socket %s is another server's; stop that one, or choose another place, %s"
               .formatted(
@@ -74,11 +75,17 @@ final class Vacancy {
     }
   }
 
+  private static boolean isThere(Path socket) throws IOException {
+    try (var folder = TrustedFolder.around(socket)) {
+      return folder.has(String.valueOf(socket.getFileName()));
+    } catch (NoSuchFileException _) {
+      return false; // nor is its folder yet
+    }
+  }
+
   /// What a server that died has left is nobody's.
   private static boolean isAnsweredAt(Path socket) {
-    if (Files.notExists(socket)) {
-      return false;
-    }
+
     try (var _ = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
       return true;
     } catch (IOException nobody) {

@@ -103,7 +103,7 @@ final class Welcome {
             """
 
             NBD on port %d asks for no password: every user of this machine can use it. To let in
-            only those who can open the socket, start with --nbd unix.
+            only those who can open the socket, leave out --nbd.
             """
                 .formatted(address.getPort()))
         .orElse("");

@@ -2,6 +2,9 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.rest.DirectoryPool;
+import io.lumeo.rest.RunningServer;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -32,13 +35,24 @@ final class LumeoProcess implements AutoCloseable {
 
   /// Starts the server and returns when it serves.
   static LumeoProcess up(Path directory) throws Exception {
-    var words = List.of("up", directory.toString(), "--nbd", "0", "--rest", "0");
+    var words = List.of("up", directory.toString(), "--rest", "0");
     return up(command(words), directory);
+  }
+
+  /// As above, in a network namespace of its own. Needs root.
+  static LumeoProcess upInOwnNetwork(Path directory) throws Exception {
+    var command = command(List.of("up", directory.toString()));
+    command
+        .command()
+        .addAll(
+            0,
+            List.of("unshare", "--net", "sh", "-c", "busybox ifconfig lo up && exec \"$@\"", "sh"));
+    return up(command, directory);
   }
 
   /// As above, of no directory that is said, in this working directory.
   static LumeoProcess upIn(Path workingDirectory) throws Exception {
-    var command = command(List.of("up", "--nbd", "0", "--rest", "0"));
+    var command = command(List.of("up", "--rest", "0"));
     return up(in(workingDirectory, command), workingDirectory.resolve("lumeo-data"));
   }
 
@@ -125,6 +139,9 @@ final class LumeoProcess implements AutoCloseable {
     // None lives long enough for the second compiler to be of use.
     line.addAll(
         List.of("-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=10", "-XX:+UseSerialGC"));
+    // Else a JVM warns, amid its output, when one that starts beside it has locked its file in
+    // /tmp.
+    line.add("-XX:-UsePerfData");
     line.addAll(List.of("--enable-native-access=ALL-UNNAMED", "-ea"));
     line.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
     line.addAll(words);
@@ -164,6 +181,25 @@ final class LumeoProcess implements AutoCloseable {
     }
   }
 
+  /// Waits until it has answered once. Its first answer loads much code, which on a busy machine
+  /// takes longer than a command waits for a sign of life.
+  void awaitAnswer() throws Exception {
+    awaitTrue(() -> {
+      try {
+        return RunningServer.find(directory).isPresent();
+      } catch (StorageException.Busy _) {
+        return false;
+      }
+    });
+  }
+
+  /// Waits until it has noticed that its NBD clients have hung up.
+  void awaitNoClients() throws Exception {
+    try (var pool = new DirectoryPool(directory).connect()) {
+      awaitTrue(() -> pool.exports().stream().allMatch(export -> export.clients().isEmpty()));
+    }
+  }
+
   UnixDomainSocketAddress socket() {
     return UnixDomainSocketAddress.of(directory.resolve("nbd.sock"));
   }
@@ -172,8 +208,9 @@ final class LumeoProcess implements AutoCloseable {
     return process.pid();
   }
 
+  /// What it has said so far, which may end within a character.
   String log() throws IOException {
-    return Files.exists(log) ? Files.readString(log) : "";
+    return Files.exists(log) ? new String(Files.readAllBytes(log), StandardCharsets.UTF_8) : "";
   }
 
   /// Sends a signal and returns the exit code.

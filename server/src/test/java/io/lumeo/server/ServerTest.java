@@ -42,14 +42,12 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.UnixDomainSocketAddress;
-import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -534,16 +532,15 @@ class ServerTest {
     return new ServerOptions(directory, files, format, "vol0", 1 << 20, free.nbd(), free.rest());
   }
 
-  /// A file system without permissions is a failure that nobody foresaw.
   @Test
   void whatFailsUnforeseenLeavesNoDoorOpen(@TempDir Path elsewhere) throws Exception {
     var socket = elsewhere.resolve("s");
-    try (var archive =
-        FileSystems.newFileSystem(elsewhere.resolve("a.zip"), Map.of("create", "true"))) {
-      Files.writeString(archive.getPath("/token"), "whose permissions are asked for");
-      assertThatThrownBy(() -> Server.start(in(archive.getPath("/"), socket, freePort())))
-          .isInstanceOf(UnsupportedOperationException.class);
-    }
+    Operations.Opening failing =
+        _ -> {
+          throw new UnsupportedOperationException();
+        };
+    assertThatThrownBy(() -> Server.start(in(elsewhere, socket, freePort()), failing))
+        .isInstanceOf(UnsupportedOperationException.class);
     assertThat(socket).doesNotExist();
     Volumes.open(PoolFiles.in(directory), null).close();
   }

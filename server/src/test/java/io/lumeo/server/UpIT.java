@@ -3,6 +3,7 @@ package io.lumeo.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.nbd.NbdClient;
+import io.lumeo.rest.RunningServer;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
 import java.nio.file.Path;
@@ -17,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// `lumeo up` and the commands as processes.
-@Timeout(300)
+@Timeout(900)
 @Order(2)
 @Execution(ExecutionMode.CONCURRENT)
 class UpIT {
@@ -65,14 +66,18 @@ class UpIT {
     try (var up = LumeoProcess.upIn(scratch)) {
       assertThat(up.log()).contains("Made a pool of ", " in lumeo-data.\n");
       assertThat(scratch.resolve("lumeo-data/pool.meta")).exists();
+      up.awaitAnswer();
+      assertThat(RunningServer.find(scratch.resolve("lumeo-data")).orElseThrow().nbdPort())
+          .as("NBD over TCP, which nobody asked for")
+          .isNull();
       var list = LumeoProcess.runIn(scratch, "volume", "list");
-      assertThat(list.exitCode()).isZero();
+      assertThat(list.exitCode()).as(list.output()).isZero();
       assertThat(list.output()).containsPattern("vol0 +volume +0 +10 GiB");
       assertThat(up.signal("TERM")).isZero();
     }
     var classes = scratch.resolve("classes");
     var list = LumeoProcess.runIn(scratch, classes, "volume", "list");
-    assertThat(list.exitCode()).isZero();
+    assertThat(list.exitCode()).as(list.output()).isZero();
     assertThat(list.output()).as("without the server").contains("vol0");
     assertThat(classes)
         .content()
@@ -84,21 +89,24 @@ class UpIT {
   @Test
   void theCommandsSpeakToItAndWorkWithoutItAllTheSame() throws Exception {
     try (var up = LumeoProcess.up(directory)) {
+      up.awaitAnswer();
       write(up, 1);
       ok("snapshot create vol0 before", "snapshot 'before' taken");
       write(up, 2);
       ok("volume create more 1G", "volume 'more' of 1 GiB created");
       ok("clone before copy", "'copy' is a clone of 'before'");
+      up.awaitNoClients();
       ok("snapshot rollback vol0 --to before --yes", "'vol0' is as it was at 'before'");
       assertThat(read(up, 0)).isEqualTo(1);
       ok("volume delete more --yes", "volume 'more' deleted");
       ok("volume list", "copy  clone");
-      assertThat(lumeo("pool check").exitCode()).isEqualTo(7);
-      assertThat(lumeo("pool check").output())
+      var check = lumeo("pool check");
+      assertThat(check.exitCode()).as(check.output()).isEqualTo(7);
+      assertThat(check.output())
           .isEqualTo(
               "lumeo: %s is served by process %d; stop it to check the pool%n"
                   .formatted(directory, up.pid()));
-      var second = LumeoProcess.run("up", directory.toString(), "--nbd", "0", "--rest", "0");
+      var second = LumeoProcess.run("up", directory.toString(), "--rest", "0");
       assertThat(second.exitCode()).isEqualTo(7);
       assertThat(second.output()).contains(Long.toString(up.pid())).hasLineCount(1);
       up.signal("TERM");
@@ -119,6 +127,19 @@ class UpIT {
     try (var up = LumeoProcess.up(directory)) {
       assertThat(read(up, 0)).isEqualTo(9);
     }
+  }
+
+  @Test
+  void aServerInAnotherNetworkNamespaceIsNamedAsSuch() throws Exception {
+    try (var up = LumeoProcess.upInOwnNetwork(directory)) {
+      assertThat(lumeo("volume list"))
+          .isEqualTo(
+              new LumeoProcess.Outcome(
+                  7,
+                  "lumeo: the server of %s runs in another network namespace and cannot be reached from here; run this command there, after 'nsenter --net --target %d'%n"
+                      .formatted(directory, up.pid())));
+    }
+    assertThat(RunningServer.find(directory)).as("once it was killed").isEmpty();
   }
 
   private static void write(LumeoProcess up, int value) throws Exception {

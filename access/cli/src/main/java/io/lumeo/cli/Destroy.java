@@ -2,7 +2,7 @@ package io.lumeo.cli;
 
 import picocli.CommandLine.Option;
 
-/// The options of a command that destroys something.
+/// The options of a command that destroys something, or asks first for another reason.
 class Destroy extends Change {
   @Option(
       names = {"-y", "--yes"},

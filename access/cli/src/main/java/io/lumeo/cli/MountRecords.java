@@ -1,6 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedFolder;
 import io.lumeo.rest.Json;
 import io.lumeo.rest.Records;
 import io.lumeo.thin.Volumes;
@@ -19,6 +20,8 @@ import java.util.Optional;
 /// else. So nothing is believed that another could have written: folder and file must belong to the
 /// caller or to root, be what they seem (no links), and be writable by nobody else.
 final class MountRecords {
+  private static final String FOLDER = "mounts";
+  private static final int MAX_BYTES = 1 << 16;
   private static final String RECORD = ".json";
   private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
@@ -33,7 +36,7 @@ final class MountRecords {
   /// The records of what is mounted from the pool in `directory`.
   static MountRecords of(Path directory) throws IOException {
     var bootId = Files.readString(BOOT_ID).strip();
-    return new MountRecords(directory.toAbsolutePath().resolve("mounts"), bootId);
+    return new MountRecords(directory.toAbsolutePath().resolve(FOLDER), bootId);
   }
 
   String bootId() {
@@ -42,11 +45,12 @@ final class MountRecords {
 
   /// What was set up for the volume, if anything was.
   ///
-  /// @throws StorageException.Unsupported if another user could have written it
+  /// @throws StorageException.Denied if another user could have written it
   Optional<Mount> read(String volume) throws IOException {
     Volumes.checkName(volume);
-    try (var records = TrustedFolder.open(folder)) {
-      var mount = Records.fromTree(Json.read(records.read(volume + RECORD)), Mount.class);
+    try (var records = open()) {
+      var mount =
+          Records.fromTree(Json.read(records.read(volume + RECORD, MAX_BYTES)), Mount.class);
       return Optional.of(mount.bootId().equals(bootId) ? mount : mount.afterRestart());
     } catch (NoSuchFileException _) {
       return Optional.empty();
@@ -54,8 +58,11 @@ final class MountRecords {
   }
 
   Mount write(Mount mount) throws IOException {
-    try (var records = TrustedFolder.make(folder)) {
-      records.write(mount.volume() + RECORD, Json.write(mount));
+    try (var pool = TrustedFolder.around(folder)) {
+      pool.makeFolder(FOLDER, "rwxr-xr-x");
+    }
+    try (var records = open()) {
+      records.write(mount.volume() + RECORD, Json.write(mount), TrustedFolder.READABLE);
     }
     return mount;
   }
@@ -63,13 +70,19 @@ final class MountRecords {
   /// Forgets the volume, and what an older Lumeo has put beside its record; with the last one the
   /// folder goes too.
   void remove(String volume) throws IOException {
-    try (var records = TrustedFolder.open(folder)) {
+    try (var records = open()) {
       for (var suffix : List.of(".pid", ".log", RECORD)) {
         records.delete(volume + suffix);
       }
       Files.deleteIfExists(folder);
     } catch (DirectoryNotEmptyException | NoSuchFileException _) {
       return; // others are mounted, or nothing was
+    }
+  }
+
+  private TrustedFolder open() throws IOException {
+    try (var pool = TrustedFolder.around(folder)) {
+      return pool.openExclusive(FOLDER);
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedFolder;
 import io.lumeo.rest.RunningServer;
 import io.lumeo.storage.FileSystem;
 import java.io.IOException;
@@ -46,12 +47,16 @@ final class Mounts {
   /// What to mount, where, and what to make when it is new.
   ///
   /// @param written whether the volume holds anything, recognized or not, or shows what a file does
+  /// @param suid whether set-user-ID bits and file capabilities take effect
+  /// @param dev whether device files can be opened
   record Request(
       String name,
       Path mountPoint,
       @Nullable FileSystemType fileSystem,
       boolean readOnly,
-      boolean written) {}
+      boolean written,
+      boolean suid,
+      boolean dev) {}
 
   /// Mounts the volume, or leaves everything as it was.
   Mount mount(Request request) throws IOException {
@@ -66,7 +71,7 @@ final class Mounts {
     try {
       mount = attach(server, mount);
       var type = fileSystem(request, device(mount));
-      tools.require(MOUNT, mountCommand(mount, type));
+      tools.require(MOUNT, mountCommand(request, mount, type));
       return mount;
     } catch (IOException e) {
       undoAfter(e, request.name());
@@ -98,6 +103,13 @@ final class Mounts {
               .formatted(request.name(), mountedAt.get(), request.name()));
     }
     return server;
+  }
+
+  /// The owner of the pool's folder, if that is neither the caller nor root.
+  Optional<String> foreignOwner() throws IOException {
+    try (var folder = TrustedFolder.open(directory)) {
+      return folder.foreignOwner();
+    }
   }
 
   /// Where the volume is mounted by us now.
@@ -254,8 +266,11 @@ final class Mounts {
     return wanted.word();
   }
 
-  private static List<String> mountCommand(Mount mount, String type) {
-    var options = new ArrayList<String>();
+  private static List<String> mountCommand(Request request, Mount mount, String type) {
+    // Whoever can write the volume chooses the owner and mode of every file in it.
+    var options =
+        new ArrayList<>(
+            List.of(request.suid() ? "suid" : "nosuid", request.dev() ? "dev" : "nodev"));
     if (mount.readOnly()) {
       options.add("ro");
       // A snapshot of a mounted file system has a journal to replay, which takes writing.
@@ -269,12 +284,8 @@ final class Mounts {
       // A snapshot has its origin's UUID, and XFS mounts no UUID twice unless told to.
       options.add("nouuid");
     }
-    var command = new ArrayList<>(List.of("mount", "-t", type));
-    if (!options.isEmpty()) {
-      command.addAll(List.of("-o", String.join(",", options)));
-    }
-    command.addAll(List.of(device(mount), mount.mountPoint()));
-    return command;
+    return List.of(
+        "mount", "-t", type, "-o", String.join(",", options), device(mount), mount.mountPoint());
   }
 
   /// Unmounts the volume and takes everything down that was set up for it.

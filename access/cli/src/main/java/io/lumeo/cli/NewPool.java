@@ -68,8 +68,8 @@ final class NewPool {
     }
   }
 
-  private static FileDevice open(Path path) throws IOException {
-    var device = FileDevice.open(path, FileDevice.Access.READ_WRITE);
+  private FileDevice open(Path path) throws IOException {
+    var device = files.open(path, FileDevice.Access.READ_WRITE);
     try {
       device.lockExclusively();
       return device;
@@ -138,11 +138,11 @@ final class NewPool {
     return Math.max(sizeBytes(files.data()), format.dataBytes());
   }
 
-  private static long sizeBytes(Path path) throws IOException {
+  private long sizeBytes(Path path) throws IOException {
     if (Files.notExists(path)) {
       return 0;
     }
-    try (var device = FileDevice.open(path, FileDevice.Access.READ_ONLY)) {
+    try (var device = files.open(path, FileDevice.Access.READ_ONLY)) {
       return device.sizeBytes();
     }
   }

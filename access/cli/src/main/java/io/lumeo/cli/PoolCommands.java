@@ -1,6 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedFolder;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.pools.PoolChange;
 import io.lumeo.pools.PoolView;
@@ -9,7 +10,6 @@ import io.lumeo.rest.Records;
 import io.lumeo.rest.RunningServer;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -59,7 +59,7 @@ final class PoolCommands {
       })
   int create(@Mixin Change change, @Mixin PoolFormat options) throws IOException {
     var files = change.files();
-    var format = options.format(files.data());
+    var format = options.format(files);
     var plan = new NewPool(files, format);
     plan.check();
     if (change.dryRun) {
@@ -68,7 +68,7 @@ final class PoolCommands {
           .would(plan.describe(change.toString()) + excess(format.metadataBytes()));
     }
     if (change.isDirectory()) {
-      Files.createDirectories(change.directory());
+      TrustedFolder.make(change.directory()).close();
     }
     try (var volumes = Volumes.create(files, format)) {
       var pool = new io.lumeo.pools.LocalVolumes(volumes, Serving.NOBODY).pool();

@@ -1,6 +1,8 @@
 package io.lumeo.cli;
 
+import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
@@ -58,8 +60,8 @@ public final class PoolFormat {
     return settings.isReadOnly();
   }
 
-  /// What to make at `data`.
-  public Volumes.Format format(Path data) throws IOException {
+  /// What to make in `files`.
+  public Volumes.Format format(PoolFiles files) throws IOException {
     var blockBytes = blockSize.bytes();
     if (blockBytes < LEAST_BLOCK_BYTES
         || blockBytes > MOST_BLOCK_BYTES
@@ -68,29 +70,25 @@ public final class PoolFormat {
           "a data block of %s is not possible; choose 64 KiB to 1 GiB in steps of 64 KiB"
               .formatted(blockSize));
     }
-    var dataBytes = dataBytes(data);
+    var dataBytes = dataBytes(files);
     settings.change().requirePossibleFor(dataBytes);
     return new Volumes.Format(
         blockBytes, dataBytes, metadataSize == null ? 0 : metadataSize.bytes(), options());
   }
 
-  private long dataBytes(Path data) throws IOException {
+  private long dataBytes(PoolFiles files) throws IOException {
     if (dataSize != null) {
       return dataSize.bytes();
     }
+    var data = files.data();
     if (Files.exists(data)) {
-      return existingBytes(data);
+      try (var device = files.open(data, FileDevice.Access.READ_ONLY)) {
+        return device.sizeBytes();
+      }
     }
     var free = existingParent(data).toFile().getUsableSpace();
     var generous = Math.max(LEAST_DATA_BYTES, free / 10 * 9);
     return generous - generous % blockSize.bytes();
-  }
-
-  /// The size of a file or a block device.
-  private static long existingBytes(Path data) throws IOException {
-    try (var channel = java.nio.channels.FileChannel.open(data)) {
-      return channel.size();
-    }
   }
 
   private static Path existingParent(Path path) throws IOException {

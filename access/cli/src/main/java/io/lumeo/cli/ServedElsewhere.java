@@ -34,9 +34,12 @@ final class ServedElsewhere {
   }
 
   /// What goes wrong on the way to a better answer leaves the first one.
-  private static Optional<Path> directory(Where where, StorageException.Busy answer) {
+  private static Optional<Path> directory(Where where, StorageException.Busy answer)
+      throws StorageException.Busy {
     try {
       return ServedFrom.find(where.files());
+    } catch (StorageException.Busy better) {
+      throw better; // a server has it that cannot be reached
     } catch (IOException e) {
       answer.addSuppressed(e);
       return Optional.empty();

@@ -278,10 +278,11 @@ final class VolumeCommands {
       description = {
         "Mounts the file system of a volume or snapshot that 'lumeo up' serves; for root.",
         "A volume without one gets the one named by --fs. What holds anything else is never"
-            + " formatted. Snapshots are mounted read-only."
+            + " formatted. Snapshots are mounted read-only.",
+        "It is mounted nosuid and nodev. If the pool is another user's, you are asked first."
       })
   int mount(
-      @Mixin Change change,
+      @Mixin Destroy change,
       @Parameters(paramLabel = "NAME", description = "The volume or snapshot.") String name,
       @Parameters(paramLabel = "MOUNTPOINT", description = "An existing directory.")
           Path mountPoint,
@@ -293,7 +294,16 @@ final class VolumeCommands {
       @Option(
               names = {"-r", "--read-only"},
               description = "Mount without writing.")
-          boolean readOnly)
+          boolean readOnly,
+      @Option(
+              names = "--suid",
+              description =
+                  "Honour setuid and setgid bits: whoever can write the volume can become root.")
+          boolean suid,
+      @Option(
+              names = "--dev",
+              description = "Honour device files: whoever can write the volume can open any disk.")
+          boolean dev)
       throws IOException {
     requireDirectory(change);
     var volume = session.look(change, pool -> pool.get(name));
@@ -303,11 +313,18 @@ final class VolumeCommands {
             mountPoint.toAbsolutePath(),
             fileSystem,
             readOnly || volume.isSnapshot(),
-            volume.mappedBytes() > 0 || volume.externalOrigin() != null);
+            volume.mappedBytes() > 0 || volume.externalOrigin() != null,
+            suid,
+            dev);
     var mounts = new Mounts(change.directory(), new Tools());
+    mounts.check(request);
+    var owner = mounts.foreignOwner();
     if (change.dryRun) {
-      mounts.check(request);
-      return session.printer(change).would("mount '%s' at %s".formatted(name, mountPoint));
+      var whose = owner.map(" of user %s"::formatted).orElse("");
+      return session.printer(change).would("mount '%s'%s at %s".formatted(name, whose, mountPoint));
+    }
+    if (owner.isPresent()) {
+      confirmForeign(change, name, owner.get());
     }
     var mounted = mounts.mount(request);
     session
@@ -317,6 +334,23 @@ final class VolumeCommands {
                 .formatted(name, mountPoint, name),
             mounted);
     return ExitCode.OK.code();
+  }
+
+  /// The kernel trusts what a file system says, and the owner of a pool can make it say anything.
+  private void confirmForeign(Destroy change, String name, String owner) throws IOException {
+    var warning =
+        "the pool in %s belongs to user %s, who controls what the kernel reads from '%s'"
+            .formatted(change.directory(), owner, name);
+    if (change.yes) {
+      session.console().err().printf("lumeo: %s%n", warning).flush();
+    }
+    session.requireConsent(change, warning);
+    session.look(
+        change,
+        pool -> {
+          pool.open(name).close(); // refused if its socket leads to somebody else's volumes
+          return name;
+        });
   }
 
   @Command(

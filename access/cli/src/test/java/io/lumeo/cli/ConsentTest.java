@@ -124,7 +124,9 @@ class ConsentTest {
 
   @Test
   void noCommandIsForgotten() {
-    assertThat(commands.having("--yes", "--dir")).isEqualTo(ASKING.keySet());
+    var asking = new TreeSet<>(ASKING.keySet());
+    asking.add("volume mount"); // destroys nothing, and asks only about another user's pool
+    assertThat(commands.having("--yes", "--dir")).isEqualTo(asking);
     assertThat(commands.having("--dry-run", "--dir")).isEqualTo(DRY.keySet());
     assertThat(commands.having("--dry-run")).containsAll(commands.having("--yes", "--dir"));
   }

@@ -11,12 +11,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.nio.file.attribute.UserPrincipal;
-import java.util.HashSet;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,9 +38,8 @@ class MountRecordsTest {
 
   private void assertNotBelieved(String volume, Path path, String reason) {
     assertThatThrownBy(() -> records.read(volume))
-        .isInstanceOf(StorageException.Unsupported.class)
-        .hasMessageStartingWith(
-            path + " " + reason + ", so what it says of mounts is not believed");
+        .isInstanceOf(StorageException.Denied.class)
+        .hasMessageStartingWith(path + " " + reason + ", so it is not trusted");
   }
 
   @Test
@@ -73,7 +68,7 @@ class MountRecordsTest {
     permit(file, "rw-r--r--");
     permit(folder, "rwxrwxrwx");
     assertNotBelieved("v", folder, "can be written by others");
-    assertThatThrownBy(() -> write("w")).isInstanceOf(StorageException.Unsupported.class);
+    assertThatThrownBy(() -> write("w")).isInstanceOf(StorageException.Denied.class);
     permit(folder, "rwxr-xr-x");
     assertThat(records.read("v")).isPresent();
 
@@ -83,33 +78,13 @@ class MountRecordsTest {
   }
 
   @Test
-  void onlyTheCallersOwnFilesAndRootsAreBelieved() throws Exception {
-    var caller = TrustedFolder.user("12321");
-    var root = TrustedFolder.user("0");
-    var stranger = TrustedFolder.user("12322");
-    assertThat(distrust(caller, caller, false, false)).isNull();
-    assertThat(distrust(root, caller, false, false)).isNull();
-    assertThat(distrust(caller, root, false, false)).isEqualTo("belongs to user 12321");
-    assertThat(distrust(stranger, caller, false, false)).isEqualTo("belongs to user 12322");
-    assertThat(distrust(caller, caller, false, true)).isEqualTo("can be written by others");
-    assertThat(distrust(caller, caller, true, false)).isEqualTo("is a link");
-  }
-
-  private static @Nullable String distrust(
-      UserPrincipal owner, UserPrincipal caller, boolean link, boolean othersWrite)
-      throws IOException {
-    var trusted = new HashSet<>(List.of(caller, TrustedFolder.user("0")));
-    return TrustedFolder.distrust(owner, trusted, link, othersWrite);
-  }
-
-  @Test
   void aLinkInThePlaceOfTheFolderIsNotFollowed(@TempDir Path elsewhere) throws Exception {
     var folder = directory.resolve("mounts");
     Files.createSymbolicLink(folder, elsewhere);
 
     assertNotBelieved("v", folder, "is a link");
-    assertThatThrownBy(() -> write("v")).isInstanceOf(StorageException.Unsupported.class);
-    assertThatThrownBy(() -> records.remove("v")).isInstanceOf(StorageException.Unsupported.class);
+    assertThatThrownBy(() -> write("v")).isInstanceOf(StorageException.Denied.class);
+    assertThatThrownBy(() -> records.remove("v")).isInstanceOf(StorageException.Denied.class);
     assertThat(elsewhere).isEmptyDirectory();
   }
 

@@ -16,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -88,13 +89,24 @@ class SilentServerTest {
     });
   }
 
-  private static void readRequest(Socket asked) throws IOException {
+  private void prove(Socket asked) throws IOException {
+    var challenge = readRequest(asked).getLast().replace(Token.CHALLENGE + ": ", "");
+    var proof =
+        Token.read(directory)
+            .proof(challenge, asked.getRemoteSocketAddress(), asked.getLocalSocketAddress());
+    asked
+        .getOutputStream()
+        .write(
+            "HTTP/1.1 200 OK\r\n%s: %s\r\n\r\n"
+                .formatted(Token.PROOF, proof)
+                .getBytes(StandardCharsets.US_ASCII));
+  }
+
+  private static List<String> readRequest(Socket asked) throws IOException {
     var in =
         new BufferedReader(
             new InputStreamReader(asked.getInputStream(), StandardCharsets.US_ASCII));
-    while (!in.readLine().isEmpty()) {
-      assertThat(asked.isConnected()).isTrue();
-    }
+    return in.lines().takeWhile(line -> !line.isEmpty()).toList();
   }
 
   private static void answer(OutputStream out, String body) throws IOException {
@@ -160,6 +172,7 @@ class SilentServerTest {
               tell(asked);
             }
             try (var asked = listening.accept()) {
+              prove(asked);
               readRequest(asked);
               answer(asked.getOutputStream(), "<html>");
             }

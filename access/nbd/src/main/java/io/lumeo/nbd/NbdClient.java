@@ -14,11 +14,14 @@ import java.net.SocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
+import java.nio.file.attribute.UserPrincipal;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 
 /// A block device at the other end of an NBD connection.
@@ -93,6 +96,13 @@ public final class NbdClient implements BlockDevice {
       channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
     }
     return channel;
+  }
+
+  /// The user that the server runs as, which the kernel tells of a Unix socket; empty over TCP.
+  public Optional<UserPrincipal> serverUser() throws IOException {
+    return address instanceof InetSocketAddress
+        ? Optional.empty()
+        : Optional.of(channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user());
   }
 
   /// The size when the connection was made.

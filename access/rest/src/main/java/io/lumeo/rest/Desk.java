@@ -24,8 +24,10 @@ import org.slf4j.MDC;
 /// Takes requests from the web server to the [Reception], and sends what comes back.
 final class Desk {
   private static final HeaderName FORWARDED_FOR = HeaderNames.create(Proxies.FORWARDED_FOR);
+  private static final HeaderName CHALLENGE = HeaderNames.create(Token.CHALLENGE);
   private static final Logger LOG = System.getLogger(Desk.class.getName());
 
+  private final Token token;
   private final Reception reception;
   private final SlowRequests slow;
   private final Proxies proxies;
@@ -34,11 +36,13 @@ final class Desk {
   private final AtomicLong count = new AtomicLong();
 
   Desk(
+      Token token,
       Reception reception,
       SlowRequests slow,
       Proxies proxies,
       ConnectionLimits connections,
       WriteDeadline deadline) {
+    this.token = token;
     this.reception = reception;
     this.slow = slow;
     this.proxies = proxies;
@@ -66,6 +70,7 @@ final class Desk {
   private void answer(
       long number, ServerRequest received, ServerResponse response, Exchange exchange) {
     long begun = System.nanoTime();
+    prove(received, response);
     var request = request(received, exchange);
     var lines = new ProgressLines(() -> exchange.body(begin(response)));
     var answer = reception.answer(request, isWatched(request) ? lines : Progress.NONE);
@@ -83,6 +88,16 @@ final class Desk {
       // The web server says so, and then waits for the next request all the same.
       throw new CloseConnectionException("this was the last answer");
     }
+  }
+
+  /// Answers a client that wants to know who this is before it shows the token.
+  private void prove(ServerRequest received, ServerResponse response) {
+    received
+        .headers()
+        .first(CHALLENGE)
+        .map(challenge ->
+            token.proof(challenge, received.remotePeer().address(), received.localPeer().address()))
+        .ifPresent(proof -> response.header(Token.PROOF, proof));
   }
 
   private static boolean isWatched(Request request) {

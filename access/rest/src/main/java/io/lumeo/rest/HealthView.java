@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 /// Whether the server does its work. Open to all, so it says little.
 ///
 /// @param status `ok`, or `degraded` when the pool cannot do all it should
-/// @param instance names this run of the server; a client knows by it that it speaks to the server
-///   it meant before it shows the token
+/// @param instance names this run of the server; a client knows by it that it speaks to the run
+///   that wrote `server.json`
 /// @param mode of the pool, or null when none is served
 public record HealthView(String status, String version, String instance, @Nullable PoolMode mode) {
   static final String OK = "ok";

@@ -1,5 +1,7 @@
 package io.lumeo.rest;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.nbd.SocketAddresses;
 import io.lumeo.thin.Progress;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
@@ -20,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 /// As much of an HTTP/1.1 client as one request to our own server takes: a connection each, bodies
 /// of known length, and lines of progress. The JDK's client costs a short command a good part of
 /// its time.
+///
+/// The token is shown only to a server that has proved to know it; any other is refused with
+/// [StorageException.Denied].
 final class HttpClient {
   private static final int CONNECT_MILLIS = 2000;
   private static final int MAX_BODY_BYTES = 256 << 20;
@@ -42,8 +47,7 @@ final class HttpClient {
   Response send(String method, String path, @Nullable Object body, Patience patience)
       throws IOException {
     try (var socket = connect()) {
-      socket.getOutputStream().write(request(method, path, body, "application/json"));
-      var in = new BufferedInputStream(new PatientInput(socket, patience));
+      var in = ask(socket, request(method, path, body, "application/json"), patience);
       var head = head(in);
       return new Response(head.status(), content(head, in));
     }
@@ -58,8 +62,7 @@ final class HttpClient {
       String method, String path, @Nullable Object body, Progress progress, Patience patience)
       throws IOException {
     try (var socket = connect()) {
-      socket.getOutputStream().write(request(method, path, body, ProgressLines.MEDIA_TYPE));
-      var in = new BufferedInputStream(new PatientInput(socket, patience));
+      var in = ask(socket, request(method, path, body, ProgressLines.MEDIA_TYPE), patience);
       var head = head(in);
       return head.header("content-type").startsWith(ProgressLines.MEDIA_TYPE)
           ? lastLine(new ChunkedInput(in), progress)
@@ -81,6 +84,33 @@ final class HttpClient {
     } catch (IOException e) {
       socket.close();
       throw e;
+    }
+  }
+
+  /// Sends a request, and returns the stream of its answer.
+  private InputStream ask(Socket socket, byte[] request, Patience patience) throws IOException {
+    var in = new BufferedInputStream(new PatientInput(socket, patience));
+    if (token != null) {
+      requireProof(token, socket, in);
+    }
+    socket.getOutputStream().write(request);
+    return in;
+  }
+
+  /// Asked on every connection: anybody can take the port of a server that has just ended.
+  private void requireProof(Token secret, Socket socket, InputStream in) throws IOException {
+    var challenge = Token.random();
+    var request =
+        "HEAD /health/live HTTP/1.1\r\nHost: 127.0.0.1:%s\r\n%s: %s\r\n\r\n"
+            .formatted(address.getPort(), Token.CHALLENGE, challenge);
+    socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+    var expected =
+        secret.proof(challenge, socket.getLocalSocketAddress(), socket.getRemoteSocketAddress());
+    // A challenge is used once, so the time that comparing takes tells nothing of use.
+    if (!expected.equals(head(in).header(Token.PROOF.toLowerCase(Locale.ROOT)))) {
+      throw new StorageException.Denied(
+          "the server at %s does not prove that it knows the token, so it is not shown the token; see who listens there, and if it is your server, restart it"
+              .formatted(SocketAddresses.toText(address)));
     }
   }
 

@@ -22,6 +22,7 @@ import java.io.InterruptedIOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
+import java.nio.file.attribute.UserPrincipal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,6 +43,7 @@ public final class RemoteVolumes implements VolumeService {
 
   private final RunningServer server;
   private final HttpClient http;
+  private final UserPrincipal owner;
 
   /// For what only looks: it may have to wait for a change, but not for ever.
   private final Patience looking;
@@ -53,6 +55,7 @@ public final class RemoteVolumes implements VolumeService {
   /// @param limit how long it may be silent, living, when it is only to look
   RemoteVolumes(RunningServer server, Token token, Duration step, Duration limit) {
     this.server = server;
+    this.owner = token.owner();
     this.http = new HttpClient(server.rest(), token);
     this.looking = new Patience(step, limit, server::requireAlive);
     this.changing = new Patience(step, null, server::requireAlive);
@@ -210,8 +213,27 @@ public final class RemoteVolumes implements VolumeService {
   }
 
   /// Over NBD, as any other client: the server counts it among those who have the volume open.
+  ///
+  /// @throws StorageException.Denied if the socket that the server names is another user's: the
+  ///   caller may be able to open volumes there that the pool's owner cannot
   @Override
   public BlockDevice open(String name) throws IOException {
+    var client = connect(name);
+    try {
+      var user = client.serverUser().orElse(owner);
+      if (!user.equals(owner)) {
+        throw new StorageException.Denied(
+            "'%s' is not opened: the pool belongs to user %s, but its NBD socket is served by user %s; see who wrote its server.json"
+                .formatted(name, owner.getName(), user.getName()));
+      }
+      return client;
+    } catch (IOException e) {
+      client.close();
+      throw e;
+    }
+  }
+
+  private NbdClient connect(String name) throws IOException {
     return NbdClient.connect(
         server
             .nbd()
@@ -279,6 +301,8 @@ public final class RemoteVolumes implements VolumeService {
       return exchange.run();
     } catch (StorageException.InvalidArgument e) {
       throw senseless(e);
+    } catch (StorageException.Denied e) {
+      throw e; // it answers, but is not the one
     } catch (ConnectException e) {
       throw silent("see whether it still runs", e);
     } catch (SocketTimeoutException e) {

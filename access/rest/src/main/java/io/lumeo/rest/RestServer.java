@@ -62,6 +62,7 @@ public final class RestServer implements AutoCloseable {
     this.deadline = new WriteDeadline(wishes.limits.writeTimeout());
     var desk =
         new Desk(
+            wishes.token,
             wishes.reception(routes),
             wishes.slow,
             new Proxies(wishes.proxies),

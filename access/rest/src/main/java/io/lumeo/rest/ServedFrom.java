@@ -1,8 +1,9 @@
 package io.lumeo.rest;
 
+import io.lumeo.block.TrustedFolder;
 import io.lumeo.thin.PoolFiles;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -10,22 +11,30 @@ import java.util.Optional;
 /// A note beside the catalogue of a pool that is served from a directory elsewhere. Who names the
 /// pool by its files learns from it where its server can be found.
 public final class ServedFrom {
+  private static final int MAX_BYTES = 1 << 16;
+
   private ServedFrom() {}
 
-  private static Path note(PoolFiles files) {
-    var catalogue = files.catalogue();
-    return catalogue.resolveSibling(catalogue.getFileName() + ".served");
+  private static String note(PoolFiles files) {
+    return files.catalogue().getFileName() + ".served";
   }
 
   /// Says that the pool is served from `directory`, by this run of a server.
   public static void write(PoolFiles files, Path directory, RunningServer server)
       throws IOException {
-    Files.writeString(note(files), server.instance() + "\n" + directory.toAbsolutePath() + "\n");
+    var text = server.instance() + "\n" + directory.toAbsolutePath() + "\n";
+    try (var folder = TrustedFolder.around(files.catalogue())) {
+      folder.write(note(files), text.getBytes(StandardCharsets.UTF_8), TrustedFolder.READABLE);
+    }
   }
 
   /// Takes the word back.
   public static void remove(PoolFiles files) throws IOException {
-    Files.deleteIfExists(note(files));
+    try (var folder = TrustedFolder.around(files.catalogue())) {
+      folder.delete(note(files));
+    } catch (NoSuchFileException _) {
+      return; // gone with its folder
+    }
   }
 
   /// The directory whose running server has the pool, of which it is known that somebody has it.
@@ -41,8 +50,9 @@ public final class ServedFrom {
   /// What a killed server left behind is not believed: the directory may have another pool's server
   /// by now. Nor is a note that a power cut left empty or full of zeroes.
   private static Optional<Path> noted(PoolFiles files) throws IOException {
-    try {
-      var lines = Files.readAllLines(note(files));
+    try (var folder = TrustedFolder.around(files.catalogue())) {
+      var lines =
+          new String(folder.read(note(files), MAX_BYTES), StandardCharsets.UTF_8).lines().toList();
       if (lines.size() != 2) {
         return Optional.empty();
       }

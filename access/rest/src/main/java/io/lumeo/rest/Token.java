@@ -1,62 +1,73 @@
 package io.lumeo.rest;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedFolder;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipal;
+import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.Set;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
 
 /// The secret that the owner of a directory shows to the server that serves it: 256 random bits in
 /// a file that only the owner can read.
 public final class Token {
+  /// The header in which a client sends a random challenge.
+  public static final String CHALLENGE = "Lumeo-Challenge";
+
+  /// The header in which the server answers with its [#proof].
+  public static final String PROOF = "Lumeo-Proof";
+
+  private static final String FILE = "token";
+  private static final int MAX_BYTES = 4096;
+  private static final String HMAC = "HmacSHA256";
+  private static final SecureRandom RANDOM = new SecureRandom();
   private static final Set<PosixFilePermission> OWNER_ONLY =
-      PosixFilePermissions.fromString("rw-------");
+      PosixFilePermissions.fromString(TrustedFolder.PRIVATE);
 
   private final byte[] text;
+  private final UserPrincipal owner;
 
-  private Token(String text) {
+  private Token(String text, UserPrincipal owner) {
     this.text = text.getBytes(StandardCharsets.US_ASCII);
+    this.owner = owner;
   }
 
-  /// Reads the token of a directory, or makes one. A token that others can read is refused: it is
-  /// not known who has read it.
+  /// Reads the token of a directory for its server, or makes one. A token that others can read is
+  /// refused: it is not known who has read it.
+  ///
+  /// @throws StorageException.Denied if another user could have chosen it
   public static Token in(Path directory) throws IOException {
-    var file = directory.resolve("token");
-    if (Files.exists(file) && Files.size(file) > 0) {
-      refuseUnlessPrivate(file);
-    } else {
-      make(file);
+    try (var folder = TrustedFolder.open(directory)) {
+      folder.requireOwn();
+      if (folder.has(FILE) && folder.check(FILE).size() > 0) {
+        refuseUnlessPrivate(directory.resolve(FILE), folder.check(FILE).permissions());
+      } else {
+        folder.write(
+            FILE, (random() + "\n").getBytes(StandardCharsets.US_ASCII), TrustedFolder.PRIVATE);
+      }
+      return read(folder, directory);
     }
-    return read(directory);
   }
 
-  /// It is there whole or not at all, whatever ends this process.
-  private static void make(Path file) throws IOException {
+  /// 256 random bits, in hexadecimal.
+  static String random() {
     var bits = new byte[32];
-    new SecureRandom().nextBytes(bits);
-    var next =
-        Files.createTempFile(
-            file.toAbsolutePath().getParent(),
-            ".token",
-            "",
-            PosixFilePermissions.asFileAttribute(OWNER_ONLY));
-    try {
-      Files.writeString(next, HexFormat.of().formatHex(bits) + "\n");
-      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    } finally {
-      Files.deleteIfExists(next);
-    }
+    RANDOM.nextBytes(bits);
+    return HexFormat.of().formatHex(bits);
   }
 
-  private static void refuseUnlessPrivate(Path file) throws IOException {
-    var permissions = Files.getPosixFilePermissions(file);
+  private static void refuseUnlessPrivate(Path file, Set<PosixFilePermission> permissions)
+      throws StorageException {
     if (!OWNER_ONLY.containsAll(permissions)) {
       throw new StorageException.InvalidArgument(
           "%s can be read by others (%s); delete it and start again, a new one is made"
@@ -65,14 +76,57 @@ public final class Token {
   }
 
   /// Reads the token of a directory that is being served.
+  ///
+  /// @throws StorageException.Denied if the file is not trusted
   public static Token read(Path directory) throws IOException {
-    var file = directory.resolve("token");
-    var text = Files.readString(file).strip();
+    try (var folder = TrustedFolder.open(directory)) {
+      return read(folder, directory);
+    }
+  }
+
+  private static Token read(TrustedFolder folder, Path directory) throws IOException {
+    var text = new String(folder.read(FILE, MAX_BYTES), StandardCharsets.US_ASCII).strip();
     if (!text.matches("[0-9a-f]{64}")) {
       throw new StorageException.InvalidArgument(
-          file + " does not hold a token; stop the server, delete the file and start again");
+          directory.resolve(FILE)
+              + " does not hold a token; stop the server, delete the file and start again");
     }
-    return new Token(text);
+    return new Token(text, folder.check(FILE).owner());
+  }
+
+  /// Shows that a server knows the token, without giving it away: an HMAC of the challenge and of
+  /// the connection. Whoever passes the challenge on to the true server does so over another
+  /// connection, and gets another proof.
+  ///
+  /// @param client the end of the TCP connection that sent the challenge
+  /// @param server its other end
+  public String proof(String challenge, SocketAddress client, SocketAddress server) {
+    var message =
+        String.join(
+            "\n",
+            PROOF,
+            String.valueOf(NetworkNamespace.OWN),
+            endpoint(client),
+            endpoint(server),
+            challenge);
+    try {
+      var mac = Mac.getInstance(HMAC);
+      mac.init(new SecretKeySpec(text, HMAC));
+      return HexFormat.of().formatHex(mac.doFinal(message.getBytes(StandardCharsets.UTF_8)));
+    } catch (GeneralSecurityException e) {
+      throw new AssertionError("every Java runtime has " + HMAC, e);
+    }
+  }
+
+  /// Without host names and scopes, which the two ends may write differently.
+  private static String endpoint(SocketAddress address) {
+    var internet = (InetSocketAddress) address;
+    return HexFormat.of().formatHex(internet.getAddress().getAddress()) + ":" + internet.getPort();
+  }
+
+  /// Whose file it is, and so as whom its server runs.
+  UserPrincipal owner() {
+    return owner;
   }
 
   /// What a client sends in `Authorization`.

@@ -67,6 +67,10 @@ class RemoteVolumesTest {
 
   /// A client of a server that does what the script says.
   private RemoteVolumes client(Script script) throws IOException {
+    return client(script, Duration.ofMinutes(1));
+  }
+
+  private RemoteVolumes client(Script script, Duration limit) throws IOException {
     Thread.ofVirtual().start(() -> serve(script));
     var server =
         new RunningServer(
@@ -79,7 +83,7 @@ class RemoteVolumesTest {
             null,
             "0.1.0",
             Instant.EPOCH);
-    return new RemoteVolumes(server, Token.in(directory), STEP, LIMIT);
+    return new RemoteVolumes(server, Token.in(directory), STEP, limit);
   }
 
   private void serve(Script script) {
@@ -110,14 +114,26 @@ class RemoteVolumesTest {
     }
   }
 
-  private static String request(Socket asked) throws IOException {
+  /// Reads a request, after the challenge that may come before it is answered.
+  private String request(Socket asked) throws IOException {
     var in =
         new BufferedReader(
             new InputStreamReader(asked.getInputStream(), StandardCharsets.US_ASCII));
-    var first = in.readLine();
-    while (!in.readLine().isEmpty()) {
-      assertThat(asked.isConnected()).isTrue();
+    var head = in.lines().takeWhile(line -> !line.isEmpty()).toList();
+    if (head.getLast().startsWith(Token.CHALLENGE)) {
+      var challenge = head.getLast().replace(Token.CHALLENGE + ": ", "");
+      var proof =
+          Token.read(directory)
+              .proof(challenge, asked.getRemoteSocketAddress(), asked.getLocalSocketAddress());
+      asked
+          .getOutputStream()
+          .write(
+              "HTTP/1.1 200 OK\r\n%s: %s\r\n\r\n"
+                  .formatted(Token.PROOF, proof)
+                  .getBytes(StandardCharsets.US_ASCII));
+      return request(asked);
     }
+    var first = head.getFirst();
     return first.substring(0, first.indexOf(" HTTP/"));
   }
 
@@ -148,7 +164,7 @@ class RemoteVolumesTest {
 
   @Test
   void whoOnlyLooksDoesNotWaitForEver() throws Exception {
-    var client = client(alive(_ -> Optional.empty()));
+    var client = client(alive(_ -> Optional.empty()), LIMIT);
 
     assertThatThrownBy(client::list)
         .isInstanceOf(StorageException.Failed.class)
@@ -168,7 +184,8 @@ class RemoteVolumesTest {
 
   @Test
   void aServerThatLivesMayWorkAsLongAsItTakes() throws Exception {
-    var client = client(alive(_ -> afterLongWork(answer("{\"name\":\"v\",\"freedBytes\":7}"))));
+    var client =
+        client(alive(_ -> afterLongWork(answer("{\"name\":\"v\",\"freedBytes\":7}"))), LIMIT);
 
     assertThat(client.trim("v", Progress.NONE).freedBytes()).isEqualTo(7);
   }
@@ -181,7 +198,8 @@ class RemoteVolumesTest {
             alive(_ ->
                 afterLongWork(
                     answer(new String(Json.write(problem), StandardCharsets.UTF_8))
-                        .replace("200 OK", "409 Conflict"))));
+                        .replace("200 OK", "409 Conflict"))),
+            LIMIT);
 
     assertThatThrownBy(() -> client.create(VolumeRequest.empty("v", 1 << 20)))
         .isInstanceOf(StorageException.AlreadyExists.class)

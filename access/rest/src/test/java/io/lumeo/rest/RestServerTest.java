@@ -28,10 +28,13 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.StandardProtocolFamily;
 import java.net.URI;
+import java.net.UnixDomainSocketAddress;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -599,5 +602,42 @@ class RestServerTest {
               "process %d, runs and does not answer", ProcessHandle.current().pid());
     }
     assertThat(RunningServer.find(directory)).isEmpty();
+  }
+
+  /// As one in a container that has the network of the host.
+  @Test
+  void aServerWhoseProcessIsNotSeenFromHereIsFound() throws Exception {
+    var hidden = hidden(String.valueOf(NetworkNamespace.OWN));
+    hidden.write(directory);
+
+    assertThat(RunningServer.find(directory)).hasValue(hidden);
+  }
+
+  @Test
+  void aServerInAnotherNetworkNamespaceIsKnownByItsSocket() throws Exception {
+    hidden("net:[1]").write(directory);
+    try (var socket = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+      socket.bind(UnixDomainSocketAddress.of(directory.resolve(RunningServer.SOCKET)));
+
+      assertThatThrownBy(() -> RunningServer.find(directory))
+          .isInstanceOf(StorageException.Busy.class)
+          .hasMessageContainingAll("another network namespace", "podman exec");
+    }
+    assertThat(RunningServer.find(directory)).as("once it was killed").isEmpty();
+  }
+
+  private RunningServer hidden(String namespace) {
+    int port = server.address().getPort();
+    return new RunningServer(
+        "test",
+        Integer.MAX_VALUE,
+        "127.0.0.1",
+        port,
+        null,
+        null,
+        null,
+        "0.0",
+        Instant.EPOCH,
+        namespace);
   }
 }

@@ -8,6 +8,7 @@ import java.lang.ref.Cleaner;
 import java.lang.ref.Reference;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributes;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
@@ -39,8 +40,13 @@ class Descriptor {
 
   /// Opens `path` with the `O_` flags of [Linux]; a file made by it is for its owner alone.
   Descriptor(Path path, int flags) throws IOException {
+    this(path, path, flags);
+  }
+
+  /// Opens `way`, and calls it `path`.
+  private Descriptor(Path path, Path way, int flags) throws IOException {
     int opened =
-        (int) uninterrupted(() -> Linux.open(path.toString(), flags | Linux.O_CLOEXEC, 0600));
+        (int) uninterrupted(() -> Linux.open(way.toString(), flags | Linux.O_CLOEXEC, 0600));
     if (opened < 0) {
       throw opened == -Errno.EBUSY ? busy(path) : refusal(path, -opened);
     }
@@ -214,6 +220,15 @@ class Descriptor {
   /// The file behind the number under a name of its own, whatever became of its path.
   private Path self() {
     return Path.of("/proc/self/fd/" + number);
+  }
+
+  /// Opens the same file again, with other flags.
+  Descriptor reopen(int flags) throws IOException {
+    return new Descriptor(path, self(), flags);
+  }
+
+  PosixFileAttributes attributes() throws IOException {
+    return Files.readAttributes(self(), PosixFileAttributes.class);
   }
 
   /// The type and permission bits, `st_mode`.

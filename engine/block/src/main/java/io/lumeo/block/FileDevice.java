@@ -7,6 +7,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributes;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
@@ -81,9 +82,25 @@ public final class FileDevice implements BlockDevice {
   ///   volume, or claimed by another opener
   /// @throws StorageException.InvalidArgument if it is something else, such as a directory
   public static FileDevice open(Path path, Access access) throws IOException {
+    return of(new Descriptor(path, flags(access)), access);
+  }
+
+  /// Opens `path` if it still leads to the file that was `checked`. What else it may lead to is
+  /// never opened: `O_PATH` only names it.
+  static FileDevice openSame(Path path, PosixFileAttributes checked, Access access)
+      throws IOException {
+    var named = new Descriptor(path, Linux.O_PATH);
+    try {
+      TrustedFolder.requireSame(path, checked, named.attributes());
+      return of(named.reopen(flags(access)), access);
+    } finally {
+      named.close();
+    }
+  }
+
+  private static int flags(Access access) {
     // Without O_CREAT, O_EXCL claims a block device and means nothing for a file: open(2).
-    int flags = access == Access.READ_ONLY ? Linux.O_RDONLY : Linux.O_RDWR | Linux.O_EXCL;
-    return of(new Descriptor(path, flags), access);
+    return access == Access.READ_ONLY ? Linux.O_RDONLY : Linux.O_RDWR | Linux.O_EXCL;
   }
 
   /// Makes a file of `sizeBytes`, all a hole, readable by its owner alone, and opens it. Its name

@@ -1,6 +1,7 @@
 package io.lumeo.thin;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedFolder;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.URLDecoder;
@@ -10,8 +11,8 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -24,6 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -54,6 +56,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not for many threads: [Volumes] guards it.
 final class Catalogue implements Closeable {
+  private static final int MAX_BYTES = 1 << 30;
   private static final System.Logger LOG = System.getLogger(Catalogue.class.getName());
   private static final String HEADER = "lumeo-catalogue 2";
   private static final String FIRST_HEADER = "lumeo-catalogue 1";
@@ -136,6 +139,7 @@ final class Catalogue implements Closeable {
 
   private int lines;
   private int mostLines = MIN_HISTORY_LINES;
+  private Optional<String> foreignOwner = Optional.empty();
 
   private Catalogue(Path file) {
     this.file = file;
@@ -152,12 +156,30 @@ final class Catalogue implements Closeable {
   /// @throws StorageException.Unsupported if a newer Lumeo wrote it
   static Catalogue open(Path file) throws IOException {
     var catalogue = new Catalogue(file);
-    catalogue.load(Files.exists(file) ? Files.readAllBytes(file) : new byte[0]);
+    catalogue.load(catalogue.readFile());
     return catalogue;
   }
 
-  private static Path temporary(Path file) {
-    return file.resolveSibling(file.getFileName() + ".new");
+  /// The owner of its folder, if that is neither the caller nor root.
+  Optional<String> foreignOwner() {
+    return foreignOwner;
+  }
+
+  private byte[] readFile() throws IOException {
+    try (var folder = TrustedFolder.around(file)) {
+      foreignOwner = folder.foreignOwner();
+      return folder.read(fileName(), MAX_BYTES);
+    } catch (NoSuchFileException _) {
+      return new byte[0];
+    }
+  }
+
+  private String fileName() {
+    return String.valueOf(file.getFileName());
+  }
+
+  private String temporaryName() {
+    return fileName() + ".new";
   }
 
   private void load(byte[] content) throws StorageException {
@@ -434,8 +456,10 @@ final class Catalogue implements Closeable {
   private void append(byte[] bytes) throws IOException {
     var to = channel;
     if (to == null) {
-      Files.deleteIfExists(temporary(file));
-      to = FileChannel.open(file, StandardOpenOption.WRITE);
+      try (var folder = TrustedFolder.around(file)) {
+        folder.delete(temporaryName());
+        to = folder.openFile(fileName(), StandardOpenOption.WRITE);
+      }
       channel = to;
     }
     unordered = true;
@@ -516,21 +540,7 @@ final class Catalogue implements Closeable {
     deletions.forEach(id -> text.append(line("delete " + id)));
     more.forEach(record -> text.append(line(record)));
     var bytes = text.toString().getBytes(StandardCharsets.UTF_8);
-    var fresh =
-        FileChannel.open(
-            temporary(file),
-            StandardOpenOption.CREATE,
-            StandardOpenOption.TRUNCATE_EXISTING,
-            StandardOpenOption.WRITE);
-    try {
-      writeFully(fresh, bytes, 0);
-      fresh.force(true);
-      Files.move(temporary(file), file, StandardCopyOption.ATOMIC_MOVE);
-    } catch (IOException e) {
-      fresh.close();
-      Files.deleteIfExists(temporary(file));
-      throw e;
-    }
+    var fresh = replaceFile(bytes);
     close();
     channel = fresh;
     end = bytes.length;
@@ -539,6 +549,23 @@ final class Catalogue implements Closeable {
     syncDirectory(file);
     unordered = false;
     old = false;
+  }
+
+  /// Returns the new file, open for writing.
+  private FileChannel replaceFile(byte[] bytes) throws IOException {
+    try (var folder = TrustedFolder.around(file)) {
+      var fresh = folder.create(temporaryName(), TrustedFolder.READABLE);
+      try {
+        writeFully(fresh, bytes, 0);
+        fresh.force(true);
+        folder.rename(temporaryName(), fileName());
+        return fresh;
+      } catch (IOException e) {
+        fresh.close();
+        folder.delete(temporaryName());
+        throw e;
+      }
+    }
   }
 
   private static void syncDirectory(Path file) throws IOException {

@@ -8,6 +8,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /// The files and devices outside the pool that answer reads of holes, each opened once, when it is
 /// first needed. Not thread-safe: [Volumes] holds its lock.
@@ -29,7 +30,14 @@ final class ExternalOrigins implements Closeable {
     }
   }
 
-  FileDevice open(String path) throws IOException {
+  /// @param foreignOwner the other user who can write the catalogue, if there is one: that user
+  ///   could name any file there, and have it copied into the pool with the caller's rights
+  FileDevice open(String path, Optional<String> foreignOwner) throws IOException {
+    if (foreignOwner.isPresent()) {
+      throw new StorageException.Denied(
+          "the external origin %s is not opened, since the pool belongs to user %s; run this as that user"
+              .formatted(VolumeRules.printable(path), foreignOwner.get()));
+    }
     var known = opened.get(path);
     if (known != null) {
       return known;

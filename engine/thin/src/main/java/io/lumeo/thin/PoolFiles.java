@@ -1,5 +1,11 @@
 package io.lumeo.thin;
 
+import io.lumeo.block.FileDevice;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedFolder;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
 /// Where a pool lives: its metadata and data (regular files or block devices) and the catalogue of
@@ -23,6 +29,25 @@ public record PoolFiles(Path metadata, Path data, Path catalogue) {
   /// The same pool with its catalogue elsewhere.
   public PoolFiles withCatalogue(Path elsewhere) {
     return new PoolFiles(metadata, data, elsewhere);
+  }
+
+  /// Opens `file`, which is the metadata or the data. In a pool's own folder it is opened as
+  /// [TrustedFolder] does. Files that were named one by one may be links, as `/dev/vg/lv` is.
+  ///
+  /// @throws StorageException.NotFound if there is none
+  /// @throws StorageException.Denied if it is not trusted
+  public FileDevice open(Path file, FileDevice.Access access) throws IOException {
+    if (!equals(in(metadata.resolveSibling("")))) {
+      return FileDevice.open(file, access);
+    }
+    try (var folder = TrustedFolder.around(file)) {
+      return folder.openDevice(String.valueOf(file.getFileName()), access);
+    } catch (NoSuchFileException _) {
+      throw new StorageException.NotFound(
+          "cannot open %s: no such file; check the path".formatted(file));
+    } catch (AccessDeniedException _) {
+      throw StorageException.Denied.to(file);
+    }
   }
 
   /// Whether the catalogue would be made in a directory that is forgotten at the next start, as

@@ -28,10 +28,14 @@ final class PoolMaker {
     }
     var made = new ArrayList<Path>();
     try {
-      try (var data = openOrMake(files.data(), format.dataBytes(), "data", made);
+      try (var data = openOrMake(files, files.data(), format.dataBytes(), "data", made);
           var metadata =
               openOrMake(
-                  files.metadata(), metadataBytes(format, data.sizeBytes()), "metadata", made)) {
+                  files,
+                  files.metadata(),
+                  metadataBytes(format, data.sizeBytes()),
+                  "metadata",
+                  made)) {
         data.lockExclusively();
         metadata.lockExclusively();
         requireUnformatted(metadata, files.metadata());
@@ -78,10 +82,10 @@ final class PoolMaker {
     }
   }
 
-  private static FileDevice openOrMake(Path path, long sizeBytes, String what, List<Path> made)
-      throws IOException {
+  private static FileDevice openOrMake(
+      PoolFiles files, Path path, long sizeBytes, String what, List<Path> made) throws IOException {
     if (Files.exists(path)) {
-      return FileDevice.open(path, FileDevice.Access.READ_WRITE);
+      return files.open(path, FileDevice.Access.READ_WRITE);
     }
     if (sizeBytes <= 0) {
       throw new StorageException.InvalidArgument(

@@ -178,8 +178,8 @@ public final class Volumes implements Closeable {
     var access = readOnly ? FileDevice.Access.READ_ONLY : FileDevice.Access.READ_WRITE;
     var opened = new ArrayList<Closeable>();
     try {
-      var metadata = keep(opened, FileDevice.open(files.metadata(), access));
-      var data = keep(opened, FileDevice.open(files.data(), access));
+      var metadata = keep(opened, files.open(files.metadata(), access));
+      var data = keep(opened, files.open(files.data(), access));
       metadata.lockExclusively();
       data.lockExclusively();
       return open(files, metadata, data, options, clock, leftovers);
@@ -1392,7 +1392,7 @@ public final class Volumes implements Closeable {
 
   private @Nullable BlockDevice externalOrigin(Volume volume) throws IOException {
     var path = volume.externalOrigin();
-    return path == null ? null : externalOrigins.open(path);
+    return path == null ? null : externalOrigins.open(path, catalogue.foreignOwner());
   }
 
   // Tools
@@ -1402,7 +1402,7 @@ public final class Volumes implements Closeable {
   ///
   /// @throws StorageException.Busy if somebody has it open
   public static CheckReport check(PoolFiles files, Progress progress) throws IOException {
-    try (var metadata = FileDevice.open(files.metadata(), FileDevice.Access.READ_ONLY)) {
+    try (var metadata = files.open(files.metadata(), FileDevice.Access.READ_ONLY)) {
       metadata.lockExclusively();
       return new MetadataCheck(metadata, progress).run();
     }
@@ -1410,7 +1410,7 @@ public final class Volumes implements Closeable {
 
   /// Clears the needs-check flag of a pool that was checked and found sound.
   public static void clearNeedsCheck(PoolFiles files) throws IOException {
-    try (var metadata = FileDevice.open(files.metadata(), FileDevice.Access.READ_WRITE)) {
+    try (var metadata = files.open(files.metadata(), FileDevice.Access.READ_WRITE)) {
       metadata.lockExclusively();
       PoolMetadata.clearNeedsCheck(metadata);
     }
@@ -1419,7 +1419,7 @@ public final class Volumes implements Closeable {
   /// Writes the metadata of a pool that nobody has open as the XML of `thin_dump`, every mapping
   /// spelled out.
   public static void dump(PoolFiles files, Appendable out, Progress progress) throws IOException {
-    try (var metadata = FileDevice.open(files.metadata(), FileDevice.Access.READ_ONLY)) {
+    try (var metadata = files.open(files.metadata(), FileDevice.Access.READ_ONLY)) {
       metadata.lockExclusively();
       new MetadataDump(metadata, out, progress).run();
     }

@@ -115,7 +115,7 @@ class VolumesBadInputTest {
     Files.delete(files.metadata());
     Files.createDirectory(files.metadata());
 
-    assertRefused(StorageException.InvalidArgument.class, "pool.meta");
+    assertRefused(StorageException.Denied.class, "is not a regular file");
   }
 
   @Test

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -193,13 +194,36 @@ class MountIT {
     var record = served.resolve("mounts/v.json");
     Files.setAttribute(record, "unix:uid", STRANGER);
 
-    assertThat(lumeo.run("volume", "umount", "v").expectExit(13).stderr())
+    assertThat(lumeo.run("volume", "umount", "v").expectExit(8).stderr())
         .isEqualTo(
-            "lumeo: %s belongs to user %d, so what it says of mounts is not believed; unmount by hand what is mounted, and remove it\n"
+            "lumeo: %s belongs to user %d, so it is not trusted; find out who put it there, then correct it or move it away\n"
                 .formatted(record, STRANGER));
 
     assertThat(leftOnTheMachine()).contains(mountPoint.toString());
     Files.setAttribute(record, "unix:uid", 0);
+  }
+
+  @Test
+  void setuidProgramsAndDeviceFilesWorkOnlyWhenAskedFor() throws Exception {
+    lumeo.mount("v", mountPoint, "--fs", "ext4");
+    Tool.named("install")
+        .run("-m", "4755", "-o", STRANGER, Tool.find("id"), mountPoint)
+        .expectSuccess();
+    Tool.named("mknod").run(mountPoint.resolve("null"), "c", 1, 3).expectSuccess();
+    var id = Tool.of(List.of(mountPoint.resolve("id").toString()));
+
+    assertThat(id.run("-u").stdout()).isEqualTo("0\n");
+    Tool.named("cat").run(mountPoint.resolve("null")).expectExit(1);
+    assertThat(mountOptions()).contains("nosuid", "nodev");
+
+    lumeo.umount("v");
+    lumeo.mount("v", mountPoint, "--suid", "--dev");
+    Tool.named("cat").run(mountPoint.resolve("null")).expectSuccess();
+    assertThat(mountOptions()).doesNotContain("nosuid", "nodev");
+  }
+
+  private String mountOptions() {
+    return Tool.named("findmnt").run("-no", "OPTIONS", mountPoint).expectSuccess().stdout();
   }
 
   private static void expectSame(Path expected, Path found) {

@@ -178,18 +178,17 @@ public final class ConfiguredHosts implements HostSystems {
               deadline,
               folder);
       case LumeoPool pool ->
-          pool(
-              settings, pools.apply(pool.folder()), surroundings.connections().local(sudo), folder);
+          pool(settings, pool.folder(), surroundings.connections().local(sudo), folder);
     };
   }
 
-  private HostSetup pool(HostSettings settings, PoolAccess pool, Commands commands, Path state) {
+  private HostSetup pool(HostSettings settings, Path pool, Commands commands, Path state) {
     var heard = new Transcript(commands, surroundings.time());
     var system =
         new PoolSystem(
             settings.name(),
-            pool,
-            ServedVolumes.seenBy(heard, commands instanceof HelperCommands),
+            pools.apply(pool),
+            new OwnerWarning(pool, ServedVolumes.seenBy(heard, commands instanceof HelperCommands)),
             state,
             surroundings.time(),
             surroundings.random());

@@ -2,6 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.TrustedFolder;
 import io.lumeo.cli.Chronicle;
 import io.lumeo.cli.Console;
 import io.lumeo.configuration.Configuration;
@@ -37,8 +38,13 @@ public record PoolChronicle(Surroundings surroundings, Console console) implemen
 
   /// That which has the pool among its hosts. One that was moved is known again once it was served.
   private Optional<Configuration> about(Path pool) throws IOException {
+    try (var folder = TrustedFolder.open(pool)) {
+      if (folder.has(PoolConfiguration.FILE)) {
+        PoolConfiguration.requireOwn(folder);
+      }
+    }
     var usual = ConfigurationFile.of(null, surroundings).path();
-    for (var file : List.of(pool.resolve("lumeo.yaml"), usual)) {
+    for (var file : List.of(pool.resolve(PoolConfiguration.FILE), usual)) {
       if (Files.isReadable(file)) {
         var configuration = new ConfigurationFile(file).read();
         if (configuration.hosts().stream()

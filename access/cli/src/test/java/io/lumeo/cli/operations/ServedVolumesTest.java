@@ -6,14 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.helper.Vocabulary;
+import io.lumeo.pools.FileSystemInspector;
 import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.ScriptedCommands;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /// How a served volume becomes a device of the host, and that nothing of it stays. That it works is
 /// shown by a real one.
@@ -89,5 +94,20 @@ class ServedVolumesTest {
     assertThat(ran())
         .contains("losetup --detach /dev/loop7")
         .anyMatch(line -> line.startsWith("umount --lazy "));
+  }
+
+  /// Needs root.
+  @Test
+  void anotherUsersPoolIsNamedBeforeAnythingOfItIsMounted(@TempDir Path pool) throws Exception {
+    var warnings = new ArrayList<String>();
+    var inspector = new OwnerWarning(pool, FileSystemInspector.NONE, warnings::add);
+    for (int owner : new int[] {0, 54321}) {
+      Files.setAttribute(pool, "unix:uid", owner);
+      assertThatThrownBy(() -> inspector.inspect(INSPECTION, ADDRESS, REQUEST, Progress.none()))
+          .hasMessageStartingWith("no host looks into");
+    }
+    assertThat(warnings)
+        .containsExactly(
+            "mounting a volume of the pool in %s, which belongs to user 54321".formatted(pool));
   }
 }

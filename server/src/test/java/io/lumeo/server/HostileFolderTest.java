@@ -1,0 +1,239 @@
+package io.lumeo.server;
+
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+import static java.nio.file.StandardWatchEventKinds.ENTRY_CREATE;
+import static java.util.Map.entry;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cli.Console;
+import io.lumeo.cli.Lumeo;
+import io.lumeo.cli.PoolConnector;
+import io.lumeo.cli.Stop;
+import io.lumeo.cli.operations.PoolChronicle;
+import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.rest.DirectoryPool;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.Reader;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Every file of a pool's folder as a link and as a stranger's, before the commands that use it. A
+/// new file fails the first test until it has its line here. Needs root.
+@Timeout(600)
+class HostileFolderTest {
+  private static final int STRANGER = 54321;
+  private static final FileTime LONG_AGO = FileTime.fromMillis(0);
+
+  private static final String UP = "up DIR --rest 0 --data-size 8M --meta-size 1M";
+  private static final String LIST = "volume list --dir DIR";
+  private static final String CHANGE = "volume resize vol0 +1M --dir DIR";
+  private static final String CHECK = "pool check --dir DIR";
+  private static final String DUMP = "pool dump --dir DIR";
+  private static final String MOUNT = "volume mount vol0 DIR --dry-run --dir DIR";
+
+  /// What is read, and by which commands.
+  private static final Map<String, List<String>> READ =
+      Map.ofEntries(
+          entry("pool.meta", List.of(UP, UP + " --read-only", LIST, CHANGE, CHECK, DUMP)),
+          entry("pool.data", List.of(UP, LIST, CHANGE, "pool create --dir DIR")),
+          entry("pool.catalogue", List.of(UP, UP + " --read-only", LIST, CHANGE)),
+          entry("server.json", List.of(UP, LIST, CHANGE, CHECK, DUMP, MOUNT)),
+          entry("token", List.of(UP)),
+          entry("first-start", List.of(UP)),
+          entry("nbd.sock", List.of(UP)),
+          entry("lumeo.yaml", List.of(UP, CHANGE)),
+          entry("conf.d", List.of(UP, CHANGE)),
+          entry("state", List.of(UP, CHANGE)),
+          entry(
+              "mounts", List.of("volume umount vol0 --dir DIR", "volume rename vol0 v --dir DIR")));
+
+  /// What is only written, and then renamed.
+  private static final Set<String> WRITTEN =
+      Set.of("pool.catalogue.new", "server.json.new", "token.new", "lumeo.yaml.new");
+
+  @TempDir Path scratch;
+
+  private Path pool;
+
+  @BeforeEach
+  void makeAFolder() throws IOException {
+    pool = Files.createDirectory(scratch.resolve("pool"));
+  }
+
+  @Test
+  void noFileIsForgotten() throws Exception {
+    var made = new TreeSet<String>();
+    try (var watch = pool.getFileSystem().newWatchService()) {
+      pool.register(watch, ENTRY_CREATE);
+      List.of(UP, CHANGE, CHECK, DUMP).forEach(this::ok);
+      Files.createFile(pool.resolve("end"));
+      while (!made.remove("end")) {
+        var key = watch.take();
+        key.pollEvents().forEach(event -> made.add(String.valueOf(event.context())));
+        key.reset();
+      }
+    }
+    assertThat(made).containsAll(WRITTEN);
+    made.removeAll(WRITTEN);
+    assertThat(made).isSubsetOf(READ.keySet());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void neitherALinkNorAStrangersFileIsRead(boolean link) throws IOException {
+    ok(UP);
+    for (var file : READ.entrySet()) {
+      assertRefused(file.getKey(), link, file.getValue());
+    }
+    try (var _ = Server.start(ServerOptions.onFreePorts(pool))) {
+      assertRefused("token", link, List.of(LIST, CHANGE, MOUNT));
+    }
+    ok(CHECK);
+  }
+
+  @Test
+  void nothingIsWrittenThroughALink() throws IOException {
+    var victim = Files.writeString(scratch.resolve("victim"), "root's");
+    for (var name : WRITTEN) {
+      Files.createSymbolicLink(pool.resolve(name), victim);
+    }
+    Files.createSymbolicLink(pool.resolve("pool.catalogue.served"), victim);
+
+    ok(UP);
+    ok(
+        "up DIR/other --rest 0 --read-only --meta DIR/pool.meta --data DIR/pool.data --catalogue DIR/pool.catalogue");
+
+    assertThat(victim).hasContent("root's");
+    assertThat(pool).isDirectoryNotContaining(Files::isSymbolicLink);
+  }
+
+  @Test
+  void rootWorksOnAnotherUsersPoolButTakesNoOrdersFromIt() throws IOException {
+    ok(UP);
+    var secret = Files.write(scratch.resolve("secret"), new byte[4096]);
+    ok("volume create window 1M --external-origin %s --dir DIR".formatted(secret));
+    var record = Files.readString(pool.resolve("state/audit.jsonl"));
+    giveAway();
+
+    assertThat(ok(LIST)).contains("vol0");
+    assertThat(ok(CHANGE))
+        .contains("is not in the record: %s belongs to user %d".formatted(pool, STRANGER));
+    assertThat(pool.resolve("state/audit.jsonl")).hasContent(record);
+    var up = run(UP);
+    assertThat(up.output()).startsWith("lumeo: %s belongs to user %d".formatted(pool, STRANGER));
+    assertThat(up.exitCode()).isEqualTo(8);
+    try (var volumes = new DirectoryPool(pool).connect()) {
+      assertThatThrownBy(() -> volumes.open("window"))
+          .isInstanceOf(StorageException.Denied.class)
+          .hasMessageContaining("external origin %s is not opened", secret);
+    }
+  }
+
+  /// The folder is the stranger's, and the socket that it names is served by root.
+  @Test
+  void anotherUsersPoolIsNamedBeforeItIsMountedAndLeadsToNobodyElsesVolumes() throws IOException {
+    try (var _ = Server.start(ServerOptions.onFreePorts(pool))) {
+      giveAway();
+      var named = "lumeo: the pool in %s belongs to user %d".formatted(pool, STRANGER);
+
+      assertThat(run(MOUNT).output()).startsWith("would mount 'vol0' of user " + STRANGER);
+      assertThat(run(MOUNT.replace("--dry-run ", "")).output())
+          .startsWith(named)
+          .endsWith("say --yes to do it\n");
+      assertThat(run(MOUNT.replace("--dry-run", "--yes")).output())
+          .startsWith(named)
+          .contains("its NBD socket is served by user root");
+      assertThat(pool.resolve("mounts")).doesNotExist();
+    }
+  }
+
+  /// Tampers with a file, runs the commands, and puts it back as it was.
+  private void assertRefused(String name, boolean link, List<String> commands) throws IOException {
+    var file = pool.resolve(name);
+    boolean wasThere = Files.exists(file);
+    if (!wasThere) {
+      Files.createFile(file);
+    }
+    var target = link ? Files.move(file, scratch.resolve(name)) : file;
+    if (link) {
+      Files.createSymbolicLink(file, target);
+    } else {
+      Files.setAttribute(file, "unix:uid", STRANGER);
+    }
+    Files.setLastModifiedTime(target, LONG_AGO);
+
+    for (var command : commands) {
+      assertThat(run(command).output())
+          .as(command)
+          .contains(file + (link ? " is a link" : " belongs to user " + STRANGER));
+    }
+    assertThat(Files.getLastModifiedTime(target)).as(name).isEqualTo(LONG_AGO);
+
+    Files.setAttribute(target, "unix:uid", 0);
+    if (link) {
+      Files.delete(file);
+      Files.move(target, file);
+    }
+    if (!wasThere) {
+      Files.delete(file);
+    }
+  }
+
+  private void giveAway() throws IOException {
+    try (var files = Files.walk(pool)) {
+      for (var file : files.toList()) {
+        Files.setAttribute(file, "unix:uid", STRANGER, NOFOLLOW_LINKS);
+      }
+    }
+  }
+
+  private String ok(String command) {
+    var outcome = run(command);
+    assertThat(outcome.exitCode()).as("%s: %s", command, outcome.output()).isZero();
+    return outcome.output();
+  }
+
+  private LumeoProcess.Outcome run(String command) {
+    var words = command.replace("DIR", pool.toString()).split(" ", -1);
+    var text = new StringWriter();
+    var out = new PrintWriter(text);
+    var console =
+        new Console(new BufferedReader(Reader.nullReader()), out, out, () -> false, "lumeo");
+    var around = Surroundings.real();
+    var connector = new PoolConnector(new PoolChronicle(around, console));
+    int exitCode =
+        Lumeo.commandLine(connector, console, Main.entries(around, console, new AtOnce()), words)
+            .execute(words);
+    return new LumeoProcess.Outcome(exitCode, text.toString());
+  }
+
+  /// Stops a server as soon as it serves.
+  private record AtOnce() implements Stop {
+    @Override
+    public void arm() {}
+
+    @Override
+    public boolean isAsked() {
+      return false;
+    }
+
+    @Override
+    public void await() {}
+  }
+}
