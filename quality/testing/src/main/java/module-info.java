@@ -8,6 +8,7 @@ module io.lumeo.testing {
   requires transitive io.lumeo.storage;
   requires static transitive org.jspecify;
   requires transitive org.junit.jupiter.api;
+  requires awaitility;
   requires java.xml;
   requires jdk.httpserver;
 

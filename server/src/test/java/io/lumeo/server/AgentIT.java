@@ -9,13 +9,11 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /// `lumeo agent` as a process: it starts, hears its signals, and lets no second one beside it.
-@Timeout(240)
 @Execution(ExecutionMode.CONCURRENT)
 class AgentIT {
   private static final int SECONDS = 60;

@@ -19,12 +19,10 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// What a server says of itself in its OpenAPI document, beside what it does and what the manual
 /// says.
-@Timeout(300)
 class EveryOperationTest {
   /// What a pool of Lumeo's own, which is asked here, says that it has not. `HostChangesApiTest`
   /// asks a host.

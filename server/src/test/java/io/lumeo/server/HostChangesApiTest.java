@@ -22,12 +22,10 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Changes over HTTP of all that is looked after: a simulated host with LVM, and the pool that the
 /// server itself has open.
-@Timeout(120)
 class HostChangesApiTest {
   private static final long MIB = 1 << 20;
   private static final String HOST = "/systems/db1";

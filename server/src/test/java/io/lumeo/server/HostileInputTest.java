@@ -16,12 +16,10 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Every operation with what nobody would send who means well, put in every place where something
 /// can be put. It is refused, or done if it can be; nothing breaks.
-@Timeout(600)
 class HostileInputTest {
   private static final String LONG = "x".repeat(50_000);
 

@@ -25,7 +25,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
@@ -34,7 +33,6 @@ import org.slf4j.LoggerFactory;
 ///
 /// The record cannot be written here, so that all that would stand there is in the log; and the web
 /// server tells of each request.
-@Timeout(60)
 class HostileLogTest {
   private static final String FORGED = "a\n{\"level\":\"info\"}\r\u001b[2J\u0085\u2028b";
 

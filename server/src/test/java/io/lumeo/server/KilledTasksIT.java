@@ -25,14 +25,12 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /// A server that is killed in the middle of tasks of every kind: the next one finishes each, takes
 /// it back, or says why it failed, and nothing is left over.
-@Timeout(600)
 @Order(1)
 @Execution(ExecutionMode.CONCURRENT)
 class KilledTasksIT {

@@ -33,12 +33,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The resources of operations, over a server as `lumeo up` starts it: a pool, and what looks after
 /// it.
-@Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class OperationsApiTest {
   private final HttpClient client = HttpClient.newHttpClient();

@@ -26,12 +26,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// What `lumeo up` does with files that are not the pool they should be: it says so in one line,
 /// ends with the documented code, and leaves the files, the names among them, as they were.
-@Timeout(60)
 class UpBadPoolTest {
   private static final int MIB = 1 << 20;
 

@@ -19,12 +19,10 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Who may ask for what: everything is asked by everybody, and the answers are compared with a
 /// table that people wrote.
-@Timeout(300)
 class WhoMayAskTest {
   @TempDir Path folder;
 

@@ -17,11 +17,9 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Files that are not the pool they should be: one clear line, an exit code, nothing changed.
-@Timeout(60)
 class BadPoolTest {
   private static final int VERSION_OFFSET = 40;
   private static final int INCOMPAT_OFFSET = 360;

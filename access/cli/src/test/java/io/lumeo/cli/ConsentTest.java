@@ -15,12 +15,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Every command about a pool that destroys asks, and every one that can be tried dry changes
 /// nothing then. A new command is missing here until it has its line.
-@Timeout(60)
 class ConsentTest {
   private static final int BLOCK_BYTES = 65536;
 

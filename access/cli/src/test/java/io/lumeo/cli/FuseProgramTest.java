@@ -10,10 +10,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /// How nbdfuse is started, with a shell in its place.
-@Timeout(60)
 class FuseProgramTest {
   private final List<Path> folders = new ArrayList<>();
   private final List<Long> pids = new ArrayList<>();

@@ -15,11 +15,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Every command about a host that destroys asks. A new one is missing here until it has its line.
-@Timeout(60)
 class HostConsentTest {
   private static final Set<String> ASKING =
       Set.of(

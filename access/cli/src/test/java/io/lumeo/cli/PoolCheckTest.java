@@ -12,11 +12,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// `pool check` as a command: what it says, how it ends, and what it leaves as it was.
-@Timeout(60)
 class PoolCheckTest {
   @TempDir Path directory;
 

@@ -11,9 +11,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 class HandshakeTest {
   private static final int WRITABLE =
       Protocol.FLAG_HAS_FLAGS

@@ -19,13 +19,11 @@ import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Requests as long as the wire can say, which as signed numbers are negative: the whole range is
 /// meant, and nothing but it. On a thin volume of 8 GiB.
-@Timeout(120)
 class LargeRequestsTest {
   private static final long SIZE = 8L << 30;
   private static final int BLOCK = 64 << 10;

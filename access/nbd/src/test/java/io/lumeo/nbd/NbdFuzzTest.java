@@ -12,11 +12,9 @@ import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Timeout;
 
 /// Bytes from strangers, in both phases: whatever they send, the server lives, gives back what it
 /// held for them, and another client notices nothing.
-@Timeout(120)
 class NbdFuzzTest {
   private static final int STRANGERS = 20;
   private static final int[] OPTIONS = {1, 2, 3, 5, 6, 7, 8, 9, 10, 11, 4, 77, -1};

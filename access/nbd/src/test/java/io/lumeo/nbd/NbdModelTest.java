@@ -11,11 +11,9 @@ import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
-import org.junit.jupiter.api.Timeout;
 
 /// The client on the server beside a plain array, whatever way each request takes: done at once, by
 /// a worker, or by a reader that is relieved.
-@Timeout(120)
 class NbdModelTest {
   private static final int SIZE = 3 << 20;
   private static final int OPERATIONS = 150;

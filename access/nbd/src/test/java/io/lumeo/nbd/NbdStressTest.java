@@ -14,11 +14,9 @@ import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.locks.LockSupport;
-import org.junit.jupiter.api.Timeout;
 
 /// Many threads on several connections, on a device whose every call takes about as long as the
 /// watch's patience: readers are relieved at any moment, with many requests behind the slow one.
-@Timeout(120)
 class NbdStressTest {
   private static final int CONNECTIONS = 3;
   private static final int THREADS = 12;

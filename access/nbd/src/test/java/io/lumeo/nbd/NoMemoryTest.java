@@ -12,11 +12,9 @@ import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /// There is no memory for a buffer or a thread: one request fails, nothing stays counted, and the
 /// connection lives.
-@Timeout(60)
 class NoMemoryTest {
   private static final int MIB = 1 << 20;
 

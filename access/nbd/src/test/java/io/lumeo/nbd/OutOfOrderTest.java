@@ -11,10 +11,8 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /// A request that waits for the device holds up no other of its connection, whichever it is.
-@Timeout(60)
 class OutOfOrderTest {
   private final GatedDevice device = new GatedDevice(new MemoryDevice(ServerFixture.SIZE));
   private ServerFixture server;

@@ -21,13 +21,11 @@ import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// The power goes away right after a reply: what the reply promised is on the disks, whatever they
 /// did with the rest. A thin pool on two crashing disks is served, as a user's pool is.
-@Timeout(60)
 class PowerCutTest {
   private static final int SIZE = 4 << 20;
   private static final int BLOCK = 64 << 10;

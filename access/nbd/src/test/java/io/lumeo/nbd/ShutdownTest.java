@@ -15,10 +15,8 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(60)
 class ShutdownTest {
   private final GatedDevice device = new GatedDevice(new MemoryDevice(ServerFixture.SIZE));
 

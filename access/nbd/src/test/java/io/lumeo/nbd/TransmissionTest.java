@@ -22,9 +22,7 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 class TransmissionTest {
   private static final int SIZE = ServerFixture.SIZE;
   private static final int EPERM = 1;

@@ -26,14 +26,12 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Logging in by a provider that is as it should be, and by one that is not.
-@Timeout(120)
 class ProviderTest {
   private static final URI BACK = URI.create("https://storage.example.com:9000/log-in");
   private static final Duration PATIENCE = Duration.ofSeconds(20);

@@ -14,11 +14,9 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Logging in, as a browser and as a program do it.
-@Timeout(30)
 class AccountResourcesTest {
   private static final String PASSWORD = "correct horse battery";
 

@@ -13,11 +13,9 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// What makes a change safe to send: keys, versions, and a witness.
-@Timeout(30)
 class ChangesTest {
   private static final String VOLUME = "{\"name\":\"v\",\"sizeBytes\":1048576}";
 

@@ -23,11 +23,9 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Logging in by a provider, as a browser does it: from the console's page there and back.
-@Timeout(60)
 class ProviderLogInTest {
   private static final String SESSION = "/api/v1/session";
   private static final String PROVIDER = SESSION + "/provider";

@@ -55,7 +55,7 @@ class BTreeDifferenceTest {
 
   /// Trees of every depth that eight-byte values have here, and snapshots that drift apart from
   /// them: parts are written again, removed, and added before, between and behind.
-  @SeededTest(seeds = 10)
+  @SeededTest(seeds = 3, nightly = 10)
   void whatIsToldIsWhatAComparisonOfAllEntriesFinds(Random random) throws IOException {
     var pool = MiniPool.create(device, SHAPE);
     pool.addTree();

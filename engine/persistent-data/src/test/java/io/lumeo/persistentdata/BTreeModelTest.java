@@ -16,7 +16,7 @@ import java.util.TreeMap;
 class BTreeModelTest {
   private static final int BLOCKS = 20_000;
 
-  @SeededTest(seeds = 24)
+  @SeededTest(seeds = 6, nightly = 24)
   void treesBehaveAsSortedMapsAndEveryBlockIsCounted(Random random) throws IOException {
     new History(random).run(300);
   }

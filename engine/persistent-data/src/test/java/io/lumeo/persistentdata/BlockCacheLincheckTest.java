@@ -2,6 +2,7 @@ package io.lumeo.persistentdata;
 
 import static org.jetbrains.lincheck.datastructures.ManagedStrategyGuaranteeKt.forClasses;
 
+import io.lumeo.testing.Repetitions;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -100,7 +101,7 @@ public final class BlockCacheLincheckTest {
   @Test
   void everyInterleavingReadsCurrentBytes() {
     new ModelCheckingOptions()
-        .iterations(12)
+        .iterations(Repetitions.of(4, 12))
         .invocationsPerIteration(300)
         .threads(3)
         .actorsBefore(2)
@@ -114,7 +115,7 @@ public final class BlockCacheLincheckTest {
   @Test
   void manyThreadsReadCurrentBytes() {
     new StressOptions()
-        .iterations(5)
+        .iterations(Repetitions.of(2, 5))
         .invocationsPerIteration(500)
         .threads(3)
         .actorsPerThread(4)

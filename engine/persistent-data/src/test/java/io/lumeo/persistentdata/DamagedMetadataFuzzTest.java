@@ -12,12 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.SortedMap;
-import org.junit.jupiter.api.Timeout;
 
 /// Flips bits in metadata. With a checksum that tells, every answer is right or an exception; with
 /// a forged one an answer may be wrong, but every operation ends, and what it throws is a
 /// [StorageException].
-@Timeout(60)
 class DamagedMetadataFuzzTest {
   private static final MiniPool.Shape SHAPE = new MiniPool.Shape(1024, 40_000, 24, 1 << 18);
 
@@ -69,7 +67,7 @@ class DamagedMetadataFuzzTest {
     }
   }
 
-  @SeededTest(seeds = 60)
+  @SeededTest(seeds = 15, nightly = 60)
   void everyAnswerIsRightOrTellsOfTheDamage(Random random) throws IOException {
     var expected = pool(random);
     for (int i = random.nextInt(4); i >= 0; i--) {
@@ -91,7 +89,7 @@ class DamagedMetadataFuzzTest {
     }
   }
 
-  @SeededTest(seeds = 150)
+  @SeededTest(seeds = 40, nightly = 150)
   void forgedBlocksNeverMakeAnOperationHangOrFailUnexpectedly(Random random) throws IOException {
     var expected = pool(random);
     for (int i = random.nextInt(4); i >= 0; i--) {

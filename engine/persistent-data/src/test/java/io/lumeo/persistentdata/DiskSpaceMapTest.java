@@ -173,7 +173,7 @@ class DiskSpaceMapTest {
         .hasMessageContaining("there are only 100");
   }
 
-  @SeededTest(seeds = 10)
+  @SeededTest(seeds = 3, nightly = 10)
   void countsAreThoseOfAnArray(Random random) throws IOException {
     var pool = MiniPool.create(device, MiniPool.Shape.of(4096, 20_000));
     var counts = new int[20_000];

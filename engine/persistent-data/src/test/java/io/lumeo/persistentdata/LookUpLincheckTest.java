@@ -3,6 +3,7 @@ package io.lumeo.persistentdata;
 import static org.jetbrains.lincheck.datastructures.ManagedStrategyGuaranteeKt.forClasses;
 
 import io.lumeo.block.MemoryDevice;
+import io.lumeo.testing.Repetitions;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
@@ -133,7 +134,7 @@ public final class LookUpLincheckTest {
   @Test
   void everyInterleavingOfLookUpsAndAChangeIsRight() {
     new ModelCheckingOptions()
-        .iterations(6)
+        .iterations(Repetitions.of(2, 6))
         .invocationsPerIteration(40)
         .threads(2)
         .actorsBefore(1)
@@ -155,7 +156,7 @@ public final class LookUpLincheckTest {
   @Test
   void manyThreadsLookUpWhileATreeChanges() {
     new StressOptions()
-        .iterations(6)
+        .iterations(Repetitions.of(2, 6))
         .invocationsPerIteration(100)
         .threads(3)
         .actorsPerThread(4)

@@ -133,7 +133,7 @@ class MetadataSpaceMapTest {
     }
   }
 
-  @SeededTest(seeds = 12)
+  @SeededTest(seeds = 4, nightly = 12)
   void countsAreThoseOfAMap(Random random) throws IOException {
     var device = device(60_000);
     var transaction = TransactionManager.create(device, 1000, CACHE_BYTES);

@@ -19,7 +19,7 @@ class PoolCrashTest {
   private static final MiniPool.Shape SHAPE = new MiniPool.Shape(2048, 100_000, 500, 1 << 18);
   private static final long DISK_BYTES = SHAPE.metadataBlocks() * TransactionManager.BLOCK_BYTES;
 
-  @SeededTest(seeds = 10)
+  @SeededTest(seeds = 3, nightly = 10)
   void aCrashLeavesTheLastCommitWhole(Random random) throws IOException {
     long seed = random.nextLong();
     var uncut = new History(seed, new PowerSupply());

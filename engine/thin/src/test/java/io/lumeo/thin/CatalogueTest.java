@@ -121,7 +121,7 @@ class CatalogueTest {
   }
 
   /// A random history; then the power is cut after every byte.
-  @SeededTest(seeds = 3)
+  @SeededTest(seeds = 1, nightly = 3)
   void cutAfterAnyByteItSaysWhatWasSaidBefore(Random random) throws IOException {
     var states = new TreeMap<Long, Map<ThinId, Catalogue.Entry>>();
     try (var catalogue = open()) {

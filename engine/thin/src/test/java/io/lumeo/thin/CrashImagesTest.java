@@ -28,7 +28,7 @@ class CrashImagesTest {
 
   @TempDir Path folder;
 
-  @SeededTest(seeds = 2)
+  @SeededTest(seeds = 1, nightly = 2)
   void theChecksFindNothingWrongWithWhatAPowerCutLeaves(Random random) throws IOException {
     var metadata = new CrashingDisk(METADATA_BYTES);
     var data = new CrashingDisk(128 * BLOCK_BYTES);

@@ -25,7 +25,7 @@ class FormatTest {
 
   @TempDir private Path folder;
 
-  @SeededTest(seeds = 4)
+  @SeededTest(seeds = 2, nightly = 4)
   void theToolsAcceptEveryCommitAndSeeWhatTheModelSays(Random random) throws IOException {
     var image = folder.resolve("metadata");
     try (var metadata = new MemoryDevice(METADATA_BYTES)) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.testing.Mounts;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -35,7 +36,7 @@ class FullDiskTest {
 
   @AfterEach
   void unmount() {
-    Tool.named("umount").run(folder).expectSuccess();
+    Mounts.unmount(folder);
   }
 
   private static Volumes.Format format(long metadataBytes) {

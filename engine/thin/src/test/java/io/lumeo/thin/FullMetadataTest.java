@@ -29,13 +29,13 @@ class FullMetadataTest {
   @TempDir private Path folder;
 
   /// Small metadata, in which one node is much; from 64 blocks on.
-  @SeededTest(seeds = 10)
+  @SeededTest(seeds = 3, nightly = 10)
   void everyWriteSucceedsOrIsRefusedInSmallMetadata(Random random) throws IOException {
     new History(random, 64L + random.nextInt(300)).run();
   }
 
   /// Larger metadata, in which the overflow trees have many leaves and more than one level.
-  @SeededTest(seeds = 3)
+  @SeededTest(seeds = 1, nightly = 3)
   void everyWriteSucceedsOrIsRefusedInLargerMetadata(Random random) throws IOException {
     new History(random, 1_000L + random.nextInt(1_500)).run();
   }

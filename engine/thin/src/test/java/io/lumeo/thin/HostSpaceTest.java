@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
+import io.lumeo.testing.Mounts;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -27,7 +28,7 @@ class HostSpaceTest {
 
   @AfterEach
   void unmount() {
-    Tool.named("umount").run(folder).expectSuccess();
+    Mounts.unmount(folder);
   }
 
   @ParameterizedTest

@@ -1,6 +1,7 @@
 package io.lumeo.thin;
 
 import io.lumeo.block.MemoryDevice;
+import io.lumeo.testing.Repetitions;
 import java.io.IOException;
 import java.util.List;
 import java.util.TreeMap;
@@ -99,7 +100,7 @@ public final class MappingLincheckTest {
   @Test
   void aLookUpAnswersWhatWasSoAtOneMoment() {
     new StressOptions()
-        .iterations(10)
+        .iterations(Repetitions.of(3, 10))
         .invocationsPerIteration(300)
         .threads(3)
         .actorsBefore(3)

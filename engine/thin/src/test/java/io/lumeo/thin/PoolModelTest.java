@@ -14,7 +14,7 @@ class PoolModelTest {
   private static final long METADATA_BYTES = 4L << 20;
   private static final long BLOCK_BYTES = 64 << 10;
 
-  @SeededTest(seeds = 30)
+  @SeededTest(seeds = 10, nightly = 30)
   void thePoolSaysWhatTheModelSays(Random random) throws IOException {
     try (var metadata = new MemoryDevice(METADATA_BYTES);
         var data = new MemoryDevice(512 * BLOCK_BYTES)) {

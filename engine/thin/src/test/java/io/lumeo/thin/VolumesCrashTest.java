@@ -74,7 +74,7 @@ class VolumesCrashTest {
     }
   }
 
-  @SeededTest(seeds = 6)
+  @SeededTest(seeds = 2, nightly = 6)
   void everyChangeIsWholeOrNotAtAllAndOnceAnsweredItIsThere(Random random) throws IOException {
     new History(random).run();
   }

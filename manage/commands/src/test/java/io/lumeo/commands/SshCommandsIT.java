@@ -18,12 +18,10 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Over a real ssh to a real sshd, a private one on this machine with keys and configuration of its
 /// own.
-@Timeout(120)
 class SshCommandsIT {
   @TempDir static Path folder;
 

@@ -238,7 +238,7 @@ class SnapshotCopierTest {
   }
 
   /// Whatever either side does wrong: what counts as a copy is one.
-  @SeededTest(seeds = 10)
+  @SeededTest(seeds = 3, nightly = 10)
   void aCopyIsWholeWhateverGoesWrong(Random random) throws StorageFailure {
     for (int day = 0; day < 6; day++) {
       here.overwrite(

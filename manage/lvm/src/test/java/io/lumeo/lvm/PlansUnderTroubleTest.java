@@ -46,7 +46,7 @@ class PlansUnderTroubleTest {
 
   @TempDir Path folder;
 
-  @SeededTest(seeds = 1000)
+  @SeededTest(seeds = 250, nightly = 1000)
   void whateverBefallsAPlanItIsReportedAndFinishedOrTakenBack(Random random)
       throws StorageFailure, IOException {
     var host = host();

@@ -50,9 +50,6 @@ import org.jspecify.annotations.Nullable;
 /// as all that a small one does, so nothing is started between the loop and the command that could
 /// be left out.
 public final class KernelRig implements AutoCloseable {
-  private static final Duration BOOT_DEADLINE = Duration.ofMinutes(1);
-  private static final Duration COMMAND_DEADLINE = Duration.ofMinutes(3);
-  private static final Duration STOP_DEADLINE = Duration.ofSeconds(30);
 
   /// In the order in which they need one another.
   private static final List<String> WANTED_MODULES =
@@ -134,8 +131,7 @@ public final class KernelRig implements AutoCloseable {
           new ProcessBuilder(commandLine(folder, disks))
               .directory(kernelFolder.toFile())
               .redirectError(folder.resolve("kernel.log").toFile());
-      builder.environment().put("LD_LIBRARY_PATH", ".");
-      var rig = new KernelRig(kernelFolder, folder, builder.start());
+      var rig = new KernelRig(kernelFolder, folder, CpuAffinity.startPinned(builder));
       rig.awaitBoot();
       return rig;
     } catch (IOException failure) {
@@ -145,7 +141,7 @@ public final class KernelRig implements AutoCloseable {
 
   private void awaitBoot() {
     try {
-      if (ready.await(BOOT_DEADLINE.toSeconds(), TimeUnit.SECONDS) && kernel.isAlive()) {
+      if (ready.await(Timeouts.HANG.toSeconds(), TimeUnit.SECONDS) && kernel.isAlive()) {
         return;
       }
     } catch (InterruptedException interrupted) {
@@ -278,6 +274,8 @@ public final class KernelRig implements AutoCloseable {
     var line =
         new ArrayList<>(
             List.of(
+                "env",
+                "LD_LIBRARY_PATH=.",
                 "./linux.uml",
                 "quiet",
                 "seccomp=auto",
@@ -364,11 +362,11 @@ public final class KernelRig implements AutoCloseable {
   private Tool.Result execute(List<String> command) {
     try {
       var request = begin("", PATH, command, null);
-      request.await(COMMAND_DEADLINE);
+      request.await(Timeouts.HANG);
       return new Tool.Result(
           command, request.status(), request.text("stdout"), request.text("stderr"));
     } catch (TimeoutException overdue) {
-      throw broken(command + " did not end in " + COMMAND_DEADLINE);
+      throw broken(command + " did not end in " + Timeouts.HANG);
     } catch (GuestGone gone) {
       throw broken(command + " did not end, and the guest is gone");
     } catch (InterruptedException interrupted) {
@@ -528,10 +526,10 @@ public final class KernelRig implements AutoCloseable {
 
   private void waitForEnd() {
     try {
-      if (!kernel.waitFor(STOP_DEADLINE.toSeconds(), TimeUnit.SECONDS)) {
+      if (!kernel.waitFor(Timeouts.HANG.toSeconds(), TimeUnit.SECONDS)) {
         kernel.descendants().forEach(ProcessHandle::destroyForcibly);
         kernel.toHandle().destroyForcibly();
-        throw new AssertionError("the kernel did not power off in " + STOP_DEADLINE);
+        throw new AssertionError("the kernel did not power off in " + Timeouts.HANG);
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();

@@ -58,6 +58,9 @@ public final class OpenIdProvider implements AutoCloseable {
   public static final String PERSON = "/userinfo";
   public static final String END = "/logout";
 
+  /// Shared by all providers: making an RSA key takes longer than most tests.
+  private static final KeyPair FIRST_KEY = newKey();
+
   /// How tokens are signed.
   public enum Signing {
     /// As the provider says it does.
@@ -83,7 +86,7 @@ public final class OpenIdProvider implements AutoCloseable {
   private final Map<String, @Nullable Object> claims = new HashMap<>();
   private final Map<String, @Nullable Object> person = new HashMap<>();
 
-  private volatile KeyPair key = newKey();
+  private volatile KeyPair key = FIRST_KEY;
   private volatile String keyId = "first";
   private volatile Signing signing = Signing.RS256;
   private volatile boolean isHanging;

@@ -18,4 +18,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 public @interface SeededTest {
   /// How many seeds are run unless `-Dseeds` says otherwise.
   int seeds() default 20;
+
+  /// How many are run by `./dev check --nightly`, if that is more.
+  int nightly() default 0;
 }

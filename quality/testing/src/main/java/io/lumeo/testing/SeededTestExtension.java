@@ -26,7 +26,8 @@ public final class SeededTestExtension implements TestTemplateInvocationContextP
   public Stream<TestTemplateInvocationContext> provideTestTemplateInvocationContexts(
       ExtensionContext context) {
     var method = context.getRequiredTestMethod();
-    int count = method.getAnnotation(SeededTest.class).seeds();
+    var counts = method.getAnnotation(SeededTest.class);
+    int count = Repetitions.of(counts.seeds(), counts.nightly());
     String name = method.getDeclaringClass().getName() + "." + method.getName();
     return seeds(name, count, System.getProperty("seed", ""), System.getProperty("seeds", ""))
         .mapToObj(Run::new);

@@ -25,7 +25,6 @@ import java.util.stream.Stream;
 /// var info = Tool.named("qemu-img").run("info", "--output=json", uri).expectSuccess().stdout();
 /// ```
 public final class Tool {
-  private static final Duration DEADLINE = Duration.ofMinutes(2);
   private static final int OUTPUT_LIMIT_BYTES = 64 << 20;
   private static final Path PACKAGES = Path.of("quality", "rig", "packages.txt");
 
@@ -44,15 +43,15 @@ public final class Tool {
 
   /// The program of that name.
   public static Tool named(String program) {
-    return new Tool(List.of(find(program).toString()), Map.of(), DEADLINE);
+    return new Tool(List.of(find(program).toString()), Map.of(), Timeouts.HANG);
   }
 
   /// The program that these first words run, such as a loader with its options.
   public static Tool of(List<String> command) {
-    return new Tool(List.copyOf(command), Map.of(), DEADLINE);
+    return new Tool(List.copyOf(command), Map.of(), Timeouts.HANG);
   }
 
-  /// The same, killed when it takes longer than `deadline`; 2 minutes unless set.
+  /// The same, killed when it takes longer than `deadline`; [Timeouts#HANG] unless set.
   public Tool within(Duration deadline) {
     return new Tool(command, environment, deadline);
   }

@@ -1,8 +1,10 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.PostgresServer;
 
 /// The same, remembered in PostgreSQL.
+@Nightly
 class OperationsCommandsInPostgresTest extends OperationsCommandsTest {
   private final String address = PostgresServer.shared().newDatabase();
 

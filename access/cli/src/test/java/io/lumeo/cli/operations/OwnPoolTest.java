@@ -30,7 +30,6 @@ import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A pool of Lumeo's own is looked after as the volume groups of a host are. It is a real one, in
@@ -231,7 +230,6 @@ class OwnPoolTest {
   }
 
   @Test
-  @Timeout(60)
   void theAgentLetsItGrow() throws Exception {
     write(0, 28, 7);
     var parts =

@@ -1,8 +1,10 @@
 package io.lumeo.agent;
 
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.PostgresServer;
 
 /// The same, remembered in PostgreSQL.
+@Nightly
 class AgentInPostgresTest extends AgentTest {
   private final String address = PostgresServer.shared().newDatabase();
 

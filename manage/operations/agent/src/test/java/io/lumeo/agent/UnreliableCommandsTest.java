@@ -149,8 +149,8 @@ class UnreliableCommandsTest {
     }
   }
 
-  /// A thousand runs: twenty hosts, and fifty times something befalls a command on each.
-  @SeededTest(seeds = 20)
+  /// A host for each seed, and fifty times something befalls a command on each.
+  @SeededTest(seeds = 2, nightly = 20)
   void whateverBefallsACommandNothingIsForgotten(Random random) throws Exception {
     try (var story = new Story(random)) {
       story.round();

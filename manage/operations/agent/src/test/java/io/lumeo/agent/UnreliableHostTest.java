@@ -163,7 +163,7 @@ class UnreliableHostTest {
     }
   }
 
-  @SeededTest(seeds = 1000)
+  @SeededTest(seeds = 100, nightly = 1000)
   void nothingIsForgottenWhateverGoesWrong(Random random) throws Exception {
     try (var story = new Story()) {
       story.round();

@@ -348,7 +348,7 @@ class GrowthPolicyTest {
     assertThat(GrowthRule.standard(GrowthTarget.POOL_METADATA).thresholdPercent()).isEqualTo(70);
   }
 
-  @SeededTest(seeds = 300)
+  @SeededTest(seeds = 100, nightly = 300)
   void whateverHappensItStaysWithinItsMaximumAndOutOfTheReserve(Random random) {
     var unit = MIB << random.nextInt(4);
     var size = unit * (1 + random.nextInt(5000));
@@ -413,7 +413,7 @@ class GrowthPolicyTest {
   }
 
   /// Writers that come and go for ten days: never full while there is room, never past the cap.
-  @SeededTest(seeds = 30)
+  @SeededTest(seeds = 10, nightly = 30)
   void aPoolThatIsLookedAtEveryMinuteIsNotFullWhileTheGroupHasRoom(Random random) {
     var size = 100 * GIB;
     var free = 800 * GIB;

@@ -61,13 +61,13 @@ class RetentionHistoryTest {
     }
   }
 
-  @SeededTest(seeds = 60)
+  @SeededTest(seeds = 10, nightly = 60)
   void whatIsLeftIsWhatOneThatDeletedNothingWouldChoose(Random random) {
     var history = history(random, 1);
     history.compare(history.now);
   }
 
-  @SeededTest(seeds = 30)
+  @SeededTest(seeds = 5, nightly = 30)
   void thereAreNeverFewerThanTheMinimum(Random random) {
     var history = history(random, 2 + random.nextInt(12));
     assertThat(history.left.size()).isGreaterThanOrEqualTo(history.policy.minimum());
