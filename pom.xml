@@ -113,6 +113,9 @@
     <seed/>
     <seeds/>
     <rewrite/>
+    <!-- ./dev check with its option `nightly` turns both around. -->
+    <nightly>false</nightly>
+    <excludedGroups>nightly</excludedGroups>
   </properties>
 
   <dependencyManagement>
@@ -445,10 +448,16 @@
           <configuration>
             <!-- Tests run on the class path: they need no module of their own, and the native fence opens to all. -->
             <useModulePath>false</useModulePath>
-            <argLine>@{argLine} --enable-native-access=ALL-UNNAMED -XX:+EnableDynamicAgentLoading -Xshare:auto -XX:+UseSerialGC ${tests.compiler} -ea</argLine>
+            <argLine>@{argLine} --enable-native-access=ALL-UNNAMED -XX:+EnableDynamicAgentLoading -Xshare:auto -XX:+UseSerialGC -XX:+UseTransparentHugePages ${tests.compiler} -ea</argLine>
             <trimStackTrace>false</trimStackTrace>
             <properties>
-              <configurationParameters>junit.jupiter.tempdir.factory.default = ${tempdir.factory}</configurationParameters>
+              <!-- The timeout only ends a hang: no test has a shorter one that a busy machine could exceed. -->
+              <configurationParameters>
+                junit.jupiter.tempdir.factory.default = ${tempdir.factory}
+                junit.jupiter.extensions.autodetection.enabled = true
+                junit.jupiter.execution.timeout.default = 20 m
+                junit.jupiter.execution.timeout.threaddump.enabled = true
+              </configurationParameters>
             </properties>
             <includes>
               <include>**/*Test.java</include>
@@ -458,6 +467,7 @@
               <seed>${seed}</seed>
               <seeds>${seeds}</seeds>
               <rewrite>${rewrite}</rewrite>
+              <nightly>${nightly}</nightly>
               <lumeo.root>${maven.multiModuleProjectDirectory}</lumeo.root>
             </systemPropertyVariables>
           </configuration>
@@ -584,6 +594,8 @@
         <jacoco.skip>true</jacoco.skip>
       </properties>
       <build>
+        <!-- Its classes are compiled without warnings, so a check must not take them for its own. -->
+        <directory>${project.basedir}/target/product</directory>
         <pluginManagement>
           <plugins>
             <plugin>
@@ -596,7 +608,7 @@
         </pluginManagement>
       </build>
     </profile>
-    <!-- A class or two again and again while one works: ./dev test NAME. What it compiles is checked by ./dev check. -->
+    <!-- A class or two again and again while one works: ./dev test NAME. -->
     <profile>
       <id>quick</id>
       <properties>
@@ -604,18 +616,6 @@
         <spotless.skip>true</spotless.skip>
         <jacoco.skip>true</jacoco.skip>
       </properties>
-      <build>
-        <pluginManagement>
-          <plugins>
-            <plugin>
-              <artifactId>maven-compiler-plugin</artifactId>
-              <configuration>
-                <compilerArgs combine.self="override"/>
-              </configuration>
-            </plugin>
-          </plugins>
-        </pluginManagement>
-      </build>
     </profile>
   </profiles>
 </project>

@@ -106,7 +106,7 @@
               <goal>copy-resources</goal>
             </goals>
             <configuration>
-              <outputDirectory>${project.build.directory}/lumeo</outputDirectory>
+              <outputDirectory>${project.basedir}/target/lumeo</outputDirectory>
               <resources>
                 <resource>
                   <directory>src/main/lumeo</directory>
@@ -128,7 +128,7 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <outputDirectory>${project.build.directory}/lumeo/lib</outputDirectory>
+              <outputDirectory>${project.basedir}/target/lumeo/lib</outputDirectory>
             </configuration>
           </execution>
           <execution>
@@ -153,7 +153,7 @@
             <configuration>
               <includeArtifactIds>sqlite-jdbc</includeArtifactIds>
               <includes>org/sqlite/native/Linux/x86_64/*,org/sqlite/native/Linux/aarch64/*</includes>
-              <outputDirectory>${project.build.directory}/lumeo/native</outputDirectory>
+              <outputDirectory>${project.basedir}/target/lumeo/native</outputDirectory>
             </configuration>
           </execution>
         </executions>
@@ -172,7 +172,7 @@
             <configuration>
               <executable>${project.basedir}/prune-lib</executable>
               <arguments>
-                <argument>${project.build.directory}/lumeo</argument>
+                <argument>${project.basedir}/target/lumeo</argument>
                 <argument>${lumeo.libraries}:lib/${project.build.finalName}.jar</argument>
               </arguments>
             </configuration>
@@ -182,7 +182,7 @@
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <outputDirectory>${project.build.directory}/lumeo/lib</outputDirectory>
+          <outputDirectory>${project.basedir}/target/lumeo/lib</outputDirectory>
         </configuration>
       </plugin>
     </plugins>

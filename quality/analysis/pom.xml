@@ -12,6 +12,11 @@
   <artifactId>analysis</artifactId>
   <packaging>pom</packaging>
   <description>Error Prone and NullAway read every source, all at once: to begin with each module anew takes them thrice as long.</description>
+  <properties>
+    <!-- A check of a change names fewer. -->
+    <analysis.sources>**/src/main/java/**/*.java</analysis.sources>
+    <analysis.tests>**/src/test/java/**/*.java</analysis.tests>
+  </properties>
   <dependencies>
     <!-- What the sources need: their modules, with all that those need, and what only tests do. The server is not among them,
          so that it is tested meanwhile: its sources are read with the others, and what it needs besides is named here. -->
@@ -45,7 +50,6 @@
     <dependency>
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>com.icegreen</groupId>
@@ -72,6 +76,13 @@
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit-junit5</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>lvm</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
       <scope>test</scope>
     </dependency>
   </dependencies>
@@ -111,7 +122,7 @@
             </goals>
             <configuration>
               <skipMain>${analysis.skip}</skipMain>
-              <includes>**/src/main/java/**/*.java</includes>
+              <includes>${analysis.sources}</includes>
               <excludes>**/module-info.java</excludes>
               <compilerArgs>
                 <arg>-Werror</arg>
@@ -132,10 +143,8 @@
             </goals>
             <configuration>
               <skip>${analysis.skip}</skip>
-              <testIncludes>
-                <testInclude>**/src/test/java/**/*.java</testInclude>
-                <testInclude>src/main/java/io/**/*.java</testInclude> <!-- the server's, which its tests need -->
-              </testIncludes>
+              <!-- With the server's sources, which its tests need. -->
+              <testIncludes>${analysis.tests},src/main/java/io/**/*.java</testIncludes>
               <!-- In a test a null that should not be is a failure like any other; and what is only doubtful harms no user, but takes most of the time. -->
               <compilerArgs>
                 <arg>-Werror</arg>

@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /// `kill -9` of a real `lumeo up` under load, again and again on the same pool.
@@ -32,6 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
 /// Writers stamp every sector with its place and an ever higher version. After each kill a sector
 /// must hold a version that is at least the one its writer's last good flush covered and at most
 /// the last one that was sent, and the snapshots of earlier rounds must not have changed.
+@Tag("thin")
+@Tag("nbd")
 class AKilledServerKeepsWhatItFlushedIT {
   private static final int ROUNDS = 20;
   private static final int WRITERS = 4;

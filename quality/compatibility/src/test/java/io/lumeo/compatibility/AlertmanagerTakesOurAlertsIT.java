@@ -23,10 +23,12 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Our alerts in Debian's Alertmanager: as we mean them, and gone when they are over.
+@Tag("alerts")
 class AlertmanagerTakesOurAlertsIT {
   private static final HttpSender SENDER =
       HttpSender.within(Duration.ofSeconds(20), AddressRule.ANY);

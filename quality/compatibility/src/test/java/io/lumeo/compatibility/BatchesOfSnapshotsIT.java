@@ -15,12 +15,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Many snapshots on one tick of the snapshot clock, and a volume that was rolled back, are what
 /// the kernel never makes itself. It breaks their sharing all the same: whatever it overwrites,
 /// what shares blocks with it keeps its content.
+@Tag("thin")
 class BatchesOfSnapshotsIT {
   private static final long MIB = 1 << 20;
   private static final long BLOCK = 64 << 10;

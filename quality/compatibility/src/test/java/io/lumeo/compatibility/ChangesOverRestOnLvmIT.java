@@ -15,6 +15,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
@@ -22,6 +23,8 @@ import tools.jackson.databind.json.JsonMapper;
 
 /// A host with real LVM that is changed over REST alone: what somebody does to a volume from its
 /// making to its removal, with ext4 on it.
+@Tag("rest")
+@Tag("server")
 class ChangesOverRestOnLvmIT {
   private static final JsonMapper MAPPER = JsonMapper.builder().build();
   private static final String HOST = "/api/v1/systems/guest";

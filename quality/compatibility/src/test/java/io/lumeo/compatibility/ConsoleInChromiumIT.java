@@ -21,12 +21,18 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The web console in a real browser before a real `lumeo up`. What is looked at and done there is
 /// in `access/console/src/test/browser`; with `-Drewrite=true` it makes the manual's pictures anew.
 @Order(9)
+@Tag("console")
+@Tag("rest")
+@Tag("accounts")
+@Tag("oidc")
+@Tag("reports")
 class ConsoleInChromiumIT {
   private static final int HOURS = 30 * 24;
   private static final Pattern UUID = Pattern.compile("\"uuid\"\\s*:\\s*\"([^\"]+)\"");

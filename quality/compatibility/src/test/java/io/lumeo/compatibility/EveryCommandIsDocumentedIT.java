@@ -17,10 +17,13 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// The manual, the messages and the command know the same commands, options and exit codes. What
 /// the command has is taken from its own help.
+@Tag("docs")
+@Tag("cli")
 class EveryCommandIsDocumentedIT {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
 

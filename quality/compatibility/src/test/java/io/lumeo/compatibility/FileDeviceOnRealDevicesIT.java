@@ -8,6 +8,7 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.block.FileDevice.Access;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
+import io.lumeo.testing.Mounts;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -15,11 +16,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// [FileDevice] where an ordinary file cannot take it: on block devices, on a full file system and
 /// on a disk that fails. Needs root.
+@Tag("block")
 class FileDeviceOnRealDevicesIT {
   private static final int MIB = 1 << 20;
 
@@ -85,14 +88,14 @@ class FileDeviceOnRealDevicesIT {
                 "backing is in use through a loop device: %s is in use: it is mounted at %s; unmount it",
                 loop, point);
       } finally {
-        Tool.named("umount").run(point).expectSuccess();
+        Mounts.unmount(point);
       }
       try (var file = FileDevice.open(backing, Access.READ_WRITE)) {
         file.lockExclusively();
         assertThat(Tool.named("mount").run(loop, point).exit()).isNotZero();
       }
       Tool.named("mount").run(loop, point).expectSuccess();
-      Tool.named("umount").run(point).expectSuccess();
+      Mounts.unmount(point);
     } finally {
       losetup("--detach", loop);
     }
@@ -116,7 +119,7 @@ class FileDeviceOnRealDevicesIT {
             .isInstanceOf(StorageException.Busy.class)
             .hasMessage("%s is in use: it is mounted at %s; unmount it", loop, point);
       } finally {
-        Tool.named("umount").run(point).expectSuccess();
+        Mounts.unmount(point);
       }
     } finally {
       losetup("--detach", loop);
@@ -191,7 +194,7 @@ class FileDeviceOnRealDevicesIT {
       device.write(0, MemorySegment.ofArray(content));
       assertThat(Contents.read(device, 0, MIB / 2)).isEqualTo(content);
     } finally {
-      Tool.named("umount").run(small).expectSuccess();
+      Mounts.unmount(small);
     }
   }
 
@@ -209,7 +212,7 @@ class FileDeviceOnRealDevicesIT {
       assertThat(Contents.read(device, 4 * MIB, MIB / 2))
           .isEqualTo(Contents.random(new Random(2), MIB / 2));
     } finally {
-      Tool.named("umount").run(small).expectSuccess();
+      Mounts.unmount(small);
     }
   }
 

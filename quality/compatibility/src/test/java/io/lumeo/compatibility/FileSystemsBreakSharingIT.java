@@ -15,12 +15,14 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// What the field's suites for dm-thin do to file systems on thin volumes: half of each file is
 /// overwritten in place, where the volume is alone with its blocks and where it shares them.
+@Tag("thin")
 class FileSystemsBreakSharingIT {
   private static final long MIB = 1 << 20;
   private static final long SIZE = 512 * MIB;

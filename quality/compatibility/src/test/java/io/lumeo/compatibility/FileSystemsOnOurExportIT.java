@@ -15,11 +15,14 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// File systems made and mounted on our exports by this machine's own kernel.
+@Tag("thin")
+@Tag("nbd")
 class FileSystemsOnOurExportIT {
   private static final long MIB = 1 << 20;
   private static final long SIZE = 512 * MIB;

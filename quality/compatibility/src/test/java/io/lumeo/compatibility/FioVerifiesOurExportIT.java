@@ -11,10 +11,13 @@ import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Our exports under fio, which writes blocks that carry their own checksums and reads them again.
+@Tag("thin")
+@Tag("nbd")
 class FioVerifiesOurExportIT {
   private static final long MIB = 1 << 20;
   private static final long SIZE = 256 * MIB;

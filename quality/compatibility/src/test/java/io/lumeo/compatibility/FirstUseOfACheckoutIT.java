@@ -22,6 +22,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// The checkout is a copy. But for one test its Maven is a script that counts its calls and brings
 /// what the real one built before; and where only builds are counted, so is its Java a script.
+@Tag("bin")
 class FirstUseOfACheckoutIT {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
   private static final Path BUILT = ROOT.resolve("server/target/lumeo");
@@ -92,7 +94,10 @@ class FirstUseOfACheckoutIT {
             .within(Duration.ofMinutes(10));
 
     assertThat(lumeo.run("--version").expectSuccess().stdout()).startsWith("lumeo ");
-    assertThat(checkout.resolve("server/target/test-classes")).doesNotExist();
+    assertThat(checkout.resolve("server/target/product/test-classes")).doesNotExist();
+    assertThat(checkout.resolve("server/target/classes"))
+        .as("what a check compiles")
+        .doesNotExist();
     assertThat(checkout.resolve("access/console/target/classes/io/lumeo/console/index.html"))
         .exists();
 

@@ -2,6 +2,7 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.testing.Mounts;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,11 +10,13 @@ import java.nio.file.Path;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Pools on a disk that is too small or has become full: a small tmpfs. One line, exit code 12, and
 /// nothing left behind. Needs root.
+@Tag("cli")
 class FullDiskIT {
   private static final int MIB = 1 << 20;
   private static final int OUT_OF_SPACE = 12;
@@ -30,7 +33,7 @@ class FullDiskIT {
 
   @AfterEach
   void takeItDown() {
-    Tool.named("umount").run(disk).expectSuccess();
+    Mounts.unmount(disk);
   }
 
   private static Tool lumeo() {

@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Each failure of the handbook is made on real LVM, the doctor names it, the page's commands are
 /// run as they stand there and print what it says, and then it is mended.
 @Order(7)
+@Tag("doctor")
 class HandbookIT {
   private static final Path PAGE = Repository.path(Path.of("docs/handbook.md"));
 

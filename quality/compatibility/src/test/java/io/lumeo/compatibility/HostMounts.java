@@ -1,5 +1,6 @@
 package io.lumeo.compatibility;
 
+import io.lumeo.testing.Mounts;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -45,7 +46,7 @@ final class HostMounts implements AutoCloseable {
   Path mount(String device, String options) throws IOException {
     var point = Files.createTempDirectory(folder, "mount");
     Tool.named("mount").run("-o", options, device, point).expectSuccess();
-    undo.push(() -> Tool.named("umount").run(point).expectSuccess());
+    undo.push(() -> Mounts.unmount(point));
     return point;
   }
 

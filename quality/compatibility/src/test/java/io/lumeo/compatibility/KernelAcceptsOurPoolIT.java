@@ -30,10 +30,13 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Pools that we made, activated by the kernel's dm-thin, changed there, and opened by us again.
+@Tag("persistent-data")
+@Tag("thin")
 class KernelAcceptsOurPoolIT {
   private static final long KIB = 1 << 10;
   private static final long MIB = 1 << 20;

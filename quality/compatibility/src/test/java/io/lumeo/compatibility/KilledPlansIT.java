@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 /// A process that changes real LVM is killed in the middle of its plan. The next one finds the
 /// plan, knows how far it had come, and finishes it or takes it back.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("storage")
+@Tag("lvm")
 class KilledPlansIT {
   private static final String KEY = "/run/cryptsetup-keys.d/secret.key";
   private static final String UNLOCKED = "/dev/mapper/vg-secret-crypt";

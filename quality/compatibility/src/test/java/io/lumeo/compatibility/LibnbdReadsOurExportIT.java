@@ -11,10 +11,12 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Our exports under the NBD project's own client library.
+@Tag("nbd")
 class LibnbdReadsOurExportIT {
   private static final long MIB = 1 << 20;
   private static final long SIZE = 128 * MIB;

@@ -16,12 +16,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Volumes and their file systems grow on real LVM while they are written to; and what cannot grow
 /// is refused before anything has been touched.
 @Order(3)
+@Tag("lvm")
 class LvmGrowthIT {
   @TempDir Path folder;
 

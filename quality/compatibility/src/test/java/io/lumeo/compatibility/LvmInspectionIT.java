@@ -15,11 +15,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Snapshots on real LVM are looked into while their origins are mounted and written to, and nobody
 /// on the host sees it.
+@Tag("lvm")
+@Tag("commands")
 class LvmInspectionIT {
   private static final List<String> ALL = List.of("xfs", "ext", "thick", "thickxfs", "secret");
 

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// What LVM does itself where one would expect something else, each by a test of its own: what
 /// looks after it is built on these. A new LVM that has changed its ways fails here first.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("lvm")
 class LvmItselfIT {
   private LvmGuest guest;
 

@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// not always those of Debian 12's. What is looked at by hand is looked at with the latter. That
 /// nothing is lost by any of them is for the tests with the host's own LVM to see.
 @Order(8)
+@Tag("lvm")
 class LvmOfDebian13IT {
   @TempDir Path folder;
 

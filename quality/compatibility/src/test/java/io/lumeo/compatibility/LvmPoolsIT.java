@@ -17,11 +17,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Pools and groups on real LVM: made, filled, extended, trimmed, and gone back to.
 @Order(4)
+@Tag("lvm")
 class LvmPoolsIT {
   @TempDir Path folder;
 

@@ -18,12 +18,14 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Snapshots on real LVM: taken while their origins are written to, sized, filled, merged and
 /// thrown away.
 @Order(5)
+@Tag("lvm")
 class LvmSnapshotsIT {
   @TempDir Path folder;
 

@@ -12,10 +12,12 @@ import io.lumeo.storage.StorageFailure.Refused;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A pool that LVM extends by itself, and one whose metadata are repaired.
+@Tag("lvm")
 class LvmWatchedPoolIT {
   @TempDir Path folder;
 

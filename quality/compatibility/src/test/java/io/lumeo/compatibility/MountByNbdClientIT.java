@@ -11,10 +11,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// `lumeo volume mount` where the kernel has nbd devices: server, commands and nbd-client all run
 /// in a kernel of their own.
+@Tag("cli")
 class MountByNbdClientIT {
   private KernelRig guest;
 

@@ -1,10 +1,14 @@
 package io.lumeo.compatibility;
 
 import io.lumeo.testing.LvmTools;
+import io.lumeo.testing.Nightly;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 
 /// The same of Debian 13's LVM.
+@Tag("lvm")
+@Nightly
 class NewerLvmItselfIT extends LvmItselfIT {
   @Override
   LvmGuest open(Path folder) throws IOException {

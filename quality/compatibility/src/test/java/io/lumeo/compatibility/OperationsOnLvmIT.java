@@ -12,11 +12,14 @@ import io.lumeo.storage.StorageSystem;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// The operations suite on real LVM, ext4 in its volumes and a writer in one of them. Another
 /// writes to an XFS beside them.
 @Order(1)
+@Tag("lvm")
+@Tag("policies")
 class OperationsOnLvmIT extends OperationsSuite {
 
   private LvmGuest guest;

@@ -21,9 +21,12 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 
 /// The operations suite on a pool of Lumeo's own that is open in this process. What the suite calls
 /// a file is a block of the volume here.
+@Tag("pools")
+@Tag("policies")
 class OperationsOnOwnPoolTest extends OperationsSuite {
   private static final int BLOCK = 64 << 10;
   private static final long MIB = 1 << 20;

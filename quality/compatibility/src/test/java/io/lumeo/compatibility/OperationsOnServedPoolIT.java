@@ -22,9 +22,12 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 
 /// The operations suite on a pool that a real `lumeo up` serves, ext4 in its volumes and a writer
 /// in one of them. Needs root and `/dev/fuse`.
+@Tag("pools")
+@Tag("server")
 class OperationsOnServedPoolIT extends OperationsSuite {
 
   @Override

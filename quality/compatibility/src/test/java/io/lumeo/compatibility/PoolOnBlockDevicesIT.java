@@ -18,11 +18,14 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A pool whose metadata and data are block devices, from its making to its growth, by the command
 /// and the server. Needs root, for loop devices.
+@Tag("block")
+@Tag("server")
 class PoolOnBlockDevicesIT {
   private static final int MIB = 1 << 20;
 

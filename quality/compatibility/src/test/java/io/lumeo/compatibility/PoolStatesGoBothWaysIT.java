@@ -29,11 +29,13 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// What a pool can be, beyond its mappings: grown, in need of a check, over an external origin.
 /// Each state that one of us makes, the other finds.
+@Tag("thin")
 class PoolStatesGoBothWaysIT {
   private static final long MIB = 1 << 20;
   private static final long BLOCK = 64 << 10;

@@ -38,11 +38,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Executors;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.json.JsonMapper;
 
 /// Our metrics and alert rules in Debian's Prometheus and its linter.
+@Tag("alerts")
+@Tag("rest")
 class PrometheusReadsOurMetricsIT {
   private static final Path RULES = Repository.path(Path.of("docs/prometheus/lumeo.rules.yaml"));
   private static final Pattern ALERT =

@@ -13,10 +13,12 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Our exports under QEMU's clients.
+@Tag("nbd")
 class QemuReadsOurExportIT {
   private static final long MIB = 1 << 20;
   private static final long SIZE = 256 * MIB;

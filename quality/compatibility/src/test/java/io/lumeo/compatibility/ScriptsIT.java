@@ -11,6 +11,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// The two scripts on machines that lack something: played by a path that has nothing but what a
 /// test puts there.
+@Tag("readme")
 class ScriptsIT {
   private static final String NO_JDK =
       "lumeo: needs a JDK 25 and found none; install temurin-25-jdk or openjdk-25-jdk, or point"
@@ -277,16 +279,88 @@ class ScriptsIT {
         + packages;
   }
 
-  @Test
-  void aCheckFailsWhenATestWasSkipped() throws IOException {
+  /// A repository of one commit, with a Maven that prints its arguments, in which whatever has
+  /// changed affects one module.
+  private Path devInARepository() throws IOException {
     var script = dev();
     Files.writeString(scratch.resolve("quality/rig/packages.txt"), "# nothing\n");
+    Files.writeString(scratch.resolve(".gitignore"), "programs\ntarget\n");
     program(scratch.resolve("quality/rig/fetch-tools"), "exit 0");
-    for (var program : List.of("mkdir", "tee", "sed", "awk")) {
+    program(
+        scratch.resolve("quality/check/affected"),
+        "cat >&2; echo module engine/persistent-data; echo test ReadmeIT");
+    for (var program : List.of("mkdir", "tee", "sed", "awk", "git")) {
       real(program);
     }
-    program(programs.resolve("git"), "echo dev");
     program(programs.resolve("shellcheck"), "exit 0");
+    program(programs.resolve("mvn"), "echo \"$*\"");
+    Tool.named("git").run("init", scratch).expectSuccess();
+    commit("first");
+    return script;
+  }
+
+  private void commit(String newFile) throws IOException {
+    Files.createFile(scratch.resolve(newFile));
+    var git =
+        Tool.of(
+            List.of(
+                "git",
+                "-C",
+                scratch.toString(),
+                "-c",
+                "user.name=A",
+                "-c",
+                "user.email=a@example.com"));
+    git.run("add", ".").expectSuccess();
+    git.run("commit", "--no-gpg-sign", "-m", newFile).expectSuccess();
+  }
+
+  @Test
+  void aChangeIsWhatDiffersFromTheLastCommitThatPassedWhole() throws IOException {
+    var script = devInARepository();
+    assertThat(run(script, javaHome(), "check", "--change").expectSuccess().stdout())
+        .contains("checking everything")
+        .doesNotContain("-Dtest=");
+
+    // None of these shows that the second commit passes whole.
+    commit("second");
+    run(script, javaHome(), "check", "--change").expectSuccess();
+    program(programs.resolve("shellcheck"), "exit 1");
+    run(script, javaHome(), "check").expectExit(1);
+    program(programs.resolve("shellcheck"), "exit 0");
+    Files.createFile(scratch.resolve("untracked"));
+    run(script, javaHome(), "check").expectSuccess();
+
+    var change = run(script, javaHome(), "check", "--change").expectSuccess();
+    assertThat(change.stderr().lines()).containsExactly("second", "untracked");
+    assertThat(change.stdout())
+        .contains(
+            "-Dspotless.goal=check",
+            "-Dtest=io/lumeo/persistentdata/**/*Test,",
+            ",io/lumeo/compatibility/ReadmeIT ",
+            "-Danalysis.sources=persistent-data/src/main/java/**/*.java ");
+    assertThat(run(script, javaHome(), "check", "--change", "HEAD").stderr().lines())
+        .containsExactly("untracked");
+  }
+
+  @Test
+  void aCheckRefusesWhatItDoesNotUnderstand() throws IOException {
+    var script = devInARepository();
+    assertThat(run(script, javaHome(), "check", "--change", "nowhere").expectExit(1).stderr())
+        .contains("'nowhere' is no commit");
+    assertThat(run(script, javaHome(), "check", "--quick").expectExit(1).stderr())
+        .contains("check takes --change [BASE], --nightly or nothing");
+  }
+
+  @Test
+  void aNightlyCheckExcludesNothing() throws IOException {
+    assertThat(run(devInARepository(), javaHome(), "check", "--nightly").expectSuccess().stdout())
+        .contains(" -Dnightly=true -DexcludedGroups=\n");
+  }
+
+  @Test
+  void aCheckFailsWhenATestWasSkipped() throws IOException {
+    var script = devInARepository();
     var tests = "[INFO] Tests run: 3, Failures: 0, Errors: 0, Skipped: ";
     program(programs.resolve("mvn"), "echo '" + tests + "0'");
     assertThat(run(script, javaHome(), "check").expectSuccess().stdout())

@@ -31,11 +31,15 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Snapshots on real LVM, carried to another group as they would be to another host.
 @Order(6)
+@Tag("copies")
+@Tag("lvm")
+@Tag("pools")
 class SnapshotCopiesIT {
   @TempDir Path folder;
 

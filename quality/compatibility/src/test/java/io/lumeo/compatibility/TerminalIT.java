@@ -7,10 +7,12 @@ import java.nio.file.Path;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The commands on a terminal, which `script` plays, and without one.
+@Tag("cli")
 class TerminalIT {
   @TempDir Path scratch;
 

@@ -22,10 +22,12 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The kernel's status line of a pool, whole, is ours of the same pool in the same state.
+@Tag("thin")
 class TheKernelsStatusLinesIT {
   private static final long MIB = 1 << 20;
   private static final long BLOCK = 64 << 10;

@@ -22,10 +22,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Our metadata under thin-provisioning-tools, and theirs under our engine.
+@Tag("persistent-data")
+@Tag("thin")
 class ThinToolsAcceptOurMetadataIT {
   private static final long MIB = 1 << 20;
   private static final int BLOCK = 64 << 10;

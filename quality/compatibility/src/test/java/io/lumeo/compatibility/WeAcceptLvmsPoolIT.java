@@ -15,11 +15,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A pool that real LVM made, opened by us where it lies: its `_tmeta` and `_tdata` are windows of
 /// the physical volume. LVM activates it again afterwards.
+@Tag("thin")
 class WeAcceptLvmsPoolIT {
   private static final long MIB = 1 << 20;
   private static final long SIZE = 64 * MIB;

@@ -16,10 +16,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Pools that the kernel's dm-thin made, opened and changed by us, and activated by it again.
+@Tag("persistent-data")
+@Tag("thin")
 class WeAcceptTheKernelsPoolIT {
   private static final long MIB = 1 << 20;
   private static final long BLOCK = 64 << 10;

@@ -1,0 +1,138 @@
+package io.lumeo.architecture;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.testing.Tool;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/// `./dev check --change` finds the tests that a change affects, and no test is left out unsaid.
+class TestSelectionTest {
+  private static final String COMPATIBILITY = "quality/compatibility";
+  private static final Pattern MODULE = Pattern.compile("<module>(.+)</module>");
+  private static final Pattern TAG = Pattern.compile("(?m)^@Tag\\(\"(.+)\"\\)");
+  private static final Pattern NIGHTLY =
+      Pattern.compile("(?m)(^ *@Nightly|^ *@SeededTest.*nightly|Repetitions\\.of\\()");
+
+  @Test
+  void everyCompatibilityTestSaysWhatItProvesAndEveryModuleIsProved() throws IOException {
+    var provable = new TreeSet<>(List.of("readme", "docs", "bin", "packaging"));
+    modules().stream()
+        .filter(module -> !module.startsWith("quality/"))
+        .forEach(module -> provable.add(nameOf(Path.of(module))));
+    var proved = new TreeSet<String>();
+    for (var test : testsOf(COMPATIBILITY)) {
+      var tags = matches(TAG, test);
+      assertThat(tags).as("the tags of " + nameOf(test)).isNotEmpty().isSubsetOf(provable);
+      if (!matches(NIGHTLY, test).contains("@Nightly")) {
+        proved.addAll(tags);
+      }
+    }
+    assertThat(proved).isEqualTo(provable);
+  }
+
+  /// A module's tests are selected by their package.
+  @Test
+  void everyTestIsInThePackageOfItsModule() throws IOException {
+    for (var module : modules()) {
+      var folder = "/src/test/java/io/lumeo/" + nameOf(Path.of(module)).replace("-", "") + "/";
+      assertThat(testsOf(module)).allMatch(test -> test.toString().contains(folder), folder);
+    }
+  }
+
+  @Test
+  void whatIsLeftToTheNightlyCheckIsListed() throws IOException {
+    var page = Files.readString(Production.ROOT.resolve("docs/design/proof.md"));
+    var nightly = new ArrayList<String>();
+    for (var module : modules()) {
+      for (var test : testsOf(module)) {
+        if (!matches(NIGHTLY, test).isEmpty()) {
+          nightly.add("`" + nameOf(test) + "`");
+        }
+      }
+    }
+    assertThat(page.substring(page.indexOf("## Which check runs what"))).contains(nightly);
+  }
+
+  @Test
+  void theReadmeAndTheHouseRulesAreAlwaysChecked() {
+    assertThat(affectedBy(""))
+        .containsExactly("module quality/architecture", "test ReadmeIT", "test ScriptsIT");
+  }
+
+  @Test
+  void aSourceAffectsItsModuleThoseThatUseItAndWhatProvesThem() {
+    assertThat(affectedBy("access/nbd/src/main/java/io/lumeo/nbd/NbdServer.java"))
+        .contains("module access/nbd", "module access/rest", "module access/cli", "module server")
+        .contains("test QemuReadsOurExportIT", "test MountIT")
+        .doesNotContain("module engine/thin", "module manage/lvm", "test LvmGrowthIT")
+        .isEqualTo(affectedBy("access/nbd/pom.xml"));
+  }
+
+  @Test
+  void aTestAffectsItsModuleAloneAndAFixtureThoseThatUseIt() {
+    assertThat(affectedBy("manage/lvm/src/test/java/io/lumeo/lvm/GuardsTest.java"))
+        .contains("module manage/lvm")
+        .doesNotContain("module server", "test LvmGrowthIT");
+    assertThat(affectedBy("manage/lvm/src/test/java/io/lumeo/lvm/SimulatedHost.java"))
+        .contains("module manage/operations/agent", "module server");
+    assertThat(affectedBy(COMPATIBILITY + "/src/test/java/io/lumeo/compatibility/GroupOnDisk.java"))
+        .contains("test LvmGrowthIT")
+        .doesNotContain("test QemuReadsOurExportIT");
+  }
+
+  @Test
+  void aDocumentAffectsTheTestsThatReadIt() {
+    assertThat(affectedBy("docs/manual/lvm.md")).contains("test EveryCommandAboutHostsIT");
+    assertThat(affectedBy("docs/manual/pools.md")).contains("test EveryCommandInTheDocsIT");
+    assertThat(affectedBy("docs/handbook.md")).contains("test HandbookIT");
+    assertThat(affectedBy("docs/grafana/lumeo-pool.json"))
+        .contains("module manage/operations/alerts");
+    assertThat(affectedBy("docs/design/locking.md")).isEqualTo(affectedBy(""));
+  }
+
+  @Test
+  void aFileThatNoRuleKnowsAffectsEverything() throws IOException {
+    assertThat(affectedBy("something/new"))
+        .contains("module engine/block", "module access/console")
+        .containsAll(testsOf(COMPATIBILITY).stream().map(test -> "test " + nameOf(test)).toList())
+        .isEqualTo(affectedBy("pom.xml"));
+  }
+
+  private static List<String> affectedBy(String file) {
+    return Tool.named("sh")
+        .run("-c", "echo \"$1\" | \"$0\"", Production.ROOT.resolve("quality/check/affected"), file)
+        .expectSuccess()
+        .stdout()
+        .lines()
+        .toList();
+  }
+
+  private static List<String> modules() throws IOException {
+    return matches(MODULE, Production.ROOT.resolve("pom.xml"));
+  }
+
+  private static List<Path> testsOf(String module) throws IOException {
+    var folder = Production.ROOT.resolve(module).resolve("src/test/java");
+    if (Files.notExists(folder)) {
+      return List.of();
+    }
+    try (var files = Files.walk(folder)) {
+      return files.filter(file -> file.toString().matches(".*(Test|IT)\\.java")).toList();
+    }
+  }
+
+  private static List<String> matches(Pattern pattern, Path file) throws IOException {
+    return pattern.matcher(Files.readString(file)).results().map(match -> match.group(1)).toList();
+  }
+
+  private static String nameOf(Path path) {
+    return path.getFileName().toString().replace(".java", "");
+  }
+}

@@ -1,0 +1,130 @@
+package io.lumeo.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
+
+import io.lumeo.testing.OwnMounts;
+import io.lumeo.testing.Timeouts;
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Runs the commands of a page as a reader would, and compares what they print: in an empty folder,
+/// with `lumeo` on the path, mounts and all.
+///
+/// Each page has a network, a mount table and process numbers of its own, so that it meets neither
+/// another page's server nor the machine's, and leaves nothing behind.
+record PageRunner(Path scratch) {
+  private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
+
+  /// Before the page: its own /mnt, the loopback network, and a way to wait for a server. After it,
+  /// also when it failed: no loop device is left on its files.
+  private static final String PRELUDE =
+      """
+      set -e -o pipefail
+      busybox ifconfig lo up
+      mount -t tmpfs none /mnt
+      ready() {
+        until [ -e "$1/server.json" ] && [ -s up.log ]; do
+          kill -0 $! || { cat up.log; exit 98; }
+          busybox usleep 20000
+        done
+        cat up.log
+      }
+      tidy() {
+        losetup --list --noheadings --output NAME,BACK-FILE | while read -r device file; do
+          # A file that nbdfuse shows is there for none but the page that has mounted it.
+          case $file in
+            "$PWD"/* | /tmp/lumeo-volume-*)
+              ! [ -e "$file" ] || { umount "$device" || true; losetup --detach "$device"; } ;;
+          esac
+        done
+      }
+      trap tidy EXIT
+      """;
+
+  void run(Document document) throws IOException, InterruptedException {
+    var folder = Files.createTempDirectory(scratch, "page");
+    var errors = folder.resolveSibling(folder.getFileName() + ".err").toFile();
+    var output = runScript(folder, PRELUDE + document.script(), errors);
+    var process = output.process();
+    if (process.exitValue() != 0) {
+      fail(
+          "%s:%d ended with %d%n%s%n%s",
+          ROOT.relativize(document.file()),
+          document.lineOfLastStep(output.text()),
+          process.exitValue(),
+          output.text(),
+          Files.readString(errors.toPath()));
+    }
+    compare(document, output.text());
+  }
+
+  private static void compare(Document document, String text) {
+    var outputs = document.outputs(text);
+    assertThat(outputs).hasSameSizeAs(document.steps());
+    for (int i = 0; i < outputs.size(); i++) {
+      var step = document.steps().get(i);
+      assertThat(step.prints(outputs.get(i)))
+          .as(
+              "%s:%d prints%n%s%nand not%n%s",
+              ROOT.relativize(document.file()),
+              step.line(),
+              outputs.get(i),
+              String.join("\n", step.expected()))
+          .isTrue();
+    }
+  }
+
+  private record Output(Process process, String text) {}
+
+  private Output runScript(Path folder, String text, File errors)
+      throws IOException, InterruptedException {
+    var script = folder.resolveSibling(folder.getFileName() + ".sh");
+    Files.writeString(script, text);
+    var line =
+        new ArrayList<>(List.of("timeout", "--kill-after=10", Timeouts.HANG.toSeconds() + "s"));
+    line.addAll(OwnMounts.with("--net", "--pid", "--fork", "--kill-child", "--mount-proc"));
+    line.addAll(List.of("bash", script.toString()));
+    var builder = new ProcessBuilder(line).directory(folder.toFile()).redirectError(errors);
+    builder
+        .environment()
+        .put("PATH", launcher() + ":" + System.getenv("PATH") + ":/usr/sbin:/sbin");
+    builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+    var process = builder.start();
+    process.getOutputStream().close();
+    var output = folder.resolveSibling(folder.getFileName() + ".out");
+    try (var stream = process.getInputStream()) {
+      Files.copy(stream, output);
+    }
+    process.waitFor();
+    return new Output(process, Files.readString(output, StandardCharsets.UTF_8));
+  }
+
+  /// A folder with a `lumeo` that keeps what a server prints apart from what the page prints.
+  private Path launcher() throws IOException {
+    var bin = scratch.resolve("bin");
+    if (!Files.exists(bin)) {
+      Files.createDirectory(bin);
+      var lumeo = bin.resolve("lumeo");
+      Files.writeString(
+          lumeo,
+          """
+          #!/usr/bin/env bash
+          if [ "$1" = up ]; then
+            export JDK_JAVA_OPTIONS="-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=10" # the page is soon read
+            exec %1$s "$@" >up.log
+          fi
+          exec %1$s "$@"
+          """
+              .formatted(LumeoUp.command().getFirst()));
+      Files.setPosixFilePermissions(lumeo, PosixFilePermissions.fromString("rwxr-xr-x"));
+    }
+    return bin;
+  }
+}
