@@ -128,7 +128,7 @@ final class Desk {
   /// counted by nobody.
   private String address(ServerRequest received) {
     if (!(received.remotePeer().address() instanceof InetSocketAddress peer)) {
-      throw new IllegalStateException("who is connected has no address");
+      throw new CloseConnectionException("the connection was closed to make room for another");
     }
     var row = received.headers().values(FORWARDED_FOR);
     return proxies.asker(peer.getAddress(), row).getHostAddress();
