@@ -14,6 +14,7 @@ interface Verdict {
   valid: boolean;
   entries: number;
   problem: string | null;
+  withoutOutcome: { sequence: number }[];
 }
 
 export function AuditPage() {
@@ -53,6 +54,8 @@ export function AuditPage() {
             {verdict.valid ? t.audit.valid : t.audit.broken}
           </State>{' '}
           {verdict.problem ?? t.audit.validAbout(count(verdict.entries, language))}
+          {verdict.withoutOutcome.length > 0 &&
+            ` ${t.audit.withoutOutcome(verdict.withoutOutcome.map((line) => line.sequence).join(', '))}`}
         </p>
       )}
       <div className="filter">

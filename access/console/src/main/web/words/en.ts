@@ -478,6 +478,7 @@ export const en = {
     verify: 'Verify the chain',
     valid: 'Unbroken',
     validAbout: (count: string): string => `${count} records, none changed, none missing.`,
+    withoutOutcome: (numbers: string): string => `Begun and without an outcome: ${numbers}.`,
     broken: 'Broken',
     begun: (deed: string): string => `${deed}: begun`,
     none: 'Nothing was done yet',

@@ -474,6 +474,7 @@ export const zh: Words = {
     verify: '校验记录链',
     valid: '完整',
     validAbout: (count) => `${count} 条记录，无修改，无缺失。`,
+    withoutOutcome: (numbers) => `已开始但没有结果的记录：${numbers}。`,
     broken: '已损坏',
     begun: (deed) => `${deed}：开始`,
     none: '还没有任何操作',

@@ -83,7 +83,29 @@ final class Operations implements Closeable {
   /// @param file the configuration's main file
   /// @param configuration what it says
   /// @throws StorageException.Busy if another process looks after the same
+  /// @throws StorageException.OutOfSpace if the disk of the state is full and has no reserve
   static Operations open(
+      Path file, Configuration configuration, Surroundings around, Optional<ServedPool> pool)
+      throws IOException {
+    try {
+      return assemble(file, configuration, around, pool);
+    } catch (StorageException.Busy other) {
+      throw other;
+    } catch (IOException | RuntimeException e) {
+      var shortage = Agent.reserveOf(configuration).shortage();
+      if (shortage.isEmpty() && !FullDisk.isCauseOf(e)) {
+        throw e;
+      }
+      var place = configuration.statePlace(new Secrets(around.environment()));
+      var full =
+          new StorageException.OutOfSpace(
+              "cannot open the state %s: %s".formatted(place, shortage.orElse("its disk is full")));
+      full.addSuppressed(e);
+      throw full;
+    }
+  }
+
+  private static Operations assemble(
       Path file, Configuration configuration, Surroundings around, Optional<ServedPool> pool)
       throws IOException {
     var secrets = new Secrets(around.environment());
@@ -164,7 +186,7 @@ final class Operations implements Closeable {
         .accounts(accounts)
         .tasks(tasks)
         .state(state.database(), clock)
-        .witness(new AuditWitness(state.audit()))
+        .witness(new AuditWitness(state.audit(), clock))
         .metrics(out -> watch.metrics(out, Set.of("lumeo_build_info")))
         .resources(new OperationsResources(estate, Version.current()));
     told.oidc().ifPresent(provider -> vouchedBy(provider, http));
@@ -203,6 +225,16 @@ final class Operations implements Closeable {
     return accounts.users().stream().allMatch(user -> user.disabled() || user.provider() != null)
         ? Optional.of("/?link=" + accounts.link())
         : Optional.empty();
+  }
+
+  /// What people are to know if they run on the reserve of a full disk.
+  Optional<String> warning() {
+    return agent
+        .state()
+        .audit()
+        .reserve()
+        .shortage()
+        .map(full -> full + "; free some space there, until then only deleting and extending work");
   }
 
   /// Looks after the hosts from now on.

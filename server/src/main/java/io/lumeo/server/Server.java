@@ -1,5 +1,6 @@
 package io.lumeo.server;
 
+import io.lumeo.agent.Standby;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Version;
 import io.lumeo.pools.VolumeService;
@@ -19,6 +20,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -42,21 +44,32 @@ public final class Server implements AutoCloseable {
   private final RestServer rest;
   private final RunningServer self;
 
+  /// Why there are no operations although they were wanted.
+  private final Optional<FullDisk> full;
+
+  private final List<String> warnings = new ArrayList<>();
+  private volatile Optional<Standby> standby = Optional.empty();
+
   /// Takes over what is open; the caller closes it if this fails.
   private Server(
       Path directory,
       InetSocketAddress address,
       Optional<ServedPool> pool,
-      Optional<Operations> operations)
+      Optional<Operations> operations,
+      Optional<FullDisk> full)
       throws IOException {
     this.directory = directory;
     this.pool = pool;
     this.operations = operations;
+    this.full = full;
+    full.map(FullDisk::warning)
+        .or(() -> operations.flatMap(Operations::warning))
+        .ifPresent(warnings::add);
     var instance = UUID.randomUUID().toString();
     this.rest = startRest(address, instance);
     this.self = describe(instance);
     try {
-      self.write(directory);
+      announce();
       noteElsewhere();
     } catch (IOException | RuntimeException e) {
       rest.close();
@@ -102,9 +115,18 @@ public final class Server implements AutoCloseable {
   private static Server start(
       Path directory, InetSocketAddress rest, Optional<ServedPool> pool, Operations.Opening opening)
       throws IOException {
-    var operations = opening.open(pool);
+    Optional<Operations> operations;
     try {
-      return new Server(directory, rest, pool, operations);
+      operations = opening.open(pool);
+    } catch (StorageException.OutOfSpace e) {
+      if (pool.isEmpty()) {
+        throw e;
+      }
+      var full = new FullDisk(String.valueOf(e.getMessage()));
+      return new Server(directory, rest, pool, Optional.empty(), Optional.of(full));
+    }
+    try {
+      return new Server(directory, rest, pool, operations, Optional.empty());
     } catch (IOException | RuntimeException e) {
       if (operations.isPresent()) {
         close(operations.get(), e);
@@ -128,7 +150,22 @@ public final class Server implements AutoCloseable {
     if (operations.isPresent()) {
       operations.get().attach(http);
     }
+    full.ifPresent(http::witness);
     return http.start();
+  }
+
+  /// Lets commands find this server. NBD clients do not need that.
+  private void announce() throws IOException {
+    try {
+      self.write(directory);
+    } catch (IOException e) {
+      if (!FullDisk.isCauseOf(e)) {
+        throw e;
+      }
+      warnings.add(
+          "commands will not find this server: there is no room for server.json in %s"
+              .formatted(directory));
+    }
   }
 
   private RunningServer describe(String instance) {
@@ -173,6 +210,12 @@ public final class Server implements AutoCloseable {
   /// for that.
   void begin() {
     operations.ifPresent(Operations::begin);
+    standby = full.map(disk -> Standby.begin(disk.warning()));
+  }
+
+  /// What it lacks since its start, where, and what to do: one line each.
+  List<String> warnings() {
+    return List.copyOf(warnings);
   }
 
   /// Where in the console its owner is logged in, once and within ten minutes, if nobody else has
@@ -260,6 +303,7 @@ public final class Server implements AutoCloseable {
         storage;
         var _ = (Closeable) this::removeNote;
         var _ = (Closeable) () -> self.remove(directory)) {
+      standby.ifPresent(Standby::close);
       pool.ifPresent(ServedPool::refuseWaiting);
       rest.close();
       operations.ifPresent(Operations::end);

@@ -1,6 +1,7 @@
 package io.lumeo.server;
 
 import io.lumeo.agent.HeapWatch;
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.PoolFormat;
@@ -91,6 +92,7 @@ final class UpCommand implements Callable<Integer> {
     try (var server = Server.start(options(), this::openOperations);
         var _ = HeapWatch.begin(Server.HEAP_WATCHED_EVERY)) {
       stop.arm(); // who is told that it serves may stop it at once
+      server.warnings().forEach(line -> console.err().printf("lumeo: %s%n", line).flush());
       console.out().println(new Welcome(server, directory, console.command()).text());
       console.out().flush();
       server.begin();
@@ -113,15 +115,23 @@ final class UpCommand implements Callable<Integer> {
   }
 
   /// The pool is served whether anything looks after it or not.
-  private Optional<Operations> openOperations(Optional<ServedPool> pool) {
+  private Optional<Operations> openOperations(Optional<ServedPool> pool) throws IOException {
     if (format.isReadOnly()) {
       return Optional.empty();
     }
     var own = new OwnConfiguration(directory);
     try {
       return Optional.of(Operations.open(own.file(), own.read(), surroundings, pool));
+    } catch (StorageException.OutOfSpace full) {
+      throw full;
     } catch (IOException e) {
-      console.err().println("lumeo: nothing looks after the pool: " + e.getMessage());
+      if (FullDisk.isCauseOf(e)) {
+        throw new StorageException.OutOfSpace(
+            "cannot write %s: its disk is full".formatted(own.file()));
+      }
+      console
+          .err()
+          .println("lumeo: nothing looks after the pool or records its changes: " + e.getMessage());
       console.err().flush();
       return Optional.empty();
     }

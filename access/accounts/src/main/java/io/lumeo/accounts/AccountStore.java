@@ -8,12 +8,15 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jdbi.v3.core.Handle;
+import org.jdbi.v3.core.JdbiException;
 import org.jspecify.annotations.Nullable;
 
 /// The accounts in the state file.
 final class AccountStore {
+  private static final System.Logger LOG = System.getLogger(AccountStore.class.getName());
   private static final List<String> SCRIPTS =
       List.of(
           """
@@ -223,7 +226,7 @@ final class AccountStore {
                 .map((row, _) -> kept(row))
                 .findOne());
     if (found.isPresent() && found.get().seen().plus(NOTED).isBefore(now)) {
-      database.write(handle -> {
+      noteUse(handle -> {
         noteUser(handle, found.get().session().user(), now);
         return handle.execute(
             "UPDATE account_session SET seen = ? WHERE hash = ?", now.toEpochMilli(), hash);
@@ -242,6 +245,15 @@ final class AccountStore {
             row.getString("csrf"),
             Instant.ofEpochMilli(row.getLong("ends"))),
         Instant.ofEpochMilli(row.getLong("seen")));
+  }
+
+  /// A full disk must not lock out those who come to make room.
+  private void noteUse(Function<Handle, Integer> update) {
+    try {
+      database.write(update);
+    } catch (JdbiException full) {
+      LOG.log(System.Logger.Level.DEBUG, "the time of last use is not kept", full);
+    }
   }
 
   private static void noteUser(Handle handle, String user, Instant now) {
@@ -328,7 +340,7 @@ final class AccountStore {
                 .map((row, _) -> token(row))
                 .findOne());
     if (found.isPresent() && isDue(found.get().lastUsedAt(), now)) {
-      database.write(handle ->
+      noteUse(handle ->
           handle.execute(
               "UPDATE account_token SET used = ? WHERE hash = ?", now.toEpochMilli(), hash));
     }

@@ -1,11 +1,13 @@
 package io.lumeo.cli;
 
 import io.lumeo.rest.Difference;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Writes down what commands have done to a pool that no server has open. A server does so itself.
+/// Writes down what commands do to a pool that no server has open. A server does so itself.
 @FunctionalInterface
 public interface Chronicle {
   /// Something that was done, or failed.
@@ -22,6 +24,16 @@ public interface Chronicle {
       Duration took,
       @Nullable String failure) {}
 
-  /// Returns whether it could be written or not: what was done is done.
-  void saw(Path directory, Doing doing);
+  /// Writes down that a change is about to be made to the pool in `directory`.
+  ///
+  /// @param targets the paths of what is changed or made, and the uuid if there is one
+  /// @throws IOException if it cannot be written down; the change must not be made then
+  Ending begin(Path directory, String verb, List<String> targets) throws IOException;
+
+  /// Takes the outcome of one change, exactly once.
+  @FunctionalInterface
+  interface Ending {
+    /// Returns whether it could be written or not: what was done is done.
+    void saw(List<Doing> doings);
+  }
 }

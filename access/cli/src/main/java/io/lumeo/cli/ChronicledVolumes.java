@@ -47,16 +47,21 @@ record ChronicledVolumes(VolumeService volumes, Path directory, Chronicle chroni
       throws IOException {
     long begunNanos = System.nanoTime();
     var was = before.now();
-    T made;
+    var kind = kind(was);
+    var object = kind + "s/" + name;
+    var ending =
+        chronicle.begin(
+            directory,
+            kind + "." + verb,
+            was == null ? List.of(object) : List.of(object, uuid(was)));
     try {
-      made = change.make();
-    } catch (IOException e) {
-      tell(kind(was), verb, name, was, was, begunNanos, e.getMessage());
+      var made = change.make();
+      ending.saw(List.of(doing(kind, verb, name, was, after.now(), begunNanos, null)));
+      return made;
+    } catch (IOException | RuntimeException e) {
+      ending.saw(List.of(doing(kind, verb, name, was, was, begunNanos, e)));
       throw e;
     }
-    var is = after.now();
-    tell(kind(was == null ? is : was), verb, name, was, is, begunNanos, null);
-    return made;
   }
 
   private static String kind(@Nullable Record known) {
@@ -67,24 +72,22 @@ record ChronicledVolumes(VolumeService volumes, Path directory, Chronicle chroni
     };
   }
 
-  private void tell(
+  private static Chronicle.Doing doing(
       String kind,
       String verb,
       String name,
       @Nullable Record was,
       @Nullable Record is,
       long begunNanos,
-      @Nullable String failure) {
+      @Nullable Exception failure) {
     var known = was == null ? is : was;
-    chronicle.saw(
-        directory,
-        new Chronicle.Doing(
-            kind + "." + verb,
-            kind + "s/" + name,
-            known == null ? "" : uuid(known),
-            Difference.of(Records.toTree(was), Records.toTree(is)),
-            Duration.ofNanos(System.nanoTime() - begunNanos),
-            failure));
+    return new Chronicle.Doing(
+        kind + "." + verb,
+        kind + "s/" + name,
+        known == null ? "" : uuid(known),
+        Difference.of(Records.toTree(was), Records.toTree(is)),
+        Duration.ofNanos(System.nanoTime() - begunNanos),
+        failure == null ? null : String.valueOf(failure.getMessage()));
   }
 
   private static String uuid(Record known) {
@@ -128,13 +131,23 @@ record ChronicledVolumes(VolumeService volumes, Path directory, Chronicle chroni
   @Override
   public List<VolumeView> snapshot(List<SnapshotRequest> requests) throws IOException {
     long begunNanos = System.nanoTime();
+    var ending =
+        chronicle.begin(
+            directory,
+            SNAPSHOT + ".create",
+            requests.stream().map(one -> SNAPSHOT + "s/" + one.name()).toList());
     try {
       var made = volumes.snapshot(requests);
-      made.forEach(one -> tell(SNAPSHOT, "create", one.name(), null, one, begunNanos, null));
+      ending.saw(
+          made.stream()
+              .map(one -> doing(SNAPSHOT, "create", one.name(), null, one, begunNanos, null))
+              .toList());
       return made;
-    } catch (IOException e) {
-      requests.forEach(
-          one -> tell(SNAPSHOT, "create", one.name(), null, null, begunNanos, e.getMessage()));
+    } catch (IOException | RuntimeException e) {
+      ending.saw(
+          requests.stream()
+              .map(one -> doing(SNAPSHOT, "create", one.name(), null, null, begunNanos, e))
+              .toList());
       throw e;
     }
   }

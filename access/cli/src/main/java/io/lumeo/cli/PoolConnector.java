@@ -12,7 +12,7 @@ public final class PoolConnector implements Connector {
 
   /// Of pools whose changes nobody writes down.
   public PoolConnector() {
-    this((_, _) -> {});
+    this((_, _, _) -> _ -> {});
   }
 
   /// @param chronicle is told of changes that are made without a server

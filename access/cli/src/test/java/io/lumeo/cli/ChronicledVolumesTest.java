@@ -27,7 +27,7 @@ class ChronicledVolumesTest {
     Volumes.create(files, new Volumes.Format(64 << 10, 32 * MIB, 0, PoolOptions.DEFAULT)).close();
     var seen = new ArrayList<Chronicle.Doing>();
     try (var pool =
-        new ChronicledVolumes(LocalVolumes.open(files), directory, (_, doing) -> seen.add(doing))) {
+        new ChronicledVolumes(LocalVolumes.open(files), directory, (_, _, _) -> seen::addAll)) {
       pool.create(VolumeRequest.empty("a", MIB));
       assertThatThrownBy(() -> pool.create(VolumeRequest.empty("a", MIB)))
           .isInstanceOf(StorageException.AlreadyExists.class);

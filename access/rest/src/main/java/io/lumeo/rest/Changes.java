@@ -7,6 +7,7 @@ import io.lumeo.thin.Progress;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +40,7 @@ final class Changes {
 
   /// Once.
   Answer make(Route route, Call call, Request request) throws IOException {
+    testimony.admit(route, request, call.caller());
     var key = call.headers().find("Idempotency-Key");
     if (key.isEmpty() || route.role() == null) {
       return soonOrNow(route, call, request);
@@ -73,7 +75,6 @@ final class Changes {
     if (tasks == null || !isAsked) {
       return inTurn(route, call, request);
     }
-    route.admit(call.caller(), request.rawPath());
     request.body().raw(); // while the client still sends it
     var object = Testimony.object(route, request);
     var task =
@@ -112,18 +113,40 @@ final class Changes {
       throws IOException {
     var deed = testimony.begin(route, request, call.caller());
     try {
-      route.admit(call.caller(), request.rawPath());
       var before = look(route, request, call.caller());
       if (match.isPresent()) {
         requireVersion(match.get(), before, request);
       }
+      requireSomethingToDelete(route, before);
+      deed.intend(before.tree());
       var answer = route.action().answer(call);
-      deed.done(answer, before.tree(), look(route, request, call.caller()).tree());
+      deed.done(answer, before.tree(), after(route, request, call.caller(), deed.wantedNames()));
       return answer;
     } catch (IOException | RuntimeException e) {
       deed.failed(e);
       throw e;
     }
+  }
+
+  /// Refuses before an intent takes room. What is shown of a system may be out of date, so there
+  /// the change itself decides.
+  private static void requireSomethingToDelete(Route route, Look now) throws StorageException {
+    if (now.absence() != null && route.method().equals("DELETE") && !isOfSystem(route)) {
+      throw now.absence();
+    }
+  }
+
+  private static boolean isOfSystem(Route route) {
+    return route.template().contains("{system}");
+  }
+
+  /// The object after a change. A system answers with its plan, so what it has made is looked up.
+  private @Nullable Object after(Route route, Request request, Caller caller, List<String> made) {
+    if (made.isEmpty() || !isOfSystem(route)) {
+      return look(route, request, caller).tree();
+    }
+    var name = URLEncoder.encode(made.getFirst(), StandardCharsets.UTF_8);
+    return look(request.rawPath() + "/" + name, caller).tree();
   }
 
   private static void requireVersion(String match, Look now, Request request) throws HttpProblem {
@@ -139,22 +162,30 @@ final class Changes {
   ///
   /// @param tree null when there is no such object
   /// @param tag its version
-  private record Look(@Nullable Object tree, Optional<String> tag) {
-    static final Look NOTHING = new Look(null, Optional.empty());
+  /// @param absence what its GET said, if that was that there is none
+  private record Look(
+      @Nullable Object tree, Optional<String> tag, StorageException.@Nullable NotFound absence) {
+    static final Look NOTHING = new Look(null, Optional.empty(), null);
   }
 
   /// Shows the object that a change is made to, if it is made to one. That it cannot be shown stops
   /// nobody: whoever makes the change will say what is wrong.
   private Look look(Route route, Request request, Caller caller) {
+    return route.hasObject() ? look(route.pathOfObject(request.rawPath()), caller) : Look.NOTHING;
+  }
+
+  private Look look(String rawPath, Caller caller) {
     try {
-      var found = router.find("GET", route.pathOfObject(request.rawPath()));
-      if (!(found instanceof Router.Found.Resource(var get, var named)) || !route.hasObject()) {
+      var found = router.find("GET", rawPath);
+      if (!(found instanceof Router.Found.Resource(var get, var named))) {
         return Look.NOTHING;
       }
       var body = new ReceivedBody("", InputStream::nullInputStream);
       var call = new Call(caller, named, Map.of(), _ -> Optional.empty(), body, Progress.NONE);
       var tree = get.action().answer(call).keptTree();
-      return new Look(tree, EntityTag.of(get, tree));
+      return new Look(tree, EntityTag.of(get, tree), null);
+    } catch (StorageException.NotFound absence) {
+      return new Look(null, Optional.empty(), absence);
     } catch (IOException e) {
       return Look.NOTHING;
     }

@@ -23,6 +23,12 @@ public record Deed(
     Outcome outcome,
     String problem,
     Duration took) {
+  /// The verb of a log-in.
+  public static final String LOG_IN = "session.create";
+
+  /// The verb of a log-out.
+  public static final String LOG_OUT = "session.delete";
+
   /// What came of it.
   public enum Outcome {
     DONE,

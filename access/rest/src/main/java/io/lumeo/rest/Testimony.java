@@ -7,11 +7,15 @@ import java.lang.System.Logger.Level;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Tells the witness what was done, and what was refused.
+/// Tells the witness what is about to be done, what was done, and what was refused.
 final class Testimony {
   private static final String API = "/api/v1/";
   private static final Logger LOG = System.getLogger(Testimony.class.getName());
@@ -29,6 +33,17 @@ final class Testimony {
     return URLDecoder.decode(local.replace("+", "%2B"), StandardCharsets.UTF_8);
   }
 
+  /// Refuses who may not ask for a change, and a change for whose record there is no room.
+  void admit(Route route, Request request, Caller caller) throws IOException {
+    try {
+      route.admit(caller, request.rawPath());
+      witness.admit(caller, Verb.of(route));
+    } catch (IOException e) {
+      begin(route, request, caller).failed(e);
+      throw e;
+    }
+  }
+
   /// Somebody begins to do something.
   Pending begin(Route route, Request request, Caller caller) {
     return new Pending(route, request, caller, System.nanoTime());
@@ -40,12 +55,31 @@ final class Testimony {
     private final Request request;
     private final Caller caller;
     private final long begunNanos;
+    private Witness.Ending ending = Witness.Ending.withoutIntent(witness);
+    private boolean hasIntent;
 
     private Pending(Route route, Request request, Caller caller, long begunNanos) {
       this.route = route;
       this.request = request;
       this.caller = caller;
       this.begunNanos = begunNanos;
+    }
+
+    /// It is about to be done. Sessions have no intent: strangers must not be able to write one,
+    /// and nothing may keep somebody from logging out.
+    ///
+    /// @param before the object as it is, or null
+    /// @throws IOException if that cannot be written down; it must not be done then
+    void intend(@Nullable Object before) throws IOException {
+      var verb = Verb.of(route);
+      if (verb.equals(Deed.LOG_IN) || verb.equals(Deed.LOG_OUT)) {
+        return;
+      }
+      var object = object(route, request);
+      var made = wantedNames().stream().map(name -> object + "/" + name).toList();
+      var changed = Stream.concat(Stream.of(object), uuidOf(before).stream()).toList();
+      ending = witness.begin(caller, verb, made.isEmpty() ? changed : made);
+      hasIntent = true;
     }
 
     /// It was done.
@@ -55,11 +89,27 @@ final class Testimony {
     ///   another name is in the answer
     void done(Answer answer, @Nullable Object before, @Nullable Object after) throws IOException {
       var isElsewhere = after == null && !route.method().equals("DELETE");
-      var difference = Difference.of(before, isElsewhere ? answer.keptTree() : after);
-      var isMade = !Verb.isAct(route) && (before == null || route.method().equals("POST"));
-      var object = isMade ? madeObject(difference.after()) : object(route, request);
-      var uuid = uuidOf(before).or(() -> uuidOf(after)).orElse(difference.after().get("uuid"));
-      tell(maker(difference.after()), object, uuid, difference, Deed.Outcome.DONE, "");
+      var now = isElsewhere ? answer.keptTree() : after;
+      var deeds = new ArrayList<Deed>();
+      if (isCreation() && now instanceof List<?> batch) {
+        for (var made : batch) {
+          deeds.add(done(null, made));
+        }
+      } else {
+        deeds.add(done(isCreation() ? null : before, now));
+      }
+      tell(deeds);
+    }
+
+    private Deed done(@Nullable Object before, @Nullable Object after) throws IOException {
+      var difference = Difference.of(before, after);
+      var object = isCreation() ? madeObject(difference.after()) : object(route, request);
+      var uuid = uuidOf(before).or(() -> uuidOf(after)).orElse(null);
+      return deed(maker(difference.after()), object, uuid, difference, Deed.Outcome.DONE, "");
+    }
+
+    private boolean isCreation() {
+      return route.method().equals("POST") && !Verb.isAct(route);
     }
 
     private static Optional<String> uuidOf(@Nullable Object tree) {
@@ -79,16 +129,23 @@ final class Testimony {
     /// What is new has no path in the request yet: `volumes` was asked, and it is `volumes/db`. Its
     /// name is in the answer, or was in what was wanted.
     private String madeObject(Map<String, String> made) throws IOException {
-      var name = made.getOrDefault("name", wantedName());
+      var name = made.containsKey("name") ? made.get("name") : String.join("", wantedNames());
       return name.isEmpty() ? object(route, request) : object(route, request) + "/" + name;
     }
 
-    private String wantedName() throws IOException {
-      return !(route.takes() instanceof Shape.Nothing)
-              && Json.read(request.body().bytes()) instanceof Map<?, ?> wanted
-              && wanted.get("name") instanceof String name
-          ? name
-          : "";
+    /// The names of what the request is to make; none if it makes nothing that has one.
+    List<String> wantedNames() throws IOException {
+      if (!isCreation() || route.takes() instanceof Shape.Nothing) {
+        return List.of();
+      }
+      var body = Json.read(request.body().bytes());
+      var names = new ArrayList<String>();
+      for (var one : body instanceof List<?> batch ? batch : Collections.singletonList(body)) {
+        if (one instanceof Map<?, ?> wanted && wanted.get("name") instanceof String name) {
+          names.add(name);
+        }
+      }
+      return names;
     }
 
     /// It was refused or went wrong. Who tries far too often is not written down each time, nor is
@@ -98,34 +155,44 @@ final class Testimony {
       boolean isNoise =
           caller.via() == Caller.Via.NOBODY
               && problem.status() != Problem.Kind.UNAUTHORIZED.status();
-      if (!isNoise && problem.status() != Problem.Kind.TOO_MANY.status()) {
+      if (hasIntent || (!isNoise && problem.status() != Problem.Kind.TOO_MANY.status())) {
         var outcome = problem.status() < 500 ? Deed.Outcome.REFUSED : Deed.Outcome.FAILED;
-        tell(caller, object(route, request), null, Difference.NONE, outcome, problem.detail());
+        tell(
+            List.of(
+                deed(
+                    caller,
+                    object(route, request),
+                    null,
+                    Difference.NONE,
+                    outcome,
+                    problem.detail())));
       }
     }
 
-    private void tell(
+    private Deed deed(
         Caller who,
         String object,
         @Nullable String uuid,
         Difference difference,
         Deed.Outcome outcome,
         String problem) {
-      var deed =
-          new Deed(
-              who,
-              Verb.of(route),
-              object,
-              uuid == null ? "" : uuid,
-              difference.before(),
-              difference.after(),
-              outcome,
-              problem,
-              Duration.ofNanos(System.nanoTime() - begunNanos));
+      return new Deed(
+          who,
+          Verb.of(route),
+          object,
+          uuid == null ? "" : uuid,
+          difference.before(),
+          difference.after(),
+          outcome,
+          problem,
+          Duration.ofNanos(System.nanoTime() - begunNanos));
+    }
+
+    private void tell(List<Deed> deeds) {
       try {
-        witness.saw(deed);
+        ending.saw(deeds);
       } catch (IOException e) {
-        LOG.log(Level.ERROR, "this could not be written down: " + deed, e);
+        LOG.log(Level.ERROR, "this could not be written down: " + deeds, e);
       }
     }
   }

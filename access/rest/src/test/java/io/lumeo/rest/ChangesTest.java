@@ -2,10 +2,13 @@ package io.lumeo.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.accounts.Caller;
 import io.lumeo.accounts.Role;
+import io.lumeo.block.StorageException;
 import io.lumeo.pools.VolumeRequest;
 import io.lumeo.pools.VolumeView;
 import io.lumeo.thin.Progress;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -154,5 +157,37 @@ class ChangesTest {
     assertThat(api.deeds.get(2).after()).isEmpty();
     assertThat(api.deeds.get(3).outcome()).isEqualTo(Deed.Outcome.REFUSED);
     assertThat(api.deeds.get(3).problem()).contains("'none'");
+  }
+
+  @Test
+  void noRouteChangesAnythingBeforeItsIntentIsWrittenDown(@TempDir Path other) throws Exception {
+    var failing =
+        new Witness() {
+          @Override
+          public void saw(Deed deed) {}
+
+          @Override
+          public Witness.Ending begin(Caller caller, String verb, List<String> targets)
+              throws IOException {
+            throw new StorageException.OutOfSpace(verb + " " + targets);
+          }
+        };
+    try (var full = new Api(other, pool -> pool, builder -> builder.witness(failing))) {
+      full.volumes.create(VolumeRequest.empty("v", Api.MIB));
+      var before = full.volumes.list();
+      for (var route : full.server.routes()) {
+        if (route.isChange() && !route.template().endsWith("/session")) {
+          var path = route.template().replaceAll("\\{\\w+}", "v");
+          var status = full.own(route.method(), path, "{}").statusCode();
+          assertThat(status)
+              .as(path)
+              .isIn(route.method().equals("DELETE") ? List.of(404, 507) : List.of(507));
+        }
+      }
+      assertThat(
+              full.own("POST", "/api/v1/snapshots", "[{\"name\":\"s\",\"origin\":\"v\"}]").body())
+          .contains("snapshot.create [snapshots/s]");
+      assertThat(full.volumes.list()).isEqualTo(before);
+    }
   }
 }

@@ -120,6 +120,7 @@ class LayersTest {
                   "server",
                   Set.of(
                       "alerts",
+                      "audit",
                       "cli",
                       "cli.lvm",
                       "cli.operations",

@@ -11,6 +11,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Span;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -19,6 +20,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -149,14 +151,21 @@ final class AuditCommands {
   /// What came of a check.
   ///
   /// @param unwitnessed how many records at the end no second witness knows of
-  public record Checked(boolean intact, long records, long unwitnessed, long unfinishedBytes) {}
+  /// @param withoutOutcome the intents that no outcome follows
+  public record Checked(
+      boolean intact,
+      long records,
+      long unwitnessed,
+      long unfinishedBytes,
+      List<Line> withoutOutcome) {}
 
   @Command(
       name = "verify",
       description = {
         "Follows the chain of hashes from the first record to the last, and asks the state file and"
             + " the anchor about each.",
-        "Any change, cut or reordering is found, and the first line that shows it is named."
+        "Any change, cut or reordering is found, and the first line that shows it is named.",
+        "Changes that were begun and have no outcome are listed."
       })
   void verify(@Mixin ConfigurationOptions options) throws IOException {
     var configuration = session.configuration(options);
@@ -168,7 +177,12 @@ final class AuditCommands {
                 "the record was changed: %s; compare it with a copy of yours".formatted(broken));
         case Verification.Intact intact -> {
           var checked =
-              new Checked(true, intact.records(), intact.unwitnessed(), intact.unfinishedBytes());
+              new Checked(
+                  true,
+                  intact.records(),
+                  intact.unwitnessed(),
+                  intact.unfinishedBytes(),
+                  intact.withoutOutcome().stream().map(Line::of).toList());
           session.printer(options).done(sentence(intact), checked);
         }
       }
@@ -187,6 +201,31 @@ final class AuditCommands {
         intact.unwitnessed() == 0
             ? ""
             : ", the last %d of which nobody else knows of".formatted(intact.unwitnessed());
-    return "all %d records are as they were written%s".formatted(intact.records(), end);
+    return "all %d records are as they were written%s".formatted(intact.records(), end)
+        + withoutOutcome(intact.withoutOutcome());
+  }
+
+  private static String withoutOutcome(List<AuditRecord> intents) {
+    return intents.isEmpty()
+        ? ""
+        : intents.stream()
+            .map(AuditCommands::intent)
+            .collect(
+                Collectors.joining(
+                    ", ",
+                    "; begun and without an outcome: ",
+                    "; unless still under way, see whether the change was made"));
+  }
+
+  private static String intent(AuditRecord item) {
+    var entry = item.entry();
+    return Words.printable(
+        "record %d (%s %s by %s at %s)"
+            .formatted(
+                item.sequence(),
+                entry.change(),
+                entry.targets().stream().findFirst().orElse(""),
+                entry.actor(),
+                item.time().truncatedTo(ChronoUnit.SECONDS)));
   }
 }

@@ -1,7 +1,10 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.agent.Agent;
+import io.lumeo.agent.PendingChange;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
 import io.lumeo.cli.Chronicle;
 import io.lumeo.cli.Console;
@@ -22,17 +25,42 @@ import java.util.stream.Stream;
 /// @param console is told what could not be written
 public record PoolChronicle(Surroundings surroundings, Console console) implements Chronicle {
   @Override
-  public void saw(Path directory, Doing doing) {
+  public Chronicle.Ending begin(Path directory, String verb, List<String> targets)
+      throws IOException {
+    var configuration = about(directory.toAbsolutePath().normalize());
+    if (configuration.isEmpty()) {
+      return _ -> {};
+    }
+    var intent = AuditEntry.of(surroundings.actor(), "local", verb, AuditResult.DONE, "");
     try {
-      var configuration = about(directory.toAbsolutePath().normalize());
-      if (configuration.isPresent()) {
-        write(configuration.get(), doing);
-      }
+      return begin(configuration.get(), intent.about(targets, ""));
     } catch (IOException | RuntimeException e) { // the database has those of its own
-      console
-          .err()
-          .printf("lumeo: %s is not in the record: %s%n", doing.object(), e.getMessage())
-          .flush();
+      var shortage = Agent.reserveOf(configuration.get()).shortage();
+      var refusal = "nothing was done, as it could not be recorded: ";
+      throw shortage.isPresent()
+          ? new StorageException.OutOfSpace(refusal + shortage.get() + "; free some space there")
+          : new IOException(refusal + e.getMessage(), e);
+    }
+  }
+
+  private Chronicle.Ending begin(Configuration configuration, AuditEntry intent)
+      throws IOException {
+    var workplace = Workplace.open(surroundings, configuration, false);
+    try {
+      var pending = workplace.begin(intent);
+      return doings -> end(workplace, pending, doings);
+    } catch (IOException | RuntimeException e) {
+      workplace.close();
+      throw e;
+    }
+  }
+
+  private void end(Workplace workplace, PendingChange pending, List<Doing> doings) {
+    try (workplace) {
+      var actor = surroundings.actor();
+      pending.end(doings.stream().map(doing -> entry(actor, doing)).toList());
+    } catch (IOException | RuntimeException e) {
+      console.err().printf("lumeo: the outcome is not in the record: %s%n", e.getMessage()).flush();
     }
   }
 
@@ -56,24 +84,17 @@ public record PoolChronicle(Surroundings surroundings, Console console) implemen
     return Optional.empty();
   }
 
-  private void write(Configuration configuration, Doing doing) throws IOException {
+  private static AuditEntry entry(String actor, Doing doing) {
     var failure = doing.failure();
-    var entry =
-        AuditEntry.of(
-                surroundings.actor(),
-                "local",
-                doing.verb(),
-                failure == null ? AuditResult.DONE : AuditResult.FAILED,
-                failure == null ? "" : failure)
-            .about(
-                Stream.of(doing.object(), doing.uuid()).filter(name -> !name.isEmpty()).toList(),
-                "")
-            .ran(List.of(), doing.took(), Optional.empty())
-            .changed(
-                new TreeMap<>(doing.difference().before()),
-                new TreeMap<>(doing.difference().after()));
-    try (var workplace = Workplace.open(surroundings, configuration, false)) {
-      workplace.note(entry);
-    }
+    return AuditEntry.of(
+            actor,
+            "local",
+            doing.verb(),
+            failure == null ? AuditResult.DONE : AuditResult.FAILED,
+            failure == null ? "" : failure)
+        .about(Stream.of(doing.object(), doing.uuid()).filter(name -> !name.isEmpty()).toList(), "")
+        .ran(List.of(), doing.took(), Optional.empty())
+        .changed(
+            new TreeMap<>(doing.difference().before()), new TreeMap<>(doing.difference().after()));
   }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.agent.Agent;
 import io.lumeo.agent.TimeSource;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.Secrets;
@@ -48,6 +49,12 @@ public record Surroundings(
   ///
   /// @param component as the state calls it: `runs`
   Optional<Database> stateOf(Configuration configuration, String component) throws StateException {
+    try {
+      Agent.reserveOf(configuration).release(); // SQLite needs room even to read
+    } catch (IOException e) {
+      throw new StateException(
+          "the disk is full and its reserve cannot be used: " + e.getMessage(), e);
+    }
     var database = Database.openIfThere(statePlace(configuration));
     if (database.isEmpty() || database.get().knows(component)) {
       return database;

@@ -1,9 +1,11 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.agent.Agent;
 import io.lumeo.agent.DryHand;
 import io.lumeo.agent.Hand;
 import io.lumeo.agent.KnownSecrets;
 import io.lumeo.agent.Ledger;
+import io.lumeo.agent.PendingChange;
 import io.lumeo.agent.RealHand;
 import io.lumeo.agent.RecordedSystem;
 import io.lumeo.agent.RunBook;
@@ -49,6 +51,7 @@ final class Workplace implements RecordedSystem.Book {
     this.audit =
         AuditLog.open(
             place(configuration),
+            Agent.reserveOf(configuration),
             database,
             surroundings.time(),
             surroundings.random(),
@@ -63,6 +66,7 @@ final class Workplace implements RecordedSystem.Book {
   static Workplace open(Surroundings surroundings, Configuration configuration, boolean dryRun)
       throws IOException {
     var place = surroundings.statePlace(configuration);
+    Agent.reserveOf(configuration).release();
     Files.createDirectories(configuration.state());
     var isBeside = Database.writerOf(place).isPresent();
     var scratch = isBeside ? Scratch.make() : Scratch.NONE;
@@ -96,8 +100,8 @@ final class Workplace implements RecordedSystem.Book {
     return database;
   }
 
-  void note(AuditEntry entry) throws IOException {
-    audit.append(entry);
+  PendingChange begin(AuditEntry change) throws IOException {
+    return PendingChange.begin(audit, change);
   }
 
   AuditIndex record() {

@@ -6,6 +6,8 @@ import io.lumeo.agent.Agent;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.TimeSource;
 import io.lumeo.agent.watch.Watch;
+import io.lumeo.audit.AuditEntry;
+import io.lumeo.audit.AuditResult;
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.Secrets;
@@ -141,8 +143,14 @@ class OwnPoolTest {
     assertThat(record)
         .map(Map.class::cast)
         .extracting(line -> line.get("verb") + " " + line.get("result"))
-        .containsExactly("volume.delete done", "snapshot.create done", "volume.change done");
-    var resized = (Map<?, ?>) record.getLast();
+        .containsExactly(
+            "volume.delete done",
+            "begin.volume.delete done",
+            "snapshot.create done",
+            "begin.snapshot.create done",
+            "volume.change done",
+            "begin.volume.change done");
+    var resized = (Map<?, ?>) record.get(4);
     assertThat(String.valueOf(resized.get("actor"))).startsWith("uid:");
     assertThat(resized)
         .extracting("source", "before", "after")
@@ -151,6 +159,32 @@ class OwnPoolTest {
             Map.of("sizeBytes", Long.toString(64L * MIB)),
             Map.of("sizeBytes", Long.toString(128L * MIB)));
     assertThat(String.valueOf(resized.get("targets"))).matches("\\[volumes/web, [0-9a-f-]{36}]");
+  }
+
+  @Test
+  void whatCannotBeRecordedIsNotDone() throws IOException {
+    Files.deleteIfExists(folder.resolve("audit.jsonl"));
+    Files.createDirectory(folder.resolve("audit.jsonl"));
+
+    assertThat(lumeo.run("volume delete scratch --yes --dir " + pool).err())
+        .contains("nothing was done, as it could not be recorded");
+    assertThat(lumeo.ok("volume list --dir " + pool)).contains("scratch");
+  }
+
+  @Test
+  void verifyNamesAChangeThatHasNoOutcome() throws IOException {
+    var configuration = ConfigurationFile.of(null, lumeo.surroundings()).read();
+    try (var workplace = Workplace.open(lumeo.surroundings(), configuration, false)) {
+      var pending =
+          workplace.begin(
+              AuditEntry.of("uid:0", "local", "volume.delete", AuditResult.DONE, "")
+                  .about(List.of("volumes/web"), ""));
+      assertThat(lumeo.ok("audit verify"))
+          .contains("without an outcome: record 1 (volume.delete volumes/web by uid:");
+
+      pending.end(List.of());
+    }
+    assertThat(lumeo.ok("audit verify")).doesNotContain("outcome");
   }
 
   /// By the name that 'lumeo snapshot list' has for it.

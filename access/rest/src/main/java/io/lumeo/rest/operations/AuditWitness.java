@@ -1,39 +1,151 @@
 package io.lumeo.rest.operations;
 
+import io.lumeo.accounts.Caller;
+import io.lumeo.accounts.Role;
+import io.lumeo.agent.PendingChange;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
 import io.lumeo.rest.Deed;
 import io.lumeo.rest.Witness;
 import java.io.IOException;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Stream;
+import java.util.concurrent.ConcurrentHashMap;
 
 /// Writes into the record what is done over HTTP: who, from where, what, and what was different
 /// before.
 ///
-/// @param audit of the agent in the same process
-public record AuditWitness(AuditLog audit) implements Witness {
+/// Refused requests cannot crowd out changes. On a full disk, and beyond a rate, they are only
+/// counted; and a caller whose requests keep failing does not get the second half of the reserve.
+///
+/// Safe for use by several threads.
+public final class AuditWitness implements Witness {
   /// What has a history of its own, where secrets are masked.
   private static final String TEXT = "text";
 
+  /// Of a path or a name that a caller has chosen.
+  private static final int LONGEST_TARGET = 300;
+
+  private static final int LONGEST_PROBLEM = 2000;
+
+  private final AuditLog audit;
+  private final InstantSource clock;
+
+  /// By actor: all strangers are one, so there are no more than accounts.
+  private final Map<String, RefusalCount> refusals = new ConcurrentHashMap<>();
+
+  /// A witness that writes to the record of the agent in the same process.
+  public AuditWitness(AuditLog audit, InstantSource clock) {
+    this.audit = audit;
+    this.clock = clock;
+  }
+
+  @Override
+  public void admit(Caller caller, String verb) throws IOException {
+    var reserve = audit.reserve();
+    if (verb.equals(Deed.LOG_IN) || verb.equals(Deed.LOG_OUT)) {
+      if (!reserve.isHalfSpent()) {
+        reserve.release(); // who is to delete something must be able to log in
+      }
+      return;
+    }
+    var count = refusalsOf(caller);
+    if (count.keepsFailing() && reserve.isHalfSpent()) {
+      throw new StorageException.OutOfSpace(
+          "%s, and the rest of the reserve is not for %s, whose last requests failed; free some space there, or ask as somebody else"
+              .formatted(reserve.shortage().orElse("the disk was full"), caller.name()));
+    }
+    // A viewer's only change is that of its password, and each wrong guess would leave an intent.
+    if (!caller.role().includes(Role.OPERATOR) && count.isOverRate(clock.instant())) {
+      throw new StorageException.Busy(
+          "too many requests of %s were refused; try again in a minute".formatted(caller.name()));
+    }
+    try {
+      audit.admit(verb);
+    } catch (IOException e) {
+      throw notDone(e);
+    }
+  }
+
+  @Override
+  public Witness.Ending begin(Caller caller, String verb, List<String> targets) throws IOException {
+    var intent =
+        AuditEntry.of(Estate.actor(caller), caller.from(), verb, AuditResult.DONE, "")
+            .about(bounded(targets), "");
+    try {
+      var pending = PendingChange.begin(audit, intent);
+      return deeds -> {
+        deeds.forEach(deed -> refusalsOf(caller).count(deed.outcome(), clock.instant()));
+        pending.end(deeds.stream().map(deed -> entry(deed, "")).toList());
+      };
+    } catch (IOException e) {
+      throw notDone(e);
+    }
+  }
+
+  private StorageException notDone(IOException e) {
+    var message = "nothing was done: " + e.getMessage();
+    return audit.reserve().shortage().isPresent()
+        ? new StorageException.OutOfSpace(message)
+        : new StorageException.Failed(message);
+  }
+
   @Override
   public void saw(Deed deed) throws IOException {
+    if (deed.outcome() == Deed.Outcome.DONE) {
+      audit.append(entry(deed, ""));
+      return;
+    }
+    var count = refusalsOf(deed.caller());
+    // The owner could write to the disk anyway.
+    var isOverRate = deed.caller().via() != Caller.Via.OWNER && count.isOverRate(clock.instant());
+    count.count(deed.outcome(), clock.instant());
+    if (isOverRate || audit.reserve().shortage().isPresent()) {
+      count.omit();
+      return;
+    }
+    var omitted = count.takeOmitted();
     audit.append(
-        AuditEntry.of(
-                Estate.actor(deed.caller()),
-                deed.caller().from(),
-                deed.verb(),
-                result(deed.outcome()),
-                deed.problem())
-            .about(
-                Stream.of(deed.object(), deed.uuid()).filter(name -> !name.isEmpty()).toList(), "")
-            .ran(List.of(), deed.took(), Optional.empty())
-            .changed(withoutText(deed.before()), withoutText(deed.after())));
+        entry(
+            deed,
+            omitted == 0 ? "" : " (%d refusals before it were not recorded)".formatted(omitted)));
+  }
+
+  private RefusalCount refusalsOf(Caller caller) {
+    return refusals.computeIfAbsent(Estate.actor(caller), _ -> new RefusalCount());
+  }
+
+  private static AuditEntry entry(Deed deed, String remark) {
+    return AuditEntry.of(
+            Estate.actor(deed.caller()),
+            deed.caller().from(),
+            deed.verb(),
+            result(deed.outcome()),
+            cut(deed.problem(), LONGEST_PROBLEM) + remark)
+        .about(bounded(List.of(deed.object(), deed.uuid())), "")
+        .ran(List.of(), deed.took(), Optional.empty())
+        .changed(withoutText(deed.before()), withoutText(deed.after()));
+  }
+
+  private static List<String> bounded(List<String> targets) {
+    return targets.stream()
+        .filter(target -> !target.isEmpty())
+        .map(target -> cut(target, LONGEST_TARGET))
+        .toList();
+  }
+
+  /// At a blank: half a secret would not be recognised and masked.
+  private static String cut(String text, int longest) {
+    if (text.length() <= longest) {
+      return text;
+    }
+    return text.substring(0, text.lastIndexOf(' ', longest) + 1) + "…";
   }
 
   private static SortedMap<String, String> withoutText(Map<String, String> fields) {

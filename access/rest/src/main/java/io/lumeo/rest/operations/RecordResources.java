@@ -198,14 +198,22 @@ final class RecordResources implements ResourceGroup {
   ///
   /// @param entries how many lines there are, as far as it was followed
   /// @param problem what is wrong, and in which line; null when nothing is
-  public record VerificationView(boolean valid, long entries, @Nullable String problem) {}
+  /// @param withoutOutcome the intents that no outcome follows: changes that are under way, or were
+  ///   cut off
+  public record VerificationView(
+      boolean valid, long entries, @Nullable String problem, List<AuditView> withoutOutcome) {}
 
   private Answer verify() throws IOException {
     return Answer.ok(
         switch (estate.state().audit().verify()) {
-          case Verification.Intact intact -> new VerificationView(true, intact.records(), null);
+          case Verification.Intact intact ->
+              new VerificationView(
+                  true,
+                  intact.records(),
+                  null,
+                  intact.withoutOutcome().stream().map(AuditView::of).toList());
           case Verification.Broken broken ->
-              new VerificationView(false, broken.line(), broken.toString());
+              new VerificationView(false, broken.line(), broken.toString(), List.of());
         });
   }
 

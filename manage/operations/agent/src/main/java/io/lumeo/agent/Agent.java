@@ -5,6 +5,7 @@ import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditPlace;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.Redaction;
+import io.lumeo.audit.Reserve;
 import io.lumeo.configuration.AuditSettings;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationFolder;
@@ -117,6 +118,7 @@ public final class Agent implements AutoCloseable {
     this.audit =
         AuditLog.open(
             place(first.audit()),
+            reserveOf(first),
             database,
             parts.time(),
             parts.random(),
@@ -151,6 +153,7 @@ public final class Agent implements AutoCloseable {
           case ReadResult.Valid(var valid) -> valid;
           case ReadResult.Refused(var mistakes) -> throw new AgentRefused(lines(mistakes));
         };
+    reserveOf(configuration).release();
     Files.createDirectories(configuration.state());
     var known = new KnownSecrets(parts.secrets());
     var database = Database.open(configuration.statePlace(known.secrets()));
@@ -167,6 +170,12 @@ public final class Agent implements AutoCloseable {
       database.close();
       throw e;
     }
+  }
+
+  /// The room that is set aside for the record and the state of a configuration. On a full disk
+  /// some of it must be released before the state can be opened.
+  public static Reserve reserveOf(Configuration configuration) {
+    return new Reserve(configuration.audit().file(), configuration.state());
   }
 
   private static String lines(List<Mistake> mistakes) {
@@ -250,6 +259,7 @@ public final class Agent implements AutoCloseable {
 
   /// That the state file takes no changes now is no reason to leave the hosts alone.
   private void keepHouse() {
+    audit.reserve().refill();
     try {
       var now = parts.time().instant();
       state.runs().forget(now.minus(RUNS_FOR));
@@ -264,7 +274,12 @@ public final class Agent implements AutoCloseable {
   }
 
   private void note(String verb, AuditResult result, String reason) throws IOException {
-    audit.append(AuditEntry.of("agent", "local", verb, result, reason));
+    var entry = AuditEntry.of("agent", "local", verb, result, reason);
+    if (result == AuditResult.DONE) {
+      audit.end(List.of(entry)); // from the reserve: an agent starts and stops on a full disk too
+    } else {
+      audit.append(entry);
+    }
   }
 
   // --- hosts

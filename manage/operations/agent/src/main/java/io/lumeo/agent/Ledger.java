@@ -1,5 +1,7 @@
 package io.lumeo.agent;
 
+import static io.lumeo.audit.AuditEntry.BEGIN;
+
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditQuery;
@@ -39,8 +41,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Safe for use by several threads.
 public final class Ledger {
-  /// What the verb of a first line begins with: of `snapshot.create` it is `begin.snapshot.create`.
-  public static final String BEGIN = "begin.";
 
   private static final String COMPONENT = "ledger";
   private static final List<String> SCRIPTS =
@@ -144,7 +144,7 @@ public final class Ledger {
     var open = new Open(named(intent), plan.id(), hash(plan), plan.pool(), plan.sequence());
     remember(open);
     try {
-      audit.append(
+      audit.begin(
           entry(intent, BEGIN + intent.verb(), AuditResult.DONE, reason)
               .about(intent.targets(), open.hash())
               .changed(sequence(plan.sequence()), new TreeMap<>()));
@@ -165,7 +165,7 @@ public final class Ledger {
     underWay.add(open.plan());
     try {
       remember(open);
-      audit.append(
+      audit.begin(
           entry(intent, BEGIN + intent.verb(), AuditResult.DONE, reason)
               .about(intent.targets(), ""));
     } catch (IOException e) {
@@ -180,15 +180,28 @@ public final class Ledger {
   /// @throws IOException if that is not durable; then it stays open
   public void endLook(Open look, AuditResult result, String reason) throws IOException {
     try {
-      note(look.intent(), result, reason);
+      audit.end(List.of(line(look.intent(), result, reason)));
       forget(look);
     } finally {
       underWay.remove(look.plan());
     }
   }
 
+  /// Records that something without a plan is about to be done.
+  ///
+  /// @throws IOException if that is not durable; then it must not be done
+  public PendingChange announce(Intent intent, String reason) throws IOException {
+    return PendingChange.begin(audit, line(intent, AuditResult.DONE, reason));
+  }
+
+  /// What came of an intent, as the record says it. Nothing is written.
+  public AuditEntry line(Intent intent, AuditResult result, String reason) {
+    return entry(intent, intent.verb(), result, reason).about(intent.targets(), "");
+  }
+
   private void remember(Open open) throws IOException {
     var intent = open.intent();
+    audit.admit(intent.verb());
     var holder = Holder.self();
     write(handle -> {
       forget(handle, open);
@@ -226,11 +239,12 @@ public final class Ledger {
     var before = new TreeMap<>(traces.before());
     before.putAll(sequence(open.sequence()));
     var line =
-        audit.append(
-            entry(intent, intent.verb(), result, reason)
-                .about(intent.targets(), open.hash())
-                .ran(executed, took, traces.backup())
-                .changed(before, traces.after()));
+        audit.end(
+            List.of(
+                entry(intent, intent.verb(), result, reason)
+                    .about(intent.targets(), open.hash())
+                    .ran(executed, took, traces.backup())
+                    .changed(before, traces.after())));
     write(handle -> {
       handle.execute(
           "INSERT INTO ledger_end VALUES (?, ?)"
@@ -271,7 +285,7 @@ public final class Ledger {
   ///
   /// @throws IOException if that is not durable
   public void note(Intent intent, AuditResult result, String reason) throws IOException {
-    audit.append(entry(intent, intent.verb(), result, reason).about(intent.targets(), ""));
+    audit.append(line(intent, result, reason));
   }
 
   /// The same, of something for which commands were run.
@@ -280,10 +294,7 @@ public final class Ledger {
   public void note(
       Intent intent, AuditResult result, String reason, List<Executed> executed, Duration took)
       throws IOException {
-    audit.append(
-        entry(intent, intent.verb(), result, reason)
-            .about(intent.targets(), "")
-            .ran(executed, took, Optional.empty()));
+    audit.append(line(intent, result, reason).ran(executed, took, Optional.empty()));
   }
 
   /// The changes of a host whose end is not recorded, those under way included, oldest first.

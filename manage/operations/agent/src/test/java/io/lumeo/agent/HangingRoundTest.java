@@ -149,7 +149,7 @@ class HangingRoundTest {
       var ended = new ArrayList<String>();
       for (var line : lines) {
         if (!line.decision().isEmpty()) {
-          (line.verb().startsWith(Ledger.BEGIN) ? begun : ended).add(line.decision());
+          (line.isIntent() ? begun : ended).add(line.decision());
         }
       }
       assertThat(ended).containsExactlyInAnyOrderElementsOf(begun);

@@ -199,7 +199,7 @@ class UnreliableHostTest {
 
   private static Set<String> hashes(List<AuditRecord> records, boolean begun) {
     return records.stream()
-        .filter(one -> one.entry().verb().startsWith(Ledger.BEGIN) == begun)
+        .filter(one -> one.entry().isIntent() == begun)
         .map(one -> one.entry().decision())
         .filter(hash -> !hash.isEmpty())
         .collect(Collectors.toSet());

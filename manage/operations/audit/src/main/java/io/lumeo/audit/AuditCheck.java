@@ -2,6 +2,7 @@ package io.lumeo.audit;
 
 import io.lumeo.state.Database;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ final class AuditCheck {
   private final AuditIndex.Head head;
   private final long firstIndexed;
   private final Map<Long, String> anchored;
+  private final OpenIntents intents = new OpenIntents();
   private Map<Long, String> indexed = Map.of();
 
   private long sequence;
@@ -64,7 +66,7 @@ final class AuditCheck {
           lastLine + 1,
           "is missing: the record ends with %d, and there were %d".formatted(sequence, witnessed));
     }
-    return new Verification.Intact(sequence, sequence - witnessed, unfinishedBytes);
+    return new Verification.Intact(sequence, sequence - witnessed, unfinishedBytes, intents.list());
   }
 
   private Optional<Verification> follow(AuditSegment segment) throws IOException {
@@ -115,6 +117,11 @@ final class AuditCheck {
     }
     if (!found.hash().equals(anchored.getOrDefault(found.sequence(), found.hash()))) {
       return broken("is not what the anchor knows as record " + found.sequence());
+    }
+    try {
+      intents.see(AuditLine.read(new String(line, StandardCharsets.UTF_8)));
+    } catch (IllegalArgumentException e) {
+      return broken("cannot be read: " + e.getMessage());
     }
     sequence = found.sequence();
     hash = found.hash();

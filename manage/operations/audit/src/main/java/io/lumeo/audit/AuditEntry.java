@@ -33,6 +33,9 @@ public record AuditEntry(
     AuditResult result,
     String reason) {
 
+  /// What the verb of an intent begins with: that of `snapshot.create` is `begin.snapshot.create`.
+  public static final String BEGIN = "begin.";
+
   /// The least that is known of anything.
   public static AuditEntry of(
       String actor, String source, String verb, AuditResult result, String reason) {
@@ -90,5 +93,20 @@ public record AuditEntry(
     return new AuditEntry(
         actor, source, verb, targets, decision, executed, duration, from, to, backup, result,
         reason);
+  }
+
+  /// Whether it says that a change is about to be made.
+  public boolean isIntent() {
+    return verb.startsWith(BEGIN);
+  }
+
+  /// The verb of the change, which is the same for its intent and its outcome.
+  public String change() {
+    return isIntent() ? verb.substring(BEGIN.length()) : verb;
+  }
+
+  /// The outcome of this intent.
+  public AuditEntry outcome(AuditResult how, String why) {
+    return of(actor, source, change(), how, why).about(targets, decision);
   }
 }

@@ -15,6 +15,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.random.RandomGenerator;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// The record of every decision, refused and dry ones too: lines of JSON, each with the hash of the
@@ -28,7 +29,15 @@ public final class AuditLog implements AutoCloseable {
   private static final int MAX_TEXT = 16 << 10;
   private static final int ADOPTED_AT_ONCE = 100;
 
+  /// The changes that may use the reserve: those that delete, trim or extend, or end such a plan.
+  /// Over HTTP an extension is a `change`.
+  private static final Pattern MAKES_ROOM =
+      Pattern.compile(
+          "(.*\\.)?(delete|trash|purge|trim|release)|(pool|volume|snapshot)\\.change"
+              + "|(grow|plan)\\..*|lvm\\.(extend-.*|grow-file-system|add-devices)");
+
   private final AuditPlace place;
+  private final Reserve reserve;
   private final AuditIndex index;
   private final Optional<AuditAnchor> anchor;
   private final Optional<Database> state;
@@ -52,12 +61,14 @@ public final class AuditLog implements AutoCloseable {
 
   private AuditLog(
       AuditPlace place,
+      Reserve reserve,
       Database state,
       InstantSource clock,
       RandomGenerator random,
       Redaction redaction)
       throws IOException {
     this.place = place;
+    this.reserve = reserve;
     this.index = AuditIndex.open(state);
     this.anchor = place.anchor().map(AuditAnchor::new);
     this.state = Optional.of(state);
@@ -82,9 +93,25 @@ public final class AuditLog implements AutoCloseable {
       RandomGenerator random,
       Redaction redaction)
       throws IOException {
+    var reserve = new Reserve(place.file(), place.file().resolveSibling(""));
+    return open(place, reserve, state, clock, random, redaction);
+  }
+
+  /// The same where the state may be on another disk than the record.
+  ///
+  /// @param reserve the room that is set aside on both
+  /// @throws IOException if the files cannot be read or written
+  public static AuditLog open(
+      AuditPlace place,
+      Reserve reserve,
+      Database state,
+      InstantSource clock,
+      RandomGenerator random,
+      Redaction redaction)
+      throws IOException {
     // Others may be adding: what looks torn outside of a turn is a line that is being written.
     try (var _ = AuditTurn.take(place.file())) {
-      var log = new AuditLog(place, state, clock, random, redaction);
+      var log = new AuditLog(place, reserve, state, clock, random, redaction);
       try {
         log.recover();
         return log;
@@ -95,14 +122,70 @@ public final class AuditLog implements AutoCloseable {
     }
   }
 
+  /// The room that is set aside for this record.
+  public Reserve reserve() {
+    return reserve;
+  }
+
+  /// Makes sure that there is room to record a change. [#begin] does so too; this is for callers
+  /// that write to the state before it.
+  ///
+  /// @param verb of the change: `volume.delete`
+  /// @throws IOException if the disk is full and the change neither deletes nor extends
+  public void admit(String verb) throws IOException {
+    var shortage = reserve.shortage();
+    if (shortage.isEmpty()) {
+      reserve.refill();
+    } else if (MAKES_ROOM.matcher(verb).matches()) {
+      reserve.release();
+    } else {
+      throw new IOException(
+          "cannot record '%s': %s; free some space there, until then only deleting and extending work"
+              .formatted(verb, shortage.get()));
+    }
+  }
+
+  /// Records that a change is about to be made.
+  ///
+  /// @param intent its verb begins with [AuditEntry#BEGIN]
+  /// @throws IOException if it is not [admitted][#admit] or not durable; the change must not be
+  ///   made then
+  public AuditRecord begin(AuditEntry intent) throws IOException {
+    return uninterrupted(() -> {
+      admit(intent.change());
+      return inTurn(intent, () -> addIntent(redacted(intent)));
+    });
+  }
+
+  /// Records what came of a change, from the reserve if the disk is full.
+  ///
+  /// @param outcomes one for each thing that was changed, at least one; they are flushed together
+  /// @return the last of them
+  /// @throws IOException if they are not durable; [#verify] then finds the intent
+  public AuditRecord end(List<AuditEntry> outcomes) throws IOException {
+    return uninterrupted(() -> {
+      reserve.release();
+      return inTurn(outcomes.getFirst(), () -> add(outcomes.stream().map(this::redacted).toList()));
+    });
+  }
+
   /// Adds a record, also for a thread that was interrupted: who is told to stop must be able to
   /// record what it has done.
   ///
   /// @throws IOException if it is not durable everywhere; then whatever it is about must not be
   ///   done either
   public AuditRecord append(AuditEntry entry) throws IOException {
+    return uninterrupted(() -> inTurn(entry, () -> add(redacted(entry))));
+  }
+
+  @FunctionalInterface
+  private interface Addition {
+    AuditRecord make() throws IOException;
+  }
+
+  private static AuditRecord uninterrupted(Addition addition) throws IOException {
     // Java closes a file under a thread that is interrupted at it, so this one is nobody's.
-    var adding = new FutureTask<>(() -> appendNow(entry));
+    var adding = new FutureTask<>(addition::make);
     Thread.ofVirtual().name("audit").start(adding);
     var isInterrupted = false;
     try {
@@ -131,11 +214,11 @@ public final class AuditLog implements AutoCloseable {
     };
   }
 
-  private AuditRecord appendNow(AuditEntry entry) throws IOException {
+  private AuditRecord inTurn(AuditEntry entry, Addition addition) throws IOException {
     writing.lock();
     try (var _ = AuditTurn.take(place.file())) {
       catchUp();
-      return add(redacted(entry));
+      return addition.make();
     } catch (IOException e) {
       throw new IOException(
           "cannot record '%s' in %s: %s; free some space or mend the file, nothing is done until then"
@@ -158,30 +241,60 @@ public final class AuditLog implements AutoCloseable {
     recover();
   }
 
+  /// An intent that reached the file and not its witnesses stays in the chain, so it gets its
+  /// outcome here.
+  private AuditRecord addIntent(AuditEntry intent) throws IOException {
+    var before = head;
+    try {
+      return add(intent);
+    } catch (IOException e) {
+      if (!head.equals(before)) {
+        try {
+          add(intent.outcome(AuditResult.FAILED, "not begun: a witness did not take the intent"));
+        } catch (IOException again) {
+          e.addSuppressed(again);
+        }
+      }
+      throw e;
+    }
+  }
+
   private AuditRecord add(AuditEntry entry) throws IOException {
+    return add(List.of(entry));
+  }
+
+  private AuditRecord add(List<AuditEntry> entries) throws IOException {
     if (file.sizeBytes() >= place.rotateAtBytes()) {
       file.rotate(AuditSegment.full(place.file(), first));
     }
-    var sequence = head.sequence() + 1;
     if (file.sizeBytes() == 0) {
-      first = sequence;
+      first = head.sequence() + 1;
     }
-    var time = clock.instant();
-    var id = ids.next(time);
-    var line = AuditLine.write(sequence, id, time, entry, head.hash());
-    if (line.length > AuditLine.MAX_BYTES) {
-      line = AuditLine.write(sequence, id, time, shortened(entry, line.length), head.hash());
+    var lines = new ArrayList<String>();
+    var last = head;
+    for (var entry : entries) {
+      var line = line(entry, last);
+      lines.add(new String(line, StandardCharsets.UTF_8));
+      last = new AuditIndex.Head(last.sequence() + 1, AuditLine.link(line).orElseThrow().hash());
     }
-    file.add(line);
-    var text = new String(line, StandardCharsets.UTF_8);
-    var added = AuditLine.read(text);
-    head = new AuditIndex.Head(sequence, added.hash());
-    notIndexed.add(text);
+    file.add(String.join("\n", lines).getBytes(StandardCharsets.UTF_8));
+    head = last;
+    notIndexed.addAll(lines);
     index();
     if (anchor.isPresent()) {
-      anchor.get().add(sequence, added.hash());
+      anchor.get().add(last.sequence(), last.hash()); // which stands for those before it
     }
-    return added;
+    return AuditLine.read(lines.getLast());
+  }
+
+  private byte[] line(AuditEntry entry, AuditIndex.Head previous) {
+    var sequence = previous.sequence() + 1;
+    var time = clock.instant();
+    var id = ids.next(time);
+    var line = AuditLine.write(sequence, id, time, entry, previous.hash());
+    return line.length <= AuditLine.MAX_BYTES
+        ? line
+        : AuditLine.write(sequence, id, time, shortened(entry, line.length), previous.hash());
   }
 
   /// Tells the state file what the file has and it does not know.

@@ -1,6 +1,7 @@
 package io.lumeo.audit;
 
 import java.nio.file.Path;
+import java.util.List;
 
 /// What came of checking the record.
 public sealed interface Verification {
@@ -12,7 +13,16 @@ public sealed interface Verification {
   ///   this moment, or before the state file was lost
   /// @param unfinishedBytes what follows the last record and is none: being written this moment, or
   ///   left by a crash until the agent starts again
-  record Intact(long records, long unwitnessed, long unfinishedBytes) implements Verification {}
+  /// @param withoutOutcome the intents that no outcome follows, oldest first: changes that are
+  ///   under way, or whose process ended before it recorded what came of them
+  record Intact(
+      long records, long unwitnessed, long unfinishedBytes, List<AuditRecord> withoutOutcome)
+      implements Verification {
+    /// A record in which every intent has its outcome.
+    public Intact(long records, long unwitnessed, long unfinishedBytes) {
+      this(records, unwitnessed, unfinishedBytes, List.of());
+    }
+  }
 
   /// It was changed, cut or put together anew.
   ///

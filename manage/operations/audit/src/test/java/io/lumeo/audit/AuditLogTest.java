@@ -3,6 +3,7 @@ package io.lumeo.audit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.testing.SmallDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -430,6 +431,63 @@ class AuditLogTest {
       assertThatThrownBy(() -> journal.add("unwitnessed"))
           .hasMessageContaining("the state file refuses it");
     }
+  }
+
+  @Test
+  void anIntentWithoutAnOutcomeIsFound() throws IOException {
+    try (var journal = journal(true, 1000)) {
+      var cut = journal.log().begin(Journal.entry("begin.volume.delete"));
+      change(journal, "volume.delete");
+      journal.log().append(Journal.entry("volume.delete").about(List.of(), "another"));
+      journal.reopen();
+      assertThat(journal.verify()).isEqualTo(new Verification.Intact(4, 0, 0, List.of(cut)));
+
+      journal.log().end(Collections.nCopies(3, Journal.entry("volume.delete")));
+      assertThat(journal.verify()).isEqualTo(new Verification.Intact(7, 0, 0));
+    }
+  }
+
+  @Test
+  void anIntentThatAWitnessRefusedIsNotLeftOpen() throws IOException {
+    try (var journal = journal()) {
+      Files.createDirectory(folder.resolve("anchor"));
+      assertThatThrownBy(() -> change(journal, "volume.create")).isInstanceOf(IOException.class);
+      Files.delete(folder.resolve("anchor"));
+      assertThat(journal.verify()).isEqualTo(new Verification.Intact(2, 0, 0));
+    }
+  }
+
+  @Test
+  void onAFullDiskOnlyDeletingAndExtendingAreRecorded() throws IOException {
+    try (var disk = SmallDisk.mount(folder, 16);
+        var journal = journal(false, NO_ROTATION)) {
+      change(journal, "volume.create");
+      for (var verb :
+          List.of(
+              "volume.delete",
+              "pool.change",
+              "grow.pool-data",
+              "lvm.extend-volume",
+              "trash.purge")) {
+        disk.fill();
+        assertThatThrownBy(() -> change(journal, "volume.create"))
+            .hasMessageContaining("the disk that holds %s is full", folder.resolve("log"));
+        journal.log().begin(Journal.entry("begin." + verb));
+        disk.fill();
+        journal.log().end(List.of(Journal.entry(verb)));
+      }
+      assertThat(journal.log().reserve().isHalfSpent()).isFalse();
+
+      disk.free();
+      change(journal, "volume.create");
+      assertThat(folder.resolve("log/audit.reserve")).hasSize(8 << 20);
+      assertThat(journal.verify()).isEqualTo(new Verification.Intact(14, 0, 0));
+    }
+  }
+
+  private static void change(Journal journal, String verb) throws IOException {
+    journal.log().begin(Journal.entry("begin." + verb));
+    journal.log().end(List.of(Journal.entry(verb)));
   }
 
   @Test

@@ -4,6 +4,7 @@ import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
 import io.lumeo.agent.Ledger;
 import io.lumeo.agent.Upshot;
+import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.Executed;
 import io.lumeo.commands.Command;
@@ -14,6 +15,7 @@ import io.lumeo.storage.Outcome;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the commands that a policy wants before and after its snapshots, on the host that has the
@@ -31,7 +33,9 @@ final class Hooks {
   Upshot before(HostSetup host, PolicyTerms terms, RunKey key)
       throws IOException, InterruptedException {
     for (var hook : terms.settings().before()) {
-      var upshot = run(host, terms, key, hook, "hook.before");
+      var intent = Intent.scheduled(terms.actor(), "hook.before", host.name(), key.policy());
+      var pending = ledger.announce(intent, "hook " + hook.command().getFirst());
+      var upshot = run(host, key, hook, intent, outcome -> pending.end(List.of(outcome)));
       if (!upshot.isGood()) {
         return upshot;
       }
@@ -48,7 +52,8 @@ final class Hooks {
     @Nullable IOException notRecorded = null;
     for (var hook : terms.settings().after()) {
       try {
-        var upshot = run(host, terms, key, hook, "hook.after");
+        var intent = Intent.scheduled(terms.actor(), "hook.after", host.name(), key.policy());
+        var upshot = run(host, key, hook, intent, announcedIfPossible(intent, hook));
         first = first.isGood() ? upshot : first;
       } catch (IOException e) {
         // The others must run all the same: somebody may be waiting for them.
@@ -61,7 +66,25 @@ final class Hooks {
     return first;
   }
 
-  private Upshot run(HostSetup host, PolicyTerms terms, RunKey key, Hook hook, String verb)
+  /// Records what came of a hook.
+  @FunctionalInterface
+  private interface Ending {
+    void record(AuditEntry outcome) throws IOException;
+  }
+
+  /// What was frozen must be thawed, recorded or not: the failure is thrown after the hook has run.
+  private Ending announcedIfPossible(Intent intent, Hook hook) {
+    try {
+      var pending = ledger.announce(intent, "hook " + hook.command().getFirst());
+      return outcome -> pending.end(List.of(outcome));
+    } catch (IOException notRecorded) {
+      return _ -> {
+        throw notRecorded;
+      };
+    }
+  }
+
+  private Upshot run(HostSetup host, RunKey key, Hook hook, Intent intent, Ending ending)
       throws IOException, InterruptedException {
     var command =
         Command.of(hook.command())
@@ -69,7 +92,6 @@ final class Hooks {
             .with("LUMEO_POLICY", key.policy())
             .with("LUMEO_HOST", host.name())
             .with("LUMEO_SCHEDULED", key.scheduledAt().toString());
-    var intent = Intent.scheduled(terms.actor(), verb, host.name(), key.policy());
     var exit = -1;
     var took = Duration.ZERO;
     Upshot upshot;
@@ -87,16 +109,15 @@ final class Hooks {
     } catch (CommandFailure failure) {
       upshot = new Upshot.Failed("hook: " + failure.getMessage(), false);
     } catch (InterruptedException stopped) {
-      ledger.note(
-          intent, AuditResult.FAILED, "hook %s was interrupted".formatted(command.program()));
+      ending.record(
+          ledger.line(
+              intent, AuditResult.FAILED, "hook %s was interrupted".formatted(command.program())));
       throw stopped;
     }
-    ledger.note(
-        intent,
-        upshot.isGood() ? AuditResult.DONE : AuditResult.FAILED,
-        upshot.words(),
-        List.of(new Executed(command.arguments(), exit, took)),
-        took);
+    ending.record(
+        ledger
+            .line(intent, upshot.isGood() ? AuditResult.DONE : AuditResult.FAILED, upshot.words())
+            .ran(List.of(new Executed(command.arguments(), exit, took)), took, Optional.empty()));
     return upshot;
   }
 

@@ -110,21 +110,20 @@ public final class Restores {
       ledger.note(intent, AuditResult.DRY_RUN, what);
       return new Inspection(List.of(), List.of());
     }
-    ledger.note(
-        intent(host, Ledger.BEGIN + "snapshot.copy-out", intent.targets()), AuditResult.DONE, what);
+    var pending = ledger.announce(intent, what);
     try {
       var inspection =
           host.system()
               .inspect(
                   new InspectionRequest(snapshot.uuid(), false, List.of(), Map.of(), files, folder),
                   progress);
-      ledger.note(
-          intent,
-          inspection.passed() ? AuditResult.DONE : AuditResult.PARTIAL,
-          "%s: %d copied".formatted(what, inspection.copied().size()));
+      var result = inspection.passed() ? AuditResult.DONE : AuditResult.PARTIAL;
+      var words = "%s: %d copied".formatted(what, inspection.copied().size());
+      pending.end(List.of(ledger.line(intent, result, words)));
       return inspection;
-    } catch (StorageFailure failure) {
-      ledger.note(intent, AuditResult.FAILED, "%s: %s".formatted(what, failure.getMessage()));
+    } catch (StorageFailure | RuntimeException failure) {
+      var words = "%s: %s".formatted(what, failure.getMessage());
+      pending.end(List.of(ledger.line(intent, AuditResult.FAILED, words)));
       throw failure;
     }
   }

@@ -8,6 +8,7 @@ import io.lumeo.alerts.Alerting;
 import io.lumeo.alerts.MetricsPage;
 import io.lumeo.alerts.Observation;
 import io.lumeo.alerts.Observations;
+import io.lumeo.audit.Reserve;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.storage.Inventory;
@@ -41,7 +42,8 @@ final class AlertRound implements Duty {
       ForecastRound forecasts,
       Baselines baselines,
       RunBook runs,
-      Troubles troubles) {}
+      Troubles troubles,
+      Reserve reserve) {}
 
   AlertRound(
       Sight sight,
@@ -124,7 +126,11 @@ final class AlertRound implements Duty {
     seen.addAll(
         new GrowthTerms(current.growth())
             .selections(current.hosts().stream().map(HostSettings::name).toList(), inventories));
-    seen.add(Observation.of("lumeo_record_broken", Map.of(), isRecordBroken(current) ? 1 : 0));
+    var shortage = sight.reserve().shortage();
+    var isBroken = shortage.isPresent() || isRecordBroken(current);
+    seen.add(
+        Observation.of("lumeo_record_broken", Map.of(), isBroken ? 1 : 0)
+            .because(shortage.orElse("")));
     seen.add(Observation.of("lumeo_build_info", Map.of("version", version), 1));
     seen.addAll(operations.observations(current.hosts().stream().map(HostSettings::name).toList()));
     seen.addAll(alerting.observations());

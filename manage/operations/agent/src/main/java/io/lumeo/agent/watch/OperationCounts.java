@@ -26,9 +26,6 @@ final class OperationCounts {
           Duration.ofMinutes(5),
           Duration.ofMinutes(30));
 
-  /// What the line before a change is marked with: it is no operation of its own.
-  private static final String BEGIN = "begin.";
-
   private final Function<AuditQuery, List<AuditRecord>> audit;
   private final Map<Key, Long> ended = new HashMap<>();
   private final Map<String, Durations> durations = new TreeMap<>();
@@ -87,7 +84,7 @@ final class OperationCounts {
 
   private void count(AuditRecord record) {
     var entry = record.entry();
-    if (entry.verb().startsWith(BEGIN)) {
+    if (entry.isIntent()) {
       return;
     }
     ended.merge(new Key(entry.verb(), entry.result().word()), 1L, Long::sum);

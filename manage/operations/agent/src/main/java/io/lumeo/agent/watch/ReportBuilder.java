@@ -48,9 +48,9 @@ final class ReportBuilder {
   private static final Duration IOPS_WINDOW = IopsFall.standard().window();
 
   /// What the line before a change is marked with: the one after it tells how it went.
-  private static final String BEGIN = "begin.";
 
   private final ReportSettings settings;
+
   private final ReportFacts facts;
   private final Instant now;
 
@@ -350,7 +350,7 @@ final class ReportBuilder {
 
   private List<Deed> deeds() {
     return facts.records().stream()
-        .filter(record -> !record.entry().verb().startsWith(BEGIN))
+        .filter(record -> !record.entry().isIntent())
         .map(this::deed)
         .filter(deed -> deed.host().isEmpty() || isAbout(deed.host()))
         .limit(MOST_DEEDS)

@@ -6,6 +6,7 @@ import io.lumeo.agent.Errand;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Look;
 import io.lumeo.agent.Lookout;
+import io.lumeo.agent.PendingChange;
 import io.lumeo.alerts.AddressRule;
 import io.lumeo.alerts.Alerting;
 import io.lumeo.alerts.Delivery;
@@ -17,6 +18,7 @@ import io.lumeo.alerts.Silence;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.audit.Verification;
 import io.lumeo.commands.Commands;
 import io.lumeo.commands.LocalCommands;
 import io.lumeo.configuration.Configuration;
@@ -103,10 +105,16 @@ public final class Watch implements Lookout {
             HttpSender.within(PING_TIMEOUT, AddressRule.ANY),
             state.time(),
             deliveries::note);
-    var record = new RecordCheck(state.audit()::verify);
+    var record = new RecordCheck(() -> verifyAndSettle(state.audit()));
     var alerts =
         new AlertRound(
-            new AlertRound.Sight(monitors, forecasts, baselines, state.runs(), state.troubles()),
+            new AlertRound.Sight(
+                monitors,
+                forecasts,
+                baselines,
+                state.runs(),
+                state.troubles(),
+                state.audit().reserve()),
             alerting,
             channels,
             PolicyPings.open(database, state.runs(), alerting::ping),
@@ -161,6 +169,14 @@ public final class Watch implements Lookout {
 
   static Watch open(AgentState state, Surroundings around) throws IOException {
     return new Watch(state, around);
+  }
+
+  private static Verification verifyAndSettle(AuditLog audit) throws IOException {
+    var found = audit.verify();
+    if (found instanceof Verification.Intact intact) {
+      PendingChange.settle(audit, intact.withoutOutcome());
+    }
+    return found;
   }
 
   /// What was given up is in the record: nobody else will tell of it.

@@ -1,0 +1,43 @@
+package io.lumeo.agent;
+
+import io.lumeo.commands.LocalCommands;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/// Answers systemd in place of an agent that could not be opened, so that a server which still
+/// serves its pool is not ended for its silence.
+public final class Standby implements AutoCloseable {
+  private final CountDownLatch closed = new CountDownLatch(1);
+
+  Standby(Supervisor supervisor, String status) {
+    Thread.ofVirtual().name("standby").start(() -> answer(supervisor, status));
+  }
+
+  /// Says that the process is ready, and feeds its watchdog until this is closed by any thread.
+  ///
+  /// @param status what `systemctl status` shows
+  public static Standby begin(String status) {
+    return new Standby(
+        Supervisor.of(name -> Optional.ofNullable(System.getenv(name)), LocalCommands.direct()),
+        status);
+  }
+
+  private void answer(Supervisor supervisor, String status) {
+    try {
+      supervisor.ready(status);
+      do {
+        supervisor.alive();
+      } while (!closed.await(
+          supervisor.within(Duration.ofDays(1)).toNanos(), TimeUnit.NANOSECONDS));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  @Override
+  public void close() {
+    closed.countDown();
+  }
+}

@@ -1,0 +1,167 @@
+package io.lumeo.audit;
+
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+
+/// Disk space set aside so that deleting and extending can be recorded on a full disk: one ballast
+/// file, `audit.reserve`, on each file system that recording writes to.
+///
+/// Preallocating the record would not do: the state file and the journal of plans need room too.
+/// The ballast is released in small steps, because whatever filled the disk may take what is free.
+///
+/// Safe for use by several threads and processes.
+public final class Reserve {
+  private static final System.Logger LOG = System.getLogger(Reserve.class.getName());
+  private static final String FILE = "audit.reserve";
+
+  /// Twice what SQLite's write-ahead log grows to before it is reused.
+  private static final long SIZE_BYTES = 8 << 20;
+
+  /// With less than this available, a disk is full.
+  private static final long LOW_WATER_BYTES = 1 << 20;
+
+  /// Enough to open the state, or for a record and the journal of its plan.
+  private static final long STEP_BYTES = 256 << 10;
+
+  private static final int BLOCK_BYTES = 64 << 10;
+
+  private final List<Path> folders;
+
+  /// The reserve of a record. Nothing is written yet.
+  ///
+  /// @param record the file that records are added to
+  /// @param state the folder of the state file and the journal of plans
+  public Reserve(Path record, Path state) {
+    this.folders =
+        Stream.of(record.toAbsolutePath().resolveSibling(""), state.toAbsolutePath())
+            .distinct()
+            .toList();
+  }
+
+  /// Says which disk is full, if one is.
+  public Optional<String> shortage() {
+    return folders.stream()
+        .filter(Reserve::isFull)
+        .findFirst()
+        .map(folder ->
+            "the disk that holds %s is full (%d KiB are free, the state and the audit record need %d)"
+                .formatted(folder, availableBytes(folder) >> 10, LOW_WATER_BYTES >> 10));
+  }
+
+  /// Sets aside what is missing, as far as that leaves the disk well above its low-water mark.
+  /// Failures are logged: a disk with room takes records without a reserve.
+  public synchronized void refill() {
+    try {
+      for (var folder : onePerDisk()) {
+        var missing = SIZE_BYTES - heldBytes(folder);
+        var bytes = Math.min(missing, availableBytes(folder) - 2 * LOW_WATER_BYTES);
+        if (bytes > 0) {
+          try (var ballast = open(folder)) {
+            grow(ballast, bytes);
+          }
+        }
+      }
+    } catch (IOException e) {
+      LOG.log(System.Logger.Level.WARNING, "no room is set aside for the audit record", e);
+    }
+  }
+
+  /// Frees 256 KiB on each disk that has less, as far as the reserve lasts and is the caller's to
+  /// write.
+  ///
+  /// @throws IOException if a ballast file cannot be shortened
+  public synchronized void release() throws IOException {
+    if (shortage().isEmpty()) {
+      return;
+    }
+    for (var folder : onePerDisk()) {
+      if (availableBytes(folder) < STEP_BYTES && Files.isWritable(folder.resolve(FILE))) {
+        try (var ballast = open(folder)) {
+          // Only writing shows what is free: root may use blocks that are not counted as available.
+          grow(ballast, STEP_BYTES);
+          ballast.truncate(Math.max(0, ballast.size() - STEP_BYTES));
+          ballast.force(true); // journalling file systems reuse blocks only after a commit
+        }
+      }
+    }
+  }
+
+  /// Whether a disk is full and less than half of its reserve is left.
+  ///
+  /// @throws IOException if a folder cannot be looked at
+  public boolean isHalfSpent() throws IOException {
+    return onePerDisk().stream()
+        .anyMatch(folder -> isFull(folder) && heldBytes(folder) < SIZE_BYTES / 2);
+  }
+
+  private Collection<Path> onePerDisk() throws IOException {
+    var byDevice = new LinkedHashMap<Object, Path>();
+    for (var folder : folders) {
+      if (Files.isDirectory(folder)) {
+        byDevice.putIfAbsent(Files.getAttribute(folder, "unix:dev"), folder);
+      }
+    }
+    return byDevice.values();
+  }
+
+  private static boolean isFull(Path folder) {
+    return availableBytes(folder) < LOW_WATER_BYTES;
+  }
+
+  /// A folder that is not there will be on its parent's disk. A disk without a size is never full.
+  private static long availableBytes(Path folder) {
+    var available = folder.toFile().getUsableSpace();
+    if (available > 0 || folder.toFile().getTotalSpace() > 0) {
+      return available;
+    }
+    var parent = folder.getParent();
+    return parent != null && Files.notExists(folder) ? availableBytes(parent) : Long.MAX_VALUE;
+  }
+
+  private static long heldBytes(Path folder) {
+    return folder.resolve(FILE).toFile().length();
+  }
+
+  /// For appending, so that it gets no holes when another process shortens it. One that root makes
+  /// is given to the folder's owner, whose server must be able to release it.
+  private static FileChannel open(Path folder) throws IOException {
+    var file = folder.resolve(FILE);
+    if (Files.notExists(file, NOFOLLOW_LINKS)) {
+      Files.createFile(
+          file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+      if (Files.getAttribute(file, "unix:uid", NOFOLLOW_LINKS).equals(0)) {
+        Files.setAttribute(
+            file, "unix:uid", Files.getAttribute(folder, "unix:uid"), NOFOLLOW_LINKS);
+      }
+    }
+    return FileChannel.open(file, StandardOpenOption.APPEND, NOFOLLOW_LINKS);
+  }
+
+  /// Adds as much of `bytes` as fits. Random bytes, as zeroes take no room where files are
+  /// compressed.
+  private static void grow(FileChannel ballast, long bytes) {
+    var block = new byte[BLOCK_BYTES];
+    var random = new SplittableRandom();
+    try {
+      for (var left = bytes; left > 0; ) {
+        random.nextBytes(block);
+        left -= ballast.write(ByteBuffer.wrap(block, 0, (int) Math.min(left, BLOCK_BYTES)));
+      }
+    } catch (IOException full) {
+      LOG.log(System.Logger.Level.DEBUG, "the reserve has taken all that fits", full);
+    }
+  }
+}

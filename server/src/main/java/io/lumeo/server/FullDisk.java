@@ -1,0 +1,49 @@
+package io.lumeo.server;
+
+import io.lumeo.accounts.Caller;
+import io.lumeo.block.StorageException;
+import io.lumeo.rest.Deed;
+import io.lumeo.rest.Witness;
+import java.io.IOException;
+import java.util.regex.Pattern;
+
+/// Stands in for the audit record of a server whose state could not be opened for lack of space: it
+/// refuses every change.
+///
+/// @param reason which disk is full
+record FullDisk(String reason) implements Witness {
+  private static final System.Logger LOG = System.getLogger(FullDisk.class.getName());
+
+  /// As the C library, SQLite and PostgreSQL say it; Java has no error number.
+  private static final Pattern WORDS = Pattern.compile("No space left|quota exceeded|SQLITE_FULL");
+
+  /// Whether a failure comes from a full disk.
+  static boolean isCauseOf(Throwable failure) {
+    var cause = failure.getCause();
+    return failure instanceof StorageException.OutOfSpace
+        || WORDS.matcher(String.valueOf(failure.getMessage())).find()
+        || (cause != null && isCauseOf(cause));
+  }
+
+  /// What is missing, why, and what to do.
+  String warning() {
+    return "%s; volumes are served, but without changes, policies, alerts and accounts; free some space there and start the server again"
+        .formatted(reason);
+  }
+
+  @Override
+  public void admit(Caller caller, String verb) throws IOException {
+    throw new StorageException.OutOfSpace(
+        "nothing was done, as it could not be recorded: " + warning());
+  }
+
+  @Override
+  public void saw(Deed deed) {
+    LOG.log(
+        System.Logger.Level.INFO,
+        "{0} of {1} was refused: {2}",
+        deed.verb(),
+        deed.object(),
+        reason);
+  }
+}

@@ -1,0 +1,219 @@
+package io.lumeo.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.accounts.Caller;
+import io.lumeo.accounts.Role;
+import io.lumeo.audit.AuditLog;
+import io.lumeo.audit.AuditPlace;
+import io.lumeo.audit.Redaction;
+import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.nbd.NbdClient;
+import io.lumeo.rest.Deed;
+import io.lumeo.rest.operations.AuditWitness;
+import io.lumeo.state.Database;
+import io.lumeo.testing.SmallDisk;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.net.URI;
+import java.net.UnixDomainSocketAddress;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A server whose state and audit record are on a tmpfs that is filled to its last byte. Needs
+/// root.
+@Timeout(600)
+class FullStateDiskTest {
+  private static final String VOLUME = "{\"name\": \"new\", \"sizeBytes\": 1048576}";
+
+  @TempDir Path folder;
+
+  private Server start() throws IOException {
+    var own = new OwnConfiguration(folder);
+    var server =
+        Server.start(
+            ServerOptions.onFreePorts(folder),
+            pool ->
+                Optional.of(Operations.open(own.file(), own.read(), Surroundings.real(), pool)));
+    server.begin();
+    return server;
+  }
+
+  private ApiClient client(Server server) throws IOException {
+    return new ApiClient("http://127.0.0.1:" + server.restAddress().getPort(), folder);
+  }
+
+  @Test
+  void itStartsOnItsReserveWhichIsForDeletingAndExtending() throws Exception {
+    try (var disk = SmallDisk.mount(folder.resolve("state"), 16)) {
+      Object token;
+      try (var server = start();
+          var api = client(server)) {
+        assertThat(server.warnings()).isEmpty();
+        token =
+            api.ask("POST", "/tokens", "{\"name\": \"t\", \"role\": \"operator\"}").get("secret");
+        api.send(
+            "POST",
+            "/snapshots",
+            "[{\"name\": \"a\", \"origin\": \"vol0\"}, {\"name\": \"b\", \"origin\": \"vol0\"}]");
+        await()
+            .atMost(Duration.ofMinutes(3))
+            .until(() ->
+                api.send(
+                            "POST",
+                            "/systems/local/snapshots",
+                            "{\"name\": \"c\", \"origin\": \"vol0\"}")
+                        .statusCode()
+                    == 200);
+        for (var name : List.of("a", "b", "c")) {
+          var uuid = server.volumes().get(name).uuid();
+          assertThat(api.list("/audit?verb=snapshot.create&text=" + uuid))
+              .singleElement()
+              .extracting(line -> line.get("after"))
+              .asString()
+              .contains("name=" + name, "origin=", "uuid=" + uuid);
+        }
+      }
+      disk.fill();
+
+      try (var server = start();
+          var api = client(server)) {
+        assertThat(server.warnings())
+            .singleElement()
+            .asString()
+            .contains(disk.folder() + " is full", "only deleting and extending");
+        var reserve = disk.folder().resolve("audit.reserve");
+        for (var i = 0; i < 100; i++) {
+          assertThat(api.send("POST", "/volumes", VOLUME).statusCode()).isEqualTo(507);
+          assertThat(api.send("DELETE", "/volumes/none", "").statusCode()).isEqualTo(404);
+        }
+        assertThat(Files.size(reserve)).isGreaterThan(6 << 20);
+
+        awaitDone(
+            disk,
+            () -> api.send("DELETE", "/snapshots/a", "", "Idempotency-Key", "k").statusCode());
+        awaitDone(
+            disk,
+            () -> api.send("PATCH", "/volumes/vol0", "{\"sizeBytes\": 21474836480}").statusCode());
+        awaitDone(disk, () -> api.send("DELETE", "/systems/local/snapshots/c", "").statusCode());
+        assertThat(api.list("/audit?actor=owner&result=done"))
+            .extracting(line -> line.get("verb"))
+            .containsSubsequence(
+                "lvm.trash",
+                "begin.lvm.trash",
+                "volume.change",
+                "begin.volume.change",
+                "snapshot.delete",
+                "begin.snapshot.delete");
+
+        for (var i = 0; i < 40; i++) {
+          disk.fill();
+          api.send("PATCH", "/volumes/vol0", "{\"sizeBytes\": -1}");
+        }
+        assertThat(Files.size(reserve)).as("left by one who keeps failing").isGreaterThan(3 << 20);
+
+        disk.fill();
+        assertThat(delete(server, "/snapshots/b", token)).as("by somebody else").isEqualTo(204);
+
+        disk.free();
+        assertThat(api.send("POST", "/volumes", VOLUME).statusCode()).isEqualTo(201);
+        assertThat(reserve).hasSize(8 << 20);
+        assertThat(api.ask("POST", "/audit/verify", ""))
+            .containsEntry("valid", true)
+            .containsEntry("withoutOutcome", List.of());
+      }
+    }
+  }
+
+  private static int delete(Server server, String path, Object token) throws Exception {
+    var uri =
+        URI.create("http://127.0.0.1:%d/api/v1%s".formatted(server.restAddress().getPort(), path));
+    try (var client = HttpClient.newHttpClient()) {
+      var request = HttpRequest.newBuilder(uri).DELETE().header("Authorization", "Bearer " + token);
+      return client.send(request.build(), BodyHandlers.discarding()).statusCode();
+    }
+  }
+
+  /// The agent may not have looked at the pool yet.
+  private static void awaitDone(SmallDisk disk, Callable<Integer> request) throws IOException {
+    disk.fill();
+    assertThat(await().atMost(Duration.ofMinutes(3)).until(request, status -> status != 503))
+        .isBetween(200, 204);
+  }
+
+  @Test
+  void withoutAReserveItServesItsVolumesAndRefusesChanges() throws Exception {
+    try (var disk = SmallDisk.mount(folder.resolve("state"), 1)) {
+      disk.fill();
+      try (var server = start();
+          var api = client(server);
+          var volume =
+              NbdClient.connect(
+                  UnixDomainSocketAddress.of(server.nbdSocket().orElseThrow()), "vol0")) {
+        assertThat(server.warnings())
+            .singleElement()
+            .asString()
+            .contains(disk.folder() + " is full", "without changes, policies, alerts and accounts");
+        volume.write(0, Arena.ofAuto().allocate(4096).fill((byte) 7));
+        volume.flush();
+
+        var refused = api.send("POST", "/volumes", VOLUME);
+        assertThat(refused.statusCode()).isEqualTo(507);
+        assertThat(refused.body()).contains(disk.folder() + " is full");
+        assertThat(api.list("/volumes")).hasSize(1);
+      }
+    }
+  }
+
+  @Test
+  void refusalsBeyondARateAreOnlyCounted() throws IOException {
+    var now = new AtomicReference<>(Instant.EPOCH);
+    var place = new AuditPlace(folder.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
+    try (var state = Database.open(folder.resolve("state.db"));
+        var audit = AuditLog.open(place, state, now::get, new Random(1), Redaction.none())) {
+      var witness = new AuditWitness(audit, now::get);
+      var viewer = new Caller("eve", Role.VIEWER, Caller.Via.SESSION, "127.0.0.1");
+      var refusal =
+          new Deed(
+              viewer,
+              "volume.delete",
+              "x".repeat(9000),
+              "",
+              Map.of(),
+              Map.of(),
+              Deed.Outcome.REFUSED,
+              "no",
+              Duration.ZERO);
+      for (var i = 0; i < 1000; i++) {
+        witness.saw(refusal);
+      }
+      assertThatThrownBy(() -> witness.admit(viewer, "session.password"))
+          .hasMessageContaining("try again in a minute");
+      now.set(Instant.EPOCH.plusSeconds(60));
+      witness.saw(refusal);
+
+      assertThat(Files.readAllLines(place.file()))
+          .hasSize(101)
+          .allMatch(line -> line.length() < 1000)
+          .last()
+          .asString()
+          .contains("900 refusals before it were not recorded");
+    }
+  }
+}
