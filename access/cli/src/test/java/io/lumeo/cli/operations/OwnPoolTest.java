@@ -166,7 +166,7 @@ class OwnPoolTest {
     Files.deleteIfExists(folder.resolve("audit.jsonl"));
     Files.createDirectory(folder.resolve("audit.jsonl"));
 
-    assertThat(lumeo.run("volume delete scratch --yes --dir " + pool).err())
+    assertThat(lumeo.run("volume", "delete", "scratch", "--yes", "--dir", pool.toString()).err())
         .contains("nothing was done, as it could not be recorded");
     assertThat(lumeo.ok("volume list --dir " + pool)).contains("scratch");
   }

@@ -50,7 +50,8 @@ public record AlertText(String title, String meaning, List<String> next) {
 
   /// What was filling and does so no longer: its alert stands for a while, lest it flaps.
   private static boolean hasStopped(Rule rule, Alert alert) {
-    return rule.quantity() == Quantity.SECONDS && !Double.isFinite(alert.value());
+    return rule.quantity() == Quantity.SECONDS
+        && (!Double.isFinite(alert.value()) || rule.isBurstOver(alert.labels(), alert.value()));
   }
 
   private static Stream<String> steps(Rule rule, Alert alert) {
@@ -72,7 +73,7 @@ public record AlertText(String title, String meaning, List<String> next) {
         rule.quantity() == Quantity.SECONDS
             && rule.direction() == Rule.Direction.BELOW
             && alert.level() >= 0
-            && Double.isFinite(alert.value());
+            && !hasStopped(rule, alert);
     return isToCome
         ? " That is at %s.".formatted(now.plusSeconds((long) alert.value()).truncatedTo(MINUTES))
         : "";

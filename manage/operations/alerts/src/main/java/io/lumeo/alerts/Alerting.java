@@ -166,6 +166,26 @@ public final class Alerting {
     return new Post(route.channel().name(), message.id(), AlertJson.text(AlertJson.of(message)));
   }
 
+  /// Tells of things that [have happened][Notice#info], in one message, unless they are silenced.
+  public void inform(List<Notice> news) {
+    if (news.isEmpty()) {
+      return;
+    }
+    var now = clock.instant();
+    var silences = allSilences();
+    var notices =
+        news.stream()
+            .filter(notice ->
+                silences.stream()
+                    .noneMatch(silence -> silence.covers(notice.alert(), notice.severity(), now)))
+            .toList();
+    var id = "%d-%s".formatted(now.toEpochMilli(), news.getFirst().alert().fingerprint());
+    for (var route : setup.routes()) {
+      filtered(new Message(id, now, notices), route)
+          .ifPresent(message -> store.put(post(route, message), now));
+    }
+  }
+
   /// Signals life, if the policy has an address for it.
   public void ping(Ping ping) {
     if (setup.pings().containsKey(ping.policy())) {

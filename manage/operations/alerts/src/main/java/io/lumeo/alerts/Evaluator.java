@@ -32,6 +32,10 @@ import org.jspecify.annotations.Nullable;
 public final class Evaluator {
   private static final Duration FLAPPING_WINDOW = Duration.ofDays(1);
   private static final int MOST_DOUBLINGS = 5;
+
+  /// Longer than an agent that has just started takes to measure a rate.
+  private static final Duration BURST_OVER_AFTER = Duration.ofMinutes(2);
+
   private static final Comparator<Notice> GRAVEST_FIRST =
       Comparator.comparing(Notice::isResolved)
           .thenComparing(Notice::severity, Comparator.reverseOrder())
@@ -220,7 +224,7 @@ public final class Evaluator {
   private Alert fall(Alert alert, Rule rule, int asked, List<Instant> firings) {
     var since = earlier(alert.fallingSince());
     var returns = Math.clamp(firings.size() - 1, 0, MOST_DOUBLINGS);
-    if (since.plus(rule.clearAfter().multipliedBy(1L << returns)).isAfter(now)) {
+    if (since.plus(clearAfter(alert, rule, returns)).isAfter(now)) {
       return new Alert(
           alert.rule(),
           alert.labels(),
@@ -234,6 +238,14 @@ public final class Evaluator {
           alert.announced());
     }
     return at(alert, asked, now, firings);
+  }
+
+  /// Doubling is for values that hover near a threshold, not for a burst that is clearly over.
+  private static Duration clearAfter(Alert alert, Rule rule, int returns) {
+    if (rule.isBurstOver(alert.labels(), alert.value())) {
+      return returns == 0 ? BURST_OVER_AFTER : rule.clearAfter();
+    }
+    return rule.clearAfter().multipliedBy(1L << returns);
   }
 
   private static Alert at(Alert alert, int level, Instant changedAt, List<Instant> firings) {

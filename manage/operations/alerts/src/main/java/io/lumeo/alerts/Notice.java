@@ -1,6 +1,8 @@
 package io.lumeo.alerts;
 
 import java.time.Instant;
+import java.util.List;
+import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /// What is to be told of one alert.
@@ -24,6 +26,22 @@ public record Notice(
     /// It was told before, and still is.
     STILL_FIRING,
     RESOLVED
+  }
+
+  /// Something that has happened and is no trouble: it is told once and never resolved.
+  ///
+  /// @param rule what routes and silences know it by
+  /// @param labels of what it has happened to
+  public static Notice info(
+      String rule, SortedMap<String, String> labels, String title, String meaning, Instant at) {
+    var alert = new Alert(rule, labels, 1, 0, null, null, at, List.of(at), null);
+    return new Notice(
+        Kind.FIRING,
+        alert,
+        Severity.INFO,
+        new AlertText(Words.oneLine(title), Words.oneLine(meaning), List.of()),
+        at,
+        null);
   }
 
   public boolean isResolved() {

@@ -161,6 +161,16 @@ public record Rule(
     return -1;
   }
 
+  /// Whether this rule wakes people for a time that runs out, and `value` is ten times that time or
+  /// more: what was filling has stopped.
+  boolean isBurstOver(SortedMap<String, String> labels, double value) {
+    var first = stepsOf(labels).getFirst();
+    return quantity == Quantity.SECONDS
+        && direction == Direction.BELOW
+        && first.severity() == Severity.CRITICAL
+        && value >= 10 * first.threshold();
+  }
+
   Severity severity(SortedMap<String, String> labels, int level) {
     var own = stepsOf(labels);
     return own.get(Math.clamp(level, 0, own.size() - 1)).severity();

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -83,6 +84,17 @@ class AlertingTest {
           assertThat(delivery.attempt()).isEqualTo(1);
         });
     assertThat(alerting.alerts()).hasSize(1);
+  }
+
+  @Test
+  void newsIsDeliveredOnceAndIsNoAlert() throws IOException {
+    var labels = new TreeMap<>(Map.of("host", "db1"));
+    alerting.inform(List.of(Notice.info("Extended", labels, "It grew", "Fine.", clock.now())));
+    restart();
+    alerting.deliver();
+    alerting.deliver();
+    assertThat(mail.subjects()).containsExactly("[info] It grew");
+    assertThat(alerting.alerts()).isEmpty();
   }
 
   @Test

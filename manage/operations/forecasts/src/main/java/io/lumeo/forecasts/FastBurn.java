@@ -8,10 +8,12 @@ import org.jspecify.annotations.Nullable;
 /// How fast something fills right now, for the burst that no forecast sees: a restore, a runaway
 /// log. This is what wakes people; what fills over days is a matter for working hours.
 ///
-/// @param bytesPerSecond what 95 % of the last ten minutes' rates do not exceed; at least 0
+/// @param bytesPerSecond what 95 % of the last ten minutes' rates do not exceed, and no more than
+///   the fastest of the last five: a burst that has ended is none; at least 0
 /// @param toFull how long until it is full at that rate; null when it does not grow
 public record FastBurn(double bytesPerSecond, @Nullable Duration toFull) {
   private static final Duration WINDOW = Duration.ofMinutes(10);
+  private static final Duration ENDED_AFTER = Duration.ofMinutes(5);
   private static final Duration LONGEST = Duration.ofDays(3650);
   private static final double SHARE = 0.95;
   private static final int FEWEST_RATES = 3;
@@ -29,7 +31,14 @@ public record FastBurn(double bytesPerSecond, @Nullable Duration toFull) {
     if (recent.size() <= FEWEST_RATES) {
       return new FastBurn(0, null);
     }
-    return at(Statistics.quantile(rates(recent), SHARE), recent.getLast(), limitBytes);
+    var rates = rates(recent);
+    var lately = rates[rates.length - 1];
+    for (var i = 0; i < rates.length; i++) {
+      if (recent.get(i + 1).at().isAfter(now.minus(ENDED_AFTER))) {
+        lately = Math.max(lately, rates[i]);
+      }
+    }
+    return at(Math.min(lately, Statistics.quantile(rates, SHARE)), recent.getLast(), limitBytes);
   }
 
   /// The same of what is looked at every few minutes only, as file systems are: what two spans in a

@@ -105,6 +105,13 @@ class CapacityTest {
   }
 
   @Test
+  void aBurstThatEndedFiveMinutesAgoIsNone() {
+    assertThat(FastBurn.of(minutes(0, 60, 120, 120, 120, 120, 120), 200, NOW).toFull()).isNotNull();
+    assertThat(FastBurn.of(minutes(0, 60, 120, 120, 120, 120, 120, 120), 200, NOW).toFull())
+        .isNull();
+  }
+
+  @Test
   void whatToBuyIsWhatNineOfTenCasesNeed() {
     var inHalfAYear = Shape.at(90 + 180);
     var purchase =

@@ -207,7 +207,11 @@ public final class Watch implements Lookout {
 
   @Override
   public void look(Look look) {
+    var before = monitors.watched(look.host().name()).map(Watched::inventory);
     monitors.look(look);
+    if (before.isPresent() && look instanceof Look.Seen seen) {
+      alerting.inform(Extensions.between(before.get(), seen.inventory()));
+    }
   }
 
   @Override

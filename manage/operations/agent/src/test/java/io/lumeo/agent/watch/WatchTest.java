@@ -71,6 +71,47 @@ class WatchTest {
     }
   }
 
+  /// Also when it has come back several times, and something still trickles in.
+  @Test
+  void aBurstIsResolvedMinutesAfterItsWriterHasStopped() throws IOException, InterruptedException {
+    try (var station = station(TOLD)) {
+      var host = Fleet.host("db1");
+      station.hosts.add(host);
+      for (var minutes : List.of(8, 11, 11)) {
+        for (var poll = 0; poll < 6; poll++) {
+          host.poolUsedBytes += Fleet.GIB;
+          station.poll();
+        }
+        assertThat(station.told()).singleElement().asString().contains("PoolFillingFast", "firing");
+        for (var poll = 0; poll < 4 * minutes; poll++) {
+          host.poolUsedBytes += 1 << 20;
+          station.poll();
+        }
+        assertThat(station.told())
+            .singleElement()
+            .asString()
+            .contains("resolved", "was filling, and has stopped");
+      }
+    }
+  }
+
+  @Test
+  void anExtensionIsToldOnce() throws IOException, InterruptedException {
+    try (var station = station(TOLD)) {
+      var host = Fleet.host("db1");
+      station.hosts.add(host);
+      station.poll();
+      host.poolBytes += 20 * Fleet.GIB;
+      station.polls(3);
+      station.restart();
+      station.polls(3);
+      assertThat(station.told())
+          .singleElement()
+          .asString()
+          .contains("[info] The data of pool vg0/thin on db1 was extended from 100 GiB to 120 GiB");
+    }
+  }
+
   /// What grows over weeks is told a week ahead, with the day.
   @Test
   void aPoolThatWillBeFullIsToldWeeksBefore() throws IOException, InterruptedException {
