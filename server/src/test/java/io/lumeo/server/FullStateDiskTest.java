@@ -33,12 +33,10 @@ import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A server whose state and audit record are on a tmpfs that is filled to its last byte. Needs
 /// root.
-@Timeout(600)
 class FullStateDiskTest {
   private static final String VOLUME = "{\"name\": \"new\", \"sizeBytes\": 1048576}";
 

@@ -124,7 +124,7 @@ class HostileFolderTest {
   }
 
   @Test
-  void rootWorksOnAnotherUsersPoolButTakesNoOrdersFromIt() throws IOException {
+  void rootReadsAnotherUsersPoolButTakesNoOrdersFromIt() throws IOException {
     ok(UP);
     var secret = Files.write(scratch.resolve("secret"), new byte[4096]);
     ok("volume create window 1M --external-origin %s --dir DIR".formatted(secret));
@@ -132,8 +132,10 @@ class HostileFolderTest {
     giveAway();
 
     assertThat(ok(LIST)).contains("vol0");
-    assertThat(ok(CHANGE))
-        .contains("is not in the record: %s belongs to user %d".formatted(pool, STRANGER));
+    var before = ok(LIST);
+    assertThat(run(CHANGE).output())
+        .startsWith("lumeo: %s belongs to user %d".formatted(pool, STRANGER));
+    assertThat(ok(LIST)).as("what cannot be recorded is not done").isEqualTo(before);
     assertThat(pool.resolve("state/audit.jsonl")).hasContent(record);
     var up = run(UP);
     assertThat(up.output()).startsWith("lumeo: %s belongs to user %d".formatted(pool, STRANGER));
