@@ -153,7 +153,19 @@ record BlockProbe(Map<String, String> values, boolean ambivalent) {
   /// Looks at one device. One that is not there, or cannot be opened, is one with nothing on it to
   /// `blkid`; whoever is not sure of it must ask before.
   static BlockProbe one(HostCommands host, String device) throws StorageFailure {
-    var command = command(List.of(device));
+    return ask(host, command(List.of(device)), device);
+  }
+
+  /// Looks at a range of one device.
+  static BlockProbe ofRange(HostCommands host, String device, long offsetBytes, long sizeBytes)
+      throws StorageFailure {
+    var blkid = new ArrayList<>(BLKID);
+    blkid.addAll(2, List.of("-O", Long.toString(offsetBytes), "-S", Long.toString(sizeBytes)));
+    return ask(host, command(blkid, List.of(device)), device);
+  }
+
+  private static BlockProbe ask(HostCommands host, Command command, String device)
+      throws StorageFailure {
     var result = host.run(command);
     return result.succeeded()
         ? parse(result.stdout()).getOrDefault(device, NOTHING)

@@ -1,9 +1,11 @@
 package io.lumeo.lvm;
 
 import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandResult;
+import io.lumeo.lvm.PrivateMount.NotMounted;
+import io.lumeo.lvm.SnapshotFiles.Node;
 import io.lumeo.storage.Inspection;
 import io.lumeo.storage.Inspection.Finding;
+import io.lumeo.storage.Inspection.Verdict;
 import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
@@ -11,189 +13,127 @@ import io.lumeo.storage.StorageFailure.Cancelled;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.Words;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
+import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Looks into the file system on one device without hurting it: a throw-away clone that may be
+/// Looks into the file systems on one device without hurting them: a throw-away clone that may be
 /// written to, or a snapshot that may not.
 ///
-/// A clone is mounted once before it is checked, so that its log is replayed: the checkers would
-/// complain of what the log still holds. What may not be written to is mounted without its log
-/// (`noload`, `norecovery`), and an XFS always with `nouuid`, as its origin has the same uuid and
-/// is mounted beside it.
+/// A file is looked for in every partition. It is missing only if no partition that could not be
+/// looked into may hold it.
 final class ContentInspection {
-  private static final Duration QUICK = Duration.ofMinutes(2);
-  private static final String SAFE = "nosuid,nodev,noexec";
+  private static final Pattern IN_PARTITION = Pattern.compile("(\\d{1,9}):(/.*)", Pattern.DOTALL);
 
   private final HostCommands host;
-  private final String device;
-  private final String type;
-  private final boolean writeable;
+  private final List<DiskContent> contents;
   private final PrivateMount place;
   private final Progress progress;
   private final List<Finding> findings = new ArrayList<>();
   private final List<String> copied = new ArrayList<>();
+  private final List<SnapshotFiles> opened = new ArrayList<>();
 
-  /// @param type what was recognised on the device
-  /// @param writeable whether the device may be written to
+  /// What may hold files and could not be looked into, and why.
+  private final Map<DiskContent, String> closed = new LinkedHashMap<>();
+
+  private record Match(SnapshotFiles files, Node node) {}
+
   ContentInspection(
-      HostCommands host,
-      String device,
-      String type,
-      boolean writeable,
-      PrivateMount place,
-      Progress progress) {
+      HostCommands host, List<DiskContent> contents, PrivateMount place, Progress progress) {
     this.host = host;
-    this.device = device;
-    this.type = type;
-    this.writeable = writeable;
+    this.contents = contents;
     this.place = place;
     this.progress = progress;
   }
 
   Inspection inspect(InspectionRequest request) throws StorageFailure {
-    if (!isExt() && !type.equals("xfs")) {
-      found(
-          "recognise",
-          false,
-          type.isEmpty()
-              ? "nothing that Lumeo knows is on it"
-              : "a %s is on it, which Lumeo cannot look into".formatted(type));
-      return result();
+    for (var content : contents) {
+      if (request.checkFileSystem()) {
+        step("check the file system");
+        findings.add(new FileSystemCheck(host, place, content, progress).run());
+      }
+      open(content, request);
     }
-    if (request.checkFileSystem()) {
-      checkFileSystem();
+    request.sentinels().forEach(this::sentinel);
+    new TreeMap<>(request.checksums()).forEach(this::checksum);
+    for (var path : request.copyOut()) {
+      copyOut(path, request.copyTo());
     }
-    if (wantsFiles(request)) {
-      lookAtFiles(request);
-    }
-    return result();
-  }
-
-  private Inspection result() {
     return new Inspection(List.copyOf(findings), List.copyOf(copied));
   }
 
-  private boolean isExt() {
-    return type.matches("ext[234]");
-  }
-
-  private static boolean wantsFiles(InspectionRequest request) {
-    return !request.sentinels().isEmpty()
-        || !request.checksums().isEmpty()
-        || !request.copyOut().isEmpty();
-  }
-
-  // --- the file system as a whole
-
-  private void checkFileSystem() throws StorageFailure {
-    step("check the file system");
-    if (writeable && !mount("replay its log", isExt() ? SAFE : SAFE + ",nouuid")) {
+  private void open(DiskContent content, InspectionRequest request) throws StorageFailure {
+    if (!content.isSupported()) {
+      if (content.mayHoldFiles()) {
+        closed.put(content, content.whyUnsupported());
+      }
       return;
     }
-    if (writeable) {
-      unmount();
-    }
-    var checker = isExt() ? List.of("e2fsck", "-fn", device) : List.of("xfs_repair", "-n", device);
-    var result = host.run(Command.of(checker).within(progress.atMost(Step.LONG)));
-    if (result.succeeded()) {
-      found("check the file system", true, String.join(" ", checker) + " finds nothing wrong");
-    } else if (!writeable && complainsOfLog(result)) {
-      found(
-          "mount without the log",
-          canBeMounted(),
-          "its log was not replayed, as it may not be written to, so %s cannot judge it"
-              .formatted(checker.getFirst()));
-    } else {
-      found(
-          "check the file system",
-          false,
-          "%s ended with status %d: %s"
-              .formatted(checker.getFirst(), result.exit(), Words.printable(result.complaint())));
-    }
-  }
-
-  private static boolean complainsOfLog(CommandResult result) {
-    var text = (result.stdout() + result.stderr()).toLowerCase(Locale.ROOT);
-    return text.contains("in a log") || text.contains("journal") || text.contains("dirty log");
-  }
-
-  private boolean canBeMounted() throws StorageFailure {
-    boolean mounted = mount("mount", readOnlyOptions());
-    if (mounted) {
-      unmount();
-    }
-    return mounted;
-  }
-
-  private String readOnlyOptions() {
-    var options = SAFE + ",ro";
-    if (isExt()) {
-      return writeable ? options : options + ",noload";
-    }
-    return writeable ? options + ",nouuid" : options + ",nouuid,norecovery";
-  }
-
-  private boolean mount(String why, String options) throws StorageFailure {
-    var result =
-        place.run(QUICK, "mount", "-t", type, "-o", options, device, place.tree().toString());
-    if (!result.succeeded()) {
-      found(
-          why,
-          false,
-          "it cannot be mounted (%s): %s".formatted(options, Words.printable(result.complaint())));
-    }
-    return result.succeeded();
-  }
-
-  private void unmount() throws StorageFailure {
-    place.run(QUICK, "umount", place.tree().toString());
-  }
-
-  // --- files
-
-  private void lookAtFiles(InspectionRequest request) throws StorageFailure {
-    if (!mount("mount", readOnlyOptions())) {
-      return;
-    }
+    step("look for files");
+    var summed = request.checksums().keySet();
+    var all = Stream.of(request.sentinels(), summed, request.copyOut()).flatMap(Collection::stream);
+    var files = new SnapshotFiles(place, content, progress);
     try {
-      for (var path : request.sentinels()) {
-        step("look for " + Words.printable(path));
-        resolve("find " + Words.printable(path), path)
-            .ifPresent(file -> found("find " + Words.printable(path), true, "it is there"));
-      }
-      for (var expected : new TreeMap<>(request.checksums()).entrySet()) {
-        checksum(expected.getKey(), expected.getValue());
-      }
-      for (var path : request.copyOut()) {
-        copyOut(path, request.copyTo());
-      }
-    } finally {
-      unmount();
+      files.load(all.flatMap(path -> within(content, path)).toList());
+      files.loadSums(summed.stream().flatMap(path -> within(content, path)).toList());
+      opened.add(files);
+    } catch (NotMounted e) {
+      closed.put(content, String.valueOf(e.getMessage()));
     }
   }
 
-  private void checksum(String path, String expected) throws StorageFailure {
-    var check = "checksum of " + Words.printable(path);
-    step(check);
-    var file = resolve(check, path);
-    if (file.isEmpty()) {
-      return;
+  /// The path without the number of its partition; nothing if it cannot be in this one.
+  private static Stream<String> within(DiskContent content, String path) {
+    if (!isValid(path)) {
+      return Stream.empty();
     }
-    var result = place.run(progress.atMost(Step.LONG), "sha256sum", "--", file.get());
-    // A name with a backslash in it is announced by one in front of the sum.
-    var sum = result.stdout().replaceFirst("^\\\\", "").split(" ", 2)[0];
-    if (!result.succeeded()) {
-      found(check, false, Words.printable(result.complaint()));
-    } else if (sum.equals(expected.toLowerCase(Locale.ROOT))) {
-      found(check, true, sum);
+    var numbered = IN_PARTITION.matcher(path);
+    var partition = content.partition();
+    if (partition == null || !numbered.matches()) {
+      return Stream.of(path);
+    }
+    return partition.number() == Integer.parseInt(numbered.group(1))
+        ? Stream.of(numbered.group(2))
+        : Stream.empty();
+  }
+
+  private static boolean isValid(String path) {
+    return !List.of(path.split("/")).contains("..") && path.indexOf('\0') < 0;
+  }
+
+  private void sentinel(String path) {
+    var check = "find " + Words.printable(path);
+    var matches = matches(path);
+    findings.add(
+        matches.isEmpty()
+            ? notFound(check, path)
+            : new Finding(check, true, matches.getFirst().files().content().label("it is there")));
+  }
+
+  private void checksum(String path, String expected) {
+    var check = "checksum of " + Words.printable(path);
+    var matches = matches(path);
+    var sums = matches.stream().flatMap(match -> match.files().sum(match.node()).stream()).toList();
+    var wanted = expected.toLowerCase(Locale.ROOT);
+    if (matches.isEmpty()) {
+      findings.add(notFound(check, path));
+    } else if (sums.isEmpty()) {
+      failed(
+          check,
+          matches.getFirst().node().isRegular() ? "it cannot be read" : "it is not a regular file");
+    } else if (sums.contains(wanted)) {
+      findings.add(new Finding(check, true, wanted));
     } else {
-      found(check, false, "it is %s and not %s".formatted(sum, Words.printable(expected)));
+      failed(check, "it is %s and not %s".formatted(sums.getFirst(), Words.printable(expected)));
     }
   }
 
@@ -203,47 +143,74 @@ final class ContentInspection {
     if (target == null || !target.isAbsolute()) {
       throw new Refused("a folder to copy to is needed, with its whole path");
     }
-    var file = resolve(check, path);
-    if (file.isEmpty()) {
-      return;
-    }
-    var copy = target.resolve(Path.of(file.get()).getFileName()).toString();
-    if (!place.run(QUICK, "test", "-d", target.toString()).succeeded()) {
-      found(check, false, "there is no folder %s on that host; make it first".formatted(target));
-    } else if (place.run(QUICK, "test", "-e", copy).succeeded()) {
-      found(check, false, "%s exists already and is not overwritten".formatted(copy));
+    var matches = matches(path);
+    if (matches.isEmpty()) {
+      findings.add(notFound(check, path));
+    } else if (matches.size() > 1) {
+      failed(check, "it is in several partitions; name one: " + choices(matches));
     } else {
-      var result =
-          place.run(progress.atMost(Step.LONG), "cp", "-a", "--", file.get(), target.toString());
-      found(
-          check,
-          result.succeeded(),
-          result.succeeded() ? copy : Words.printable(result.complaint()));
-      if (result.succeeded()) {
-        copied.add(copy);
+      copyOut(check, matches.getFirst(), target);
+    }
+  }
+
+  private static String choices(List<Match> matches) {
+    return matches.stream()
+        .map(match ->
+            "%d:%s"
+                .formatted(
+                    Objects.requireNonNull(match.files().content().partition()).number(),
+                    Words.printable(match.node().path().substring(1))))
+        .collect(Collectors.joining(" or "));
+  }
+
+  private void copyOut(String check, Match match, Path target) throws StorageFailure {
+    var copy = target.resolve(match.node().name()).toString();
+    if (!match.node().isRegular() && !match.node().isFolder()) {
+      // Whoever read the copy of a device node would read a device of the host.
+      failed(check, "it is neither a regular file nor a folder");
+    } else if (!host.run(Command.of("test", "-d", target.toString())).succeeded()) {
+      failed(check, "there is no folder %s on that host; make it first".formatted(target));
+    } else if (host.run(Command.of("test", "-e", copy)).succeeded()) {
+      failed(check, "%s exists already and is not overwritten".formatted(copy));
+    } else {
+      try {
+        var result = match.files().copy(match.node(), target);
+        if (result.succeeded()) {
+          findings.add(new Finding(check, true, copy));
+          copied.add(copy);
+        } else {
+          failed(check, Words.printable(result.complaint()));
+        }
+      } catch (NotMounted e) {
+        findings.add(e.as(check));
       }
     }
   }
 
-  /// Where a path inside really is. Links in a snapshot may lead anywhere, and what is outside it
-  /// is none of its files.
-  private Optional<String> resolve(String check, String path) throws StorageFailure {
-    if (List.of(path.split("/")).contains("..") || path.indexOf('\0') >= 0) {
-      found(check, false, "a path inside has no .. in it");
-      return Optional.empty();
+  private List<Match> matches(String path) {
+    return opened.stream()
+        .flatMap(files ->
+            within(files.content(), path)
+                .flatMap(inside -> files.find(inside).stream())
+                .map(node -> new Match(files, node)))
+        .toList();
+  }
+
+  private Finding notFound(String check, String path) {
+    if (!isValid(path)) {
+      return new Finding(check, false, "a path inside has no .. in it");
     }
-    var inside = place.tree() + "/" + path.replaceFirst("^/+", "");
-    var real = place.run(QUICK, "realpath", "-e", "-z", "--", inside);
-    if (!real.succeeded()) {
-      found(check, false, "it is not there");
-      return Optional.empty();
-    }
-    var file = real.stdout().replace("\0", "");
-    if (!file.startsWith(place.tree() + "/")) {
-      found(check, false, "it is a link that leads out of the snapshot");
-      return Optional.empty();
-    }
-    return Optional.of(file);
+    var reasons =
+        closed.entrySet().stream()
+            .filter(entry -> within(entry.getKey(), path).findAny().isPresent())
+            .map(entry -> entry.getKey().label(entry.getValue()))
+            .toList();
+    return reasons.isEmpty()
+        ? new Finding(
+            check,
+            false,
+            opened.isEmpty() ? "nothing that Lumeo knows is on it" : "it is not there")
+        : new Finding(check, Verdict.NOT_VERIFIABLE, String.join("; ", reasons));
   }
 
   private void step(String what) throws Cancelled {
@@ -253,7 +220,7 @@ final class ContentInspection {
     }
   }
 
-  private void found(String check, boolean passed, String detail) {
-    findings.add(new Finding(check, passed, detail));
+  private void failed(String check, String detail) {
+    findings.add(new Finding(check, false, detail));
   }
 }

@@ -8,7 +8,7 @@ import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import java.nio.file.Path;
 
-/// A look into the file system on a block device of a host, whatever it is a device of.
+/// A look into the file systems on a block device of a host, whatever it is a device of.
 ///
 /// @param folder where it is mounted, for nobody else to see; made for this look, and gone after it
 public record DeviceInspection(HostCommands host, Path folder) {
@@ -51,9 +51,9 @@ public record DeviceInspection(HostCommands host, Path folder) {
       InspectionRequest request,
       Progress progress)
       throws StorageFailure {
-    var type = BlockProbe.one(host, device).type();
-    if (!type.equals(FileSystem.ENCRYPTED)) {
-      return inspect(device, type, writeable, request, progress);
+    var probe = BlockProbe.one(host, device);
+    if (!probe.type().equals(FileSystem.ENCRYPTED)) {
+      return inspect(device, probe, writeable, request, progress);
     }
     var option = writeable ? "" : "--readonly";
     host.expectSuccess(
@@ -61,17 +61,22 @@ public record DeviceInspection(HostCommands host, Path folder) {
             .within(Step.SHORT));
     try {
       var inside = Unlocked.path(unlockedName());
-      return inspect(inside, BlockProbe.one(host, inside).type(), writeable, request, progress);
+      return inspect(inside, BlockProbe.one(host, inside), writeable, request, progress);
     } finally {
       lock();
     }
   }
 
   private Inspection inspect(
-      String device, String type, boolean writeable, InspectionRequest request, Progress progress)
+      String device,
+      BlockProbe probe,
+      boolean writeable,
+      InspectionRequest request,
+      Progress progress)
       throws StorageFailure {
+    var contents = DiskContent.of(host, device, probe, writeable);
     try (var place = PrivateMount.open(host, folder)) {
-      return new ContentInspection(host, device, type, writeable, place, progress).inspect(request);
+      return new ContentInspection(host, contents, place, progress).inspect(request);
     }
   }
 

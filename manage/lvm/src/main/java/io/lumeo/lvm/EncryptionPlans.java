@@ -161,7 +161,7 @@ final class EncryptionPlans {
   /// Where the key of a snapshot is: where it was said to be when that was made, or since then of
   /// its origin. Of a copy the origin is on another host, and what was said of any copy of the same
   /// volume holds for all.
-  static String keyFileOf(Site site, VolumeRow snapshot) throws Refused {
+  static String keyFileOf(Site site, VolumeRow snapshot) throws StorageFailure.Unsupported {
     var origin = OwnTags.originIn(snapshot.tags()).orElse(snapshot.originUuid());
     return OwnTags.keyFileIn(snapshot.tags())
         .or(() ->
@@ -170,7 +170,7 @@ final class EncryptionPlans {
                 .flatMap(volume -> OwnTags.keyFileIn(volume.tags()).stream())
                 .findFirst())
         .orElseThrow(() ->
-            new Refused(
+            new StorageFailure.Unsupported(
                 "%1$s is encrypted, and nothing can be said of what is in it before somebody says where its key is: lumeo lvm volume unlock %2$s --key-file FILE"
                     .formatted(
                         snapshot.fullName(),

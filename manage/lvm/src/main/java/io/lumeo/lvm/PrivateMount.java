@@ -2,24 +2,47 @@ package io.lumeo.lvm;
 
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.Confinement;
+import io.lumeo.storage.Inspection.Finding;
+import io.lumeo.storage.Inspection.Verdict;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Words;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/// A mount namespace of its own on a host, kept by a file, with a folder in it where a file system
-/// can be mounted that nobody else on the host sees: not its users, not the programs that watch
-/// mounts, not a second mount of the same file system by its label or uuid.
+/// A folder of a host where file systems are mounted that nobody else there sees. Each program gets
+/// a mount of its own, which ends with it: see [Confinement].
 ///
-/// What the host unmounts meanwhile is unmounted here too, where its mounts are shared, as systemd
-/// has them: else the copy would keep a volume in use that nobody can see in use.
-///
-/// The file lies on a mount that is private and made for it, as the kernel demands. No shell is
-/// involved: each command enters the namespace by itself.
+/// What may not be written to is mounted without its log (`noload`, `norecovery`). An XFS gets
+/// `nouuid`, as its origin is mounted beside it. An ext gets `errors=remount-ro`, as its superblock
+/// could otherwise tell the host to panic.
 final class PrivateMount implements AutoCloseable {
+  private static final String SAFE = "nosuid,nodev,noexec";
+  private static final String WITHOUT_LINKS = SAFE + ",nosymfollow";
+  private static final List<String> NOTHING = List.of("true");
+
   private final HostCommands host;
   private final Path folder;
+  private @Nullable String safestOptions;
+
+  /// A file system could not be mounted.
+  static final class NotMounted extends Exception {
+    private static final long serialVersionUID = 1;
+
+    private final Verdict verdict;
+
+    NotMounted(Verdict verdict, String reason) {
+      super(reason);
+      this.verdict = verdict;
+    }
+
+    /// Failed if the file system is the cause, not verifiable if the host is.
+    Finding as(String check) {
+      return new Finding(check, verdict, String.valueOf(getMessage()));
+    }
+  }
 
   private PrivateMount(HostCommands host, Path folder) {
     this.host = host;
@@ -28,56 +51,77 @@ final class PrivateMount implements AutoCloseable {
 
   /// @param folder of its own; made here, and removed by [#close]
   static PrivateMount open(HostCommands host, Path folder) throws StorageFailure {
-    var mount = new PrivateMount(host, folder);
-    try {
-      mount.make();
-      return mount;
-    } catch (StorageFailure e) {
-      mount.close();
-      throw e;
+    host.expectSuccess(Command.of("mkdir", "-p", "-m", "700", folder.toString()));
+    return new PrivateMount(host, folder);
+  }
+
+  /// Mounts a file system and unmounts it again. That replays its log, if it may be written to.
+  void mountOnce(DiskContent content, Duration deadline) throws StorageFailure, NotMounted {
+    run(content, options(content) + (content.writeable() ? "" : ",ro"), deadline, NOTHING);
+  }
+
+  /// Runs a program at the root of a file system, which is mounted read-only.
+  CommandResult read(DiskContent content, Duration deadline, List<String> program)
+      throws StorageFailure, NotMounted {
+    return run(content, options(content) + ",ro", deadline, program);
+  }
+
+  private String options(DiskContent content) throws StorageFailure {
+    var options = safestOptions() + (content.isExt() ? ",errors=remount-ro" : ",nouuid");
+    if (content.writeable() || content.type().equals("ext2")) { // which has no log
+      return options;
     }
+    return options + (content.isExt() ? ",noload" : ",norecovery");
   }
 
-  private void make() throws StorageFailure {
-    expect("mkdir", "-p", "-m", "700", folder.toString());
-    expect("mount", "--bind", folder.toString(), folder.toString());
-    expect("mount", "--make-private", folder.toString());
-    expect("mkdir", "-p", tree().toString());
-    expect("touch", namespace().toString());
-    expect("unshare", "--mount=" + namespace(), "--propagation", "slave", "true");
+  /// Old hosts lack `nosymfollow`. There [SnapshotFiles] alone keeps paths inside.
+  private String safestOptions() throws StorageFailure {
+    if (safestOptions == null) {
+      var trial = Command.of(Confinement.inMount("tmpfs", WITHOUT_LINKS, "none", folder, NOTHING));
+      safestOptions = host.run(trial).exit() == Confinement.NOT_MOUNTED ? SAFE : WITHOUT_LINKS;
+    }
+    return safestOptions;
   }
 
-  /// Where file systems are mounted, as it is called inside.
-  Path tree() {
-    return folder.resolve("tree");
+  private CommandResult run(
+      DiskContent content, String options, Duration deadline, List<String> program)
+      throws StorageFailure, NotMounted {
+    var confined = Confinement.inMount(content.type(), options, content.path(), folder, program);
+    var result = host.run(content.command(confined).within(deadline));
+    if (isHostAtFault(result)) {
+      throw new NotMounted(
+          Verdict.NOT_VERIFIABLE, "%s cannot mount it: %s".formatted(host.host(), reason(result)));
+    }
+    if (result.exit() == Confinement.NOT_MOUNTED) {
+      throw new NotMounted(
+          Verdict.FAILED, "it cannot be mounted (%s): %s".formatted(options, reason(result)));
+    }
+    return result;
   }
 
-  private Path namespace() {
-    return folder.resolve("namespace");
+  /// The first line: the last one of `mount` only points to `dmesg`.
+  private String reason(CommandResult result) {
+    return Words.printable(
+        result.stderr().lines().findFirst().orElse("").replace(folder + ": ", ""));
   }
 
-  CommandResult run(Duration deadline, String... arguments) throws StorageFailure {
-    var all = new ArrayList<>(List.of("nsenter", "--mount=" + namespace(), "--"));
-    all.addAll(List.of(arguments));
-    return host.run(Command.of(all).within(deadline));
+  /// It lacks the driver, loop devices or the right to mount.
+  private static boolean isHostAtFault(CommandResult result) {
+    return switch (result.exit()) {
+      case Confinement.NO_LOOP_DEVICE -> true;
+      case Confinement.NOT_MOUNTED ->
+          result.stderr().contains("unknown filesystem type")
+              || result.stderr().contains("permission denied");
+      default -> result.stderr().startsWith("unshare: ");
+    };
   }
 
-  private void expect(String... arguments) throws StorageFailure {
-    host.expectSuccess(Command.of(List.of(arguments)));
-  }
-
-  /// Takes everything down again, whatever of it there is: also what a process that was killed has
-  /// left in the folder.
+  /// Removes the folder.
   @Override
   public void close() throws StorageFailure {
     boolean interrupted = Thread.interrupted();
     try {
-      run(Step.SHORT, "umount", tree().toString());
-      for (var mounted : List.of(namespace(), folder)) {
-        host.run(Command.of("umount", mounted.toString()));
-      }
-      host.run(Command.of("rm", "-f", namespace().toString()));
-      host.run(Command.of("rmdir", tree().toString(), folder.toString()));
+      host.run(Command.of("rmdir", folder.toString()));
     } finally {
       if (interrupted) {
         Thread.currentThread().interrupt();
@@ -85,7 +129,7 @@ final class PrivateMount implements AutoCloseable {
     }
   }
 
-  /// Takes down what was left in this folder by an inspection that did not come to its end.
+  /// Removes the folder of an inspection that did not come to its end.
   static void removeLeftover(HostCommands host, Path folder) throws StorageFailure {
     new PrivateMount(host, folder).close();
   }

@@ -183,7 +183,7 @@ class EncryptionTest {
   void ofASnapshotWhoseKeyNobodyKnowsNothingIsSaid() {
     var snapshot = snapshot();
     assertThatThrownBy(() -> system.inspect(request(snapshot), Progress.none()))
-        .isInstanceOf(StorageFailure.Refused.class)
+        .isInstanceOf(StorageFailure.Unsupported.class)
         .hasMessageContaining("vg/night is encrypted, and nothing can be said")
         .hasMessageContaining("lumeo lvm volume unlock vg/home --key-file FILE");
     assertThat(host.volumes).as("the clone is gone").hasSize(3);

@@ -1,5 +1,8 @@
 package io.lumeo.lvm;
 
+import static io.lumeo.storage.Inspection.Verdict.FAILED;
+import static io.lumeo.storage.Inspection.Verdict.NOT_VERIFIABLE;
+import static io.lumeo.storage.Inspection.Verdict.PASSED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -8,7 +11,10 @@ import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
+import io.lumeo.commands.Confinement;
+import io.lumeo.storage.Inspection;
 import io.lumeo.storage.Inspection.Finding;
+import io.lumeo.storage.Inspection.Verdict;
 import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.PlanId;
@@ -24,9 +30,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// What an inspection runs, what it makes of the answers, and that it leaves nothing behind.
 class InspectionTest {
@@ -71,10 +82,91 @@ class InspectionTest {
     assertThat(found.passed()).isFalse();
     assertThat(found.copied()).containsExactly("/restore/there");
     nothingIsLeft();
-    assertThat(inside.lines("mount -t"))
-        .allMatch(line -> line.contains("nsenter --mount="))
-        .anyMatch(line -> line.contains("-o nosuid,nodev,noexec /dev/vg/lumeo-verify-"))
-        .anyMatch(line -> line.contains("-o nosuid,nodev,noexec,ro /dev/vg/lumeo-verify-"));
+    assertThat(inside.lines("sh ext4"))
+        .allMatch(line -> line.startsWith("unshare --mount "))
+        .anyMatch(line -> line.contains("nosymfollow,errors=remount-ro /dev/vg/lumeo-verify-"))
+        .anyMatch(line -> line.contains("nosymfollow,errors=remount-ro,ro /dev/vg/lumeo-verify-"));
+  }
+
+  @Test
+  void linksAreResolvedInsideAndOnlyRegularFilesAreRead() throws StorageFailure {
+    var sums = new TreeMap<String, String>();
+    Stream.of("absolute", "device", "loop", "out", "rotten", "up/other")
+        .forEach(name -> sums.put("leads/" + name, "ab12"));
+    var request =
+        new InspectionRequest(
+            thinSnapshot("ext4").uuid, false, List.of(), sums, List.of("leads/device"), folder);
+    assertThat(system().inspect(request, Progress.none()).findings())
+        .extracting(Finding::detail)
+        .containsExactly(
+            "ab12",
+            "it is not a regular file",
+            "it is not there",
+            "it is not there",
+            "it cannot be read",
+            "ab12",
+            "it is neither a regular file nor a folder");
+    assertThat(inside.lines("sha256sum").getFirst())
+        .endsWith("-- ./etc/there ./leads/rotten ./etc/other");
+  }
+
+  @Test
+  void eachPartitionIsCheckedAndAFileThatIsInSeveralMustNameOne() throws StorageFailure {
+    var found = inspectDisk("vfat", "ext4", "xfs", "swap");
+    assertThat(found.findings())
+        .extracting(Finding::check, Finding::verdict)
+        .containsExactly(
+            tuple("partition 1: check the file system", NOT_VERIFIABLE),
+            tuple("partition 2: check the file system", PASSED),
+            tuple("partition 3: check the file system", PASSED),
+            tuple("partition 4: check the file system", NOT_VERIFIABLE),
+            tuple("find /missing", FAILED),
+            tuple("copy /etc/there", FAILED),
+            tuple("copy 2:/etc/other", PASSED));
+    assertThat(found.with(FAILED).getLast().detail()).endsWith("2:/etc/there or 3:/etc/there");
+    nothingIsLeft();
+  }
+
+  @Test
+  void aFileIsNotMissedWhileItMayBeWhereNobodyCanLook() throws StorageFailure {
+    var found = inspectDisk("vfat", "ext4", "LVM2_member");
+    assertThat(found.verdict()).isEqualTo(PASSED);
+    assertThat(found.findings())
+        .contains(
+            new Finding(
+                "find /missing",
+                NOT_VERIFIABLE,
+                "partition 3: it holds LVM2_member, which Lumeo cannot look into"));
+  }
+
+  /// Of a disk with partitions of these types, the first one for EFI.
+  private Inspection inspectDisk(String... types) throws StorageFailure {
+    var snapshot = thinSnapshot("ext4");
+    inside.partitions = List.of(types);
+    var files = List.of("/etc/there", "2:/etc/other");
+    return system()
+        .inspect(
+            new InspectionRequest(
+                snapshot.uuid, true, List.of("/missing"), Map.of(), files, folder),
+            Progress.none());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "NOT_VERIFIABLE, ext4, e2fsck, 12, /dev/vg/a has unsupported feature(s): FEATURE_C12",
+    "NOT_VERIFIABLE, xfs, xfs_repair, 127, sh: 1: exec: xfs_repair: not found",
+    "NOT_VERIFIABLE, xfs, mount -t xfs, 32, mount: unknown filesystem type",
+    "NOT_VERIFIABLE, ext4, mount -t ext4, 1, unshare: unshare failed: Operation not permitted",
+    "NOT_VERIFIABLE, '', e2fsck, 8, Bad magic number in super-block",
+    "FAILED, '', e2fsck, 4, Pass 1: Checking inodes",
+    "FAILED, ext4, mount -t ext4, 32, mount: Structure needs cleaning"
+  })
+  void damageIsToldFromWhatTheHostCannotJudge(
+      Verdict verdict, String type, String command, int exit, String output) throws StorageFailure {
+    var request =
+        new InspectionRequest(thinSnapshot(type).uuid, true, List.of(), Map.of(), List.of(), null);
+    inside.answer(command, new CommandResult(exit, output, output, Duration.ZERO, false));
+    assertThat(system().inspect(request, Progress.none()).verdict()).isEqualTo(verdict);
   }
 
   private SimulatedHost.Lv thinSnapshot(String type) {
@@ -88,7 +180,7 @@ class InspectionTest {
   private void nothingIsLeft() throws StorageFailure {
     assertThat(host.volumes.values()).noneMatch(lv -> lv.name.startsWith("lumeo-verify-"));
     assertThat(system().unfinished()).isEmpty();
-    assertThat(inside.lines("umount /run/lumeo/inspect/")).isNotEmpty();
+
     assertThat(inside.lines("rmdir ")).isNotEmpty();
   }
 
@@ -106,7 +198,7 @@ class InspectionTest {
                     null),
                 Progress.none());
     assertThat(found.passed()).isTrue();
-    assertThat(inside.lines("mount -t xfs")).allMatch(line -> line.contains("nouuid"));
+    assertThat(inside.lines("sh xfs")).isNotEmpty().allMatch(line -> line.contains("nouuid"));
     assertThat(inside.lines("xfs_repair -n /dev/vg/lumeo-verify-")).hasSize(1);
     nothingIsLeft();
   }
@@ -127,8 +219,9 @@ class InspectionTest {
                 Progress.none());
     assertThat(found.passed()).isTrue();
     assertThat(found.findings().getFirst().detail()).contains("its log was not replayed");
-    assertThat(inside.lines("mount -t xfs"))
-        .allMatch(line -> line.contains("ro,nouuid,norecovery /dev/vg/snap"));
+    assertThat(inside.lines("sh xfs"))
+        .isNotEmpty()
+        .allMatch(line -> line.contains("nouuid,norecovery,ro /dev/vg/snap"));
     assertThat(host.changes).isEmpty();
   }
 
@@ -145,13 +238,14 @@ class InspectionTest {
   @Test
   void whatCannotBeMountedOrIsNotKnownDoesNotPass() throws StorageFailure {
     var snapshot = thinSnapshot("ext4");
-    inside.answer("mount -t", new CommandResult(32, "", "bad superblock", Duration.ZERO, false));
+    inside.answer(
+        "mount -t ext4", new CommandResult(32, "", "bad superblock", Duration.ZERO, false));
     assertThat(system().inspect(request(snapshot.uuid, null), Progress.none()).findings())
         .allMatch(finding -> !finding.passed());
     snapshot.content = "btrfs";
     var unknown = system().inspect(request(snapshot.uuid, null), Progress.none());
     assertThat(unknown.passed()).isFalse();
-    assertThat(unknown.findings()).hasSize(1);
+    assertThat(unknown.with(FAILED)).extracting(Finding::check).containsExactly("find a/../b");
     nothingIsLeft();
   }
 
@@ -169,9 +263,9 @@ class InspectionTest {
                 OwnTags.MANAGED,
                 OwnTags.VERIFY,
                 OwnTags.run(PlanId.at(NOW.minusSeconds(60), new Random(9))));
-    // It is mounted still, in a namespace of its own.
+    // It is open until what the inspection has left is taken down.
     clone.open = true;
-    inside.whenItRuns("umount", () -> clone.open = false);
+    inside.whenItRuns("rmdir", () -> clone.open = false);
     var second = system();
     var left = second.unfinished();
     assertThat(left).hasSize(1);
@@ -185,8 +279,12 @@ class InspectionTest {
   @Test
   void aCloneThatSomebodyHasOpenForAMomentGoesAllTheSame() throws StorageFailure {
     var snapshot = thinSnapshot("ext4");
-    inside.whenItRuns("rmdir", () -> inspected().open = true);
-    inside.whenItRuns("umount", () -> inside.whenItRuns("dmsetup", () -> inspected().open = false));
+    inside.whenItRuns(
+        "rmdir",
+        () -> {
+          inspected().open = true;
+          inside.whenItRuns("dmsetup", () -> inspected().open = false);
+        });
     var request =
         new InspectionRequest(snapshot.uuid, true, List.of("etc/there"), Map.of(), List.of(), null);
     assertThat(system().inspect(request, Progress.none()).passed()).isTrue();
@@ -227,12 +325,28 @@ class InspectionTest {
 
   /// A host with a few files in every file system.
   private static final class FilesInside implements Commands {
+    /// The letter of each one's type, then the target of a link.
+    private static final Map<String, String> FILES =
+        Map.ofEntries(
+            Map.entry("./etc", "d"),
+            Map.entry("./etc/there", "f"),
+            Map.entry("./etc/other", "f"),
+            Map.entry("./etc/exists", "f"),
+            Map.entry("./leads", "d"),
+            Map.entry("./leads/out", "l/etc/shadow"),
+            Map.entry("./leads/absolute", "l/etc/there"),
+            Map.entry("./leads/up", "l../../../etc"),
+            Map.entry("./leads/loop", "lloop"),
+            Map.entry("./leads/device", "b"),
+            Map.entry("./leads/rotten", "f"));
+
     private final Commands commands;
     private final List<String> ran = new ArrayList<>();
     private final List<String> existing = new ArrayList<>();
     private final Map<String, CommandResult> answers = new TreeMap<>();
     private final Map<String, Meanwhile> meanwhile = new TreeMap<>();
     private String deadly = "never";
+    private List<String> partitions = List.of();
 
     /// What somebody does while a program runs.
     private interface Meanwhile {
@@ -272,7 +386,10 @@ class InspectionTest {
     public CommandResult run(Command command) throws CommandFailure, InterruptedException {
       var a = command.arguments();
       ran.add(String.join(" ", a));
-      var inside = a.getFirst().equals("nsenter") ? a.subList(3, a.size()) : a;
+      int mount = a.indexOf(Confinement.MOUNT_SCRIPT);
+      int script = Math.max(mount, a.indexOf(Confinement.RANGE_SCRIPT));
+      var inside = script < 0 ? a : a.subList(script + 6, a.size());
+      var mounting = mount < 0 ? "" : "mount -t " + a.get(mount + 2);
       var line = String.join(" ", inside);
       if (line.contains(deadly)) {
         throw new SimulatedHost.Killed();
@@ -286,26 +403,44 @@ class InspectionTest {
         }
       }
       for (var answer : answers.entrySet()) {
-        if (line.startsWith(answer.getKey())) {
+        if (line.startsWith(answer.getKey()) || mounting.equals(answer.getKey())) {
           return answer.getValue();
         }
       }
+      var usual = commands.run(command); // which fails if the helper would not run it
       var path = inside.getLast();
+      var files = inside.stream().filter(FILES::containsKey);
       return switch (inside.getFirst()) {
-        case "realpath" -> realpath(path);
-        case "sha256sum" -> new CommandResult(0, "ab12  " + path, "", Duration.ZERO, false);
+        case "find" -> mount < 0 ? usual : output(files.map(FilesInside::entry));
+        case "sha256sum" ->
+            output(files.filter(file -> !file.endsWith("rotten")).map("ab12  %s\n"::formatted));
         case "test" -> exit(inside.contains("-d") || existing.contains(path) ? 0 : 1);
-        case "cp" -> exit(0);
-        default -> commands.run(command);
+        case "blkid" -> partitions.isEmpty() ? usual : probe(inside);
+        case "partx" ->
+            output(
+                IntStream.rangeClosed(1, partitions.size())
+                    .mapToObj(n -> "%d %d 1 %s\n".formatted(n, n, n == 1 ? "0xef" : "0x83")));
+        default -> usual;
       };
     }
 
-    private static CommandResult realpath(String path) {
-      if (path.endsWith("missing")) {
-        return exit(1);
-      }
-      return new CommandResult(
-          0, path.endsWith("leads/out") ? "/etc/shadow\0" : path + "\0", "", Duration.ZERO, false);
+    private static String entry(String path) {
+      var file = FILES.getOrDefault(path, "");
+      return "%s\0%s\0%s\0".formatted(path, file.charAt(0), file.substring(1));
+    }
+
+    /// Each partition is the one sector with its number.
+    private CommandResult probe(List<String> blkid) {
+      int offset = blkid.indexOf("-O");
+      var type =
+          offset < 0
+              ? "PTTYPE=dos"
+              : "TYPE=" + partitions.get(Integer.parseInt(blkid.get(offset + 1)) / 512 - 1);
+      return output(Stream.of("DEVNAME=", blkid.getLast(), "\n", type));
+    }
+
+    private static CommandResult output(Stream<String> parts) {
+      return new CommandResult(0, parts.collect(Collectors.joining()), "", Duration.ZERO, false);
     }
 
     private static CommandResult exit(int status) {

@@ -428,7 +428,7 @@ public final class SimulatedHost implements Commands {
     }
     return switch (a.getFirst().replaceFirst("^/bin/", "")) {
       case "test" -> isThere(a) ? ok("") : failed(1, "");
-      case "pgrep", "pidof", "unshare", "rmdir" -> ok("");
+      case "pgrep", "pidof", "unshare", "sh", "partx", "rmdir" -> ok("");
       case "touch" -> {
         files.put(a.getLast(), "");
         yield ok("");
@@ -474,7 +474,7 @@ public final class SimulatedHost implements Commands {
         change(a);
         yield ok(a.getLast() + ": 12 MiB (12582912 bytes) trimmed\n");
       }
-      case "mount", "umount", "nsenter", "xfs_repair" -> ok("");
+      case "mount", "umount", "xfs_repair" -> ok("");
       default -> throw new CommandFailure.NotStarted(a.getFirst() + " is not there");
     };
   }

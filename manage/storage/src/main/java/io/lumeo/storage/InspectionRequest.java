@@ -7,6 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /// What to look at in a snapshot.
 ///
+/// Paths begin at the root of its file system. On a partitioned disk they are looked for in every
+/// partition, unless they name one: `2:/etc/fstab`.
+///
 /// @param snapshot its uuid
 /// @param checkFileSystem run the file system's own checker, changing nothing
 /// @param sentinels paths inside that must exist

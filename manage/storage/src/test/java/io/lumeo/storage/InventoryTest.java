@@ -3,6 +3,7 @@ package io.lumeo.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.storage.Inspection.Verdict;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
@@ -62,6 +63,10 @@ class InventoryTest {
     assertThat(new Inspection(List.of(finding(true), finding(false)), List.of()).passed())
         .isFalse();
     assertThat(new Inspection(List.of(finding(true)), List.of()).passed()).isTrue();
+    var unknown = new Inspection.Finding("ntfs", Verdict.NOT_VERIFIABLE, "");
+    assertThat(List.of(unknown, finding(true), finding(false)))
+        .extracting(other -> new Inspection(List.of(unknown, other), List.of()).verdict())
+        .containsExactly(Verdict.NOT_VERIFIABLE, Verdict.PASSED, Verdict.FAILED);
   }
 
   @Test

@@ -3,6 +3,9 @@ package io.lumeo.compatibility;
 import static io.lumeo.compatibility.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.commands.Command;
+import io.lumeo.commands.Confinement;
+import io.lumeo.commands.helper.Vocabulary;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.StoreSize;
 import io.lumeo.storage.Inspection.Finding;
@@ -66,6 +69,7 @@ class LvmInspectionIT {
             echo was here >/mnt/%1$s/etc/sentinel
             cp /mnt/%1$s/etc/sentinel "/mnt/%1$s/etc/it's "'$(touch pwned)`touch pwned` \\'
             ln -s /etc/passwd /mnt/%1$s/etc/escape
+            ln -s / /mnt/%1$s/host
             """,
             name);
         guest.startWriting(name);
@@ -91,6 +95,8 @@ class LvmInspectionIT {
         assertThat(Files.readString(out.resolve("sentinel"))).isEqualTo("was here\n");
         assertThat(Files.readString(out.resolve(HOSTILE))).isEqualTo("was here\n");
       }
+      theHelperReadsNothingThroughALink(guest);
+      partitionsAreLookedInto(guest);
       assertThat(guest.output("wc -l < /proc/mounts")).isEqualTo(mounts);
       assertThat(guest.output("lvs --noheadings -o lv_name vg")).doesNotContain("verify");
       assertThat(guest.output("ls -A /run/lumeo/inspect")).isEmpty();
@@ -98,6 +104,52 @@ class LvmInspectionIT {
       guest.shell("test ! -e pwned; test ! -e /pwned");
       guest.expectWritten(ALL.toArray(String[]::new));
     }
+  }
+
+  /// Whoever asks the helper need not resolve links first, as an inspection does.
+  private static void theHelperReadsNothingThroughALink(LvmGuest guest) {
+    var place = Path.of(Vocabulary.INSPECTIONS, "01KJMMANG0HHNSNJRJNVNBSND1");
+    guest.shell("mkdir -p %s", place);
+    var attack =
+        Confinement.inMount(
+            "ext4",
+            "nosuid,nodev,noexec,nosymfollow,ro,noload",
+            "/dev/vg/thick-snap",
+            place,
+            List.of("sha256sum", "--", "./etc/escape", "./host/etc/passwd", "./etc/sentinel"));
+    assertThat(Vocabulary.allows(Command.of(attack))).isTrue();
+    assertThat(guest.rig.run(attack.toArray()).stdout()).isEqualTo(SUM + "  ./etc/sentinel\n");
+  }
+
+  /// A GPT in a classic snapshot; in a thin one an MBR, with a mounted XFS in a logical partition.
+  private void partitionsAreLookedInto(LvmGuest guest) throws IOException, StorageFailure {
+    guest.rig.loadLoop();
+    guest.shell(
+        """
+        lvcreate -q -y -L 16M -n gpt vg
+        dd if=%s of=/dev/vg/gpt bs=1M conv=fsync
+        lvcreate -q -s -pr -L 4M -n gpt-snap vg/gpt
+        lvcreate -q -V 308M -T vg/pool -n mbr
+        printf '1M,,E\\n2M,304M\\n' | sfdisk -q --no-reread --no-tell-kernel /dev/vg/mbr
+        loop=$(losetup --find --show --offset 2M --sizelimit 304M /dev/vg/mbr)
+        mkfs.xfs -q $loop
+        mount $loop /mnt/look
+        echo in the log | dd of=/mnt/look/logged conv=fsync
+        lvcreate -q -s -n mbr-snap vg/mbr
+        umount --detach-loop /mnt/look
+        """,
+        PartitionedDisk.image(folder));
+    var out = Files.createDirectory(folder.resolve("partitions"));
+    var ofGpt = PartitionedDisk.request(guest.uuid("gpt-snap"), out);
+    PartitionedDisk.expect(guest.system.inspect(ofGpt, Progress.none()), out);
+
+    var ofMbr =
+        new InspectionRequest(
+            guest.uuid("mbr-snap"), true, List.of(), Map.of(), List.of("/logged"), out);
+    var found = guest.system.inspect(ofMbr, Progress.none());
+    assertThat(found.passed()).as(found.toString()).isTrue();
+    assertThat(out.resolve("logged")).hasContent("in the log");
+    assertThat(guest.output("losetup --all")).isEmpty();
   }
 
   private static Change snapshot(LvmGuest guest, String name, @Nullable StoreSize store) {

@@ -9,6 +9,8 @@ import io.lumeo.pools.PoolSystem;
 import io.lumeo.pools.VolumeService;
 import io.lumeo.rest.DirectoryPool;
 import io.lumeo.server.WholeCommand;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.testing.Tool;
@@ -21,14 +23,18 @@ import java.nio.file.StandardOpenOption;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Random;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /// The operations suite on a pool that a real `lumeo up` serves, ext4 in its volumes and a writer
 /// in one of them. Needs root and `/dev/fuse`.
 @Tag("pools")
 @Tag("server")
 class OperationsOnServedPoolIT extends OperationsSuite {
+  private Served served;
 
   @Override
   Place open(Path folder) throws Exception {
@@ -45,7 +51,28 @@ class OperationsOnServedPoolIT extends OperationsSuite {
     lumeo.mount("quiet", points.resolve("quiet"), "--fs", "ext4");
     lumeo.umount("quiet");
     lumeo.mount("busy", points.resolve("busy"), "--fs", "ext4");
-    return new Served(folder, lumeo, points, Writer.start(points.resolve("busy")));
+    served = new Served(folder, lumeo, points, Writer.start(points.resolve("busy")));
+    return served;
+  }
+
+  @Test
+  void thePartitionsOfAMachinesDiskAreVerifiedAndGiveTheirFilesBack(@TempDir Path out)
+      throws Exception {
+    try (var volumes = new DirectoryPool(served.folder().resolve("pool")).connect()) {
+      served.lumeo().run("volume", "create", "machine", "16M").expectSuccess();
+      var export =
+          volumes.exports().stream().filter(one -> one.name().equals("machine")).findFirst();
+      Tool.named("nbdcopy")
+          .run(PartitionedDisk.image(out), export.orElseThrow().uri())
+          .expectSuccess();
+    }
+    var system = served.system();
+    var disk = system.inventory().volume("pool/machine").orElseThrow();
+    var change =
+        new Change.CreateSnapshot(disk.uuid(), "machine-night", null, true, true, new TreeSet<>());
+    var snapshot = system.apply(system.plan(change), Progress.none()).volumes().getFirst();
+    PartitionedDisk.expect(
+        system.inspect(PartitionedDisk.request(snapshot, out), Progress.none()), out);
   }
 
   private record Served(Path folder, LumeoUp lumeo, Path points, Writer writer) implements Place {

@@ -175,6 +175,11 @@ public final class KernelRig implements AutoCloseable {
     shell(loads(kernelFolder, modules.map(name -> "kernel/drivers/md/" + name))).expectSuccess();
   }
 
+  /// Loads the driver of loop devices.
+  public void loadLoop() {
+    shell(loads(kernelFolder, Stream.of("kernel/drivers/block/loop"))).expectSuccess();
+  }
+
   /// Loads what encrypted volumes need. `cryptsetup` makes a key from a passphrase in a second or
   /// two, whatever the processor; that is many seconds of a guest's, so its own is told not to.
   public void loadEncryption() {

@@ -94,6 +94,7 @@ final class MemoryStore {
     boolean active = true;
     boolean open;
     boolean readable = true;
+    boolean verifiable = true;
     SortedSet<String> tags = new TreeSet<>();
 
     /// What stands in which block of a thin volume, as far as that is played.

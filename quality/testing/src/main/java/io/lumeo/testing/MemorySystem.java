@@ -229,6 +229,11 @@ public final class MemorySystem implements StorageSystem {
     content(uuid).readable = readable;
   }
 
+  /// A snapshot holds something that nobody can look into.
+  public synchronized void setNotVerifiable(String uuid) {
+    content(uuid).verifiable = false;
+  }
+
   /// The system extends a pool by itself, or does not.
   public synchronized void setSelfExtension(String pool, Pool.@Nullable SelfExtension rule) {
     poolNamed(pool).selfExtension = rule;
@@ -503,6 +508,11 @@ public final class MemorySystem implements StorageSystem {
     var snapshot = store.volumes.get(request.snapshot());
     if (snapshot == null) {
       throw new StorageFailure.NotFound("there is no snapshot " + request.snapshot());
+    }
+    if (!snapshot.verifiable) {
+      var finding =
+          new Inspection.Finding("look", Inspection.Verdict.NOT_VERIFIABLE, "it holds ntfs");
+      return new Inspection(List.of(finding), List.of());
     }
     var findings = new ArrayList<Inspection.Finding>();
     if (request.checkFileSystem()) {

@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 
 /// What came of one thing that was to be done on a host.
 ///
-/// @param result `done`, `would`, `refused` or `failed`
+/// @param result `done`, `would`, `refused`, `skipped` or `failed`
 /// @param commands what would be run, each as an argument vector; empty for what was done
 /// @param exitCode what the process would say of this alone
 public record RunLine(
@@ -47,6 +47,8 @@ public record RunLine(
               plan.steps().stream().map(Plan.Step::arguments).toList(),
               (plan.isEmpty() ? ExitCode.OK : ExitCode.WOULD_CHANGE).code());
       case Upshot.Refused _ -> not(host, object, "refused", upshot.words(), ExitCode.REFUSED);
+      case Upshot.Unsupported _ ->
+          not(host, object, "skipped", upshot.words(), ExitCode.UNSUPPORTED);
       case Upshot.Failed _ -> not(host, object, "failed", upshot.words(), ExitCode.FAILED);
     };
   }

@@ -48,7 +48,8 @@ final class SnapshotRestore implements Callable<Integer> {
   @Option(
       names = "--file",
       paramLabel = "PATH",
-      description = "Copy this out, a file or folder from its root; may be repeated.")
+      description =
+          "Copy this out, a file or folder from its root; 2:/PATH names a partition. May be repeated.")
   private @Nullable List<String> files;
 
   @Option(

@@ -454,6 +454,17 @@ class OperationsCommandsTest {
   }
 
   @Test
+  void whatCannotBeLookedIntoIsNotCalledDamaged() throws IOException {
+    for (var type : List.of("ntfs", "crypto_LUKS")) {
+      host.find("home-snap").orElseThrow().with(type, "");
+      var outcome = lumeo.run("snapshot", "verify", "vg/home-snap", "--sentinel", "/boot.ini");
+      assertThat(outcome.out()).containsPattern("skipped +vg/home-snap is not verifiable: ");
+      assertThat(outcome.exitCode()).isEqualTo(13);
+    }
+    assertThat(verbs()).containsOnly("begin.snapshot.verify done", "snapshot.verify refused");
+  }
+
+  @Test
   void aVerificationIsRecorded() throws IOException {
     var unknown = lumeo.run("snapshot", "verify", "vg/home-snap", "--sentinel", "/etc/hostname");
     assertThat(unknown.out())

@@ -52,8 +52,8 @@ class ServedVolumesTest {
       detached.countDown();
     } else if (command.program().equals("blkid")) {
       return ScriptedCommands.success("DEVNAME=/dev/loop7\nTYPE=ext4\n\n");
-    } else if (line.contains("realpath")) {
-      return ScriptedCommands.success(command.arguments().getLast() + "\0");
+    } else if (line.contains("-printf")) {
+      return ScriptedCommands.success("./etc\0d\0\0./etc/there\0f\0\0");
     }
     return ScriptedCommands.success("");
   }

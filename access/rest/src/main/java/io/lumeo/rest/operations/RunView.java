@@ -50,7 +50,7 @@ public record RunView(
     return switch (upshot) {
       case Upshot.Done _ -> Result.DONE;
       case Upshot.Would _ -> Result.WOULD;
-      case Upshot.Refused _ -> Result.REFUSED;
+      case Upshot.Refused _, Upshot.Unsupported _ -> Result.REFUSED;
       case Upshot.Failed _ -> Result.FAILED;
     };
   }

@@ -1,17 +1,22 @@
 package io.lumeo.commands.helper;
 
 import io.lumeo.commands.Command;
+import io.lumeo.commands.Confinement;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /// All that the helper does for others.
 ///
 /// Whoever may ask it can destroy volumes, as that is what managing them takes, but can become root
 /// by none of this: no program of theirs is run, no setting of LVM's is theirs, nothing is written
 /// where they say but in the helper's own folders, and no path leads out of where it begins.
+///
+/// They control what is in a volume, links included. So it is mounted with `nosymfollow` only, and
+/// no program runs there that resolves links by itself, as `realpath` does.
 ///
 /// Keys of encrypted volumes lie where systemd looks for them too, `/etc/cryptsetup-keys.d`, and
 /// only there: by a key file of one's own choosing one could find out whether a guess of what is in
@@ -38,7 +43,6 @@ public final class Vocabulary {
   private static final String PARTS = "(?:/(?!\\.\\.?(?:/|$))[^/]++)++";
 
   private static final String PLAN = "[0-9A-Z]{26}";
-  private static final String TREE = INSPECTIONS + "/" + PLAN + "/tree";
 
   private static final Pattern PROFILE =
       Pattern.compile(
@@ -75,15 +79,18 @@ public final class Vocabulary {
     types.put("UNLOCKED", "(?:" + PART_OF_NAME + "-){2}crypt");
     types.put("INSPECTED_UNLOCKED", "lumeo-verify-" + PLAN);
     types.put("INSPECTION", INSPECTIONS + "/" + PLAN);
-    types.put("TREE", TREE);
-    types.put("IN_TREE", TREE + "(?:" + PARTS + ")?");
-    types.put("NAMESPACE", INSPECTIONS + "/" + PLAN + "/namespace");
-    types.put("BY_NAMESPACE", "--mount=" + INSPECTIONS + "/" + PLAN + "/namespace");
+    types.put("INSIDE", "\\." + PARTS);
+    types.put("ENTRY", Pattern.quote("%p\\0%y\\0%l\\0"));
+    types.put("MOUNT_SCRIPT", Pattern.quote(Confinement.MOUNT_SCRIPT));
+    types.put("RANGE_SCRIPT", Pattern.quote(Confinement.RANGE_SCRIPT));
+    types.put("MODE", "r[ow]");
     types.put("ATTACHED", INSPECTIONS + "/" + PLAN + "-volume");
     types.put("SHOWN", INSPECTIONS + "/" + PLAN + "-volume/disk");
     types.put("SERVED", "nbd\\+unix:///[A-Za-z0-9._~%-]++\\?socket=" + PARTS);
     types.put("INSPECTED", "ext[234]|xfs");
-    types.put("SAFELY", "nosuid,nodev,noexec(?:,(?:ro|noload|nouuid|norecovery))*+");
+    types.put(
+        "SAFELY",
+        "nosuid,nodev,noexec,nosymfollow(?:,(?:ro|errors=remount-ro|noload|nouuid|norecovery))*+");
     types.put("MESSAGE", "(?:reserve|release)_metadata_snap");
     types.put("TARGET", "(?=.*-tpool$)" + NAME);
     types.put("HALF_BUILT", "(?=.*-real$)" + NAME);
@@ -148,9 +155,9 @@ public final class Vocabulary {
       xfs_growfs {PLACE}
       fstrim -v {PLACE}
       e2fsck -V
-      e2fsck -fn {DEVICE}
+      e2fsck -fn {CONTENT}
       e2fsck -f -p {DEVICE}
-      xfs_repair -n {DEVICE}
+      xfs_repair -n {CONTENT}
       stat -L -c {STAT} -- {DEVICE}+
       test -b {DEVICE}
       blockdev --getsize64 {DEVICE}
@@ -167,19 +174,13 @@ public final class Vocabulary {
       find {ARCHIVE} -name *.vg
       grep -r -H -Z -s -m1 -E {SEQUENCE} -- {ARCHIVE}+
       mkdir -p -m 700 {INSPECTION}
-      mkdir -p {TREE}
-      mount --bind {INSPECTION} {INSPECTION}
-      mount --make-private {INSPECTION}
-      touch {NAMESPACE}
-      unshare {BY_NAMESPACE} --propagation slave true
-      umount {INSPECTION}
-      umount {NAMESPACE}
-      rm -f {NAMESPACE}
-      rmdir {TREE} {INSPECTION}
-      nsenter {BY_NAMESPACE} -- mount -t {INSPECTED} -o {SAFELY} {DEVICE} {TREE}
-      nsenter {BY_NAMESPACE} -- umount {TREE}
-      nsenter {BY_NAMESPACE} -- realpath -e -z -- {IN_TREE}
-      nsenter {BY_NAMESPACE} -- sha256sum -- {IN_TREE}
+      rmdir {INSPECTION}
+      partx --raw --noheadings --output NR,START,SECTORS,TYPE - {DEVICE}
+      blkid -p -O {NUMBER} -S {NUMBER} -o export -- {DEVICE}
+      unshare --mount --propagation slave sh -c {MOUNT_SCRIPT} sh tmpfs {SAFELY} none {INSPECTION} true
+      unshare --mount --propagation slave sh -c {MOUNT_SCRIPT} sh {INSPECTED} {SAFELY} {CONTENT} {INSPECTION} true
+      unshare --mount --propagation slave sh -c {MOUNT_SCRIPT} sh {INSPECTED} {SAFELY} {CONTENT} {INSPECTION} find {INSIDE}+ -maxdepth 0 -printf {ENTRY}
+      unshare --mount --propagation slave sh -c {MOUNT_SCRIPT} sh {INSPECTED} {SAFELY} {CONTENT} {INSPECTION} sha256sum -- {INSIDE}+
       mkdir -p -m 700 {ATTACHED}
       nbdfuse {SHOWN} {SERVED}
       losetup --find --show {SHOWN}
@@ -189,10 +190,22 @@ public final class Vocabulary {
       rmdir {ATTACHED}
       """
           .lines()
+          .flatMap(Vocabulary::forDevicesAndPartitions)
           .map(line -> new Phrase(line, TYPES))
           .toList();
 
   private Vocabulary() {}
+
+  /// `{CONTENT}` stands for a whole device, or for a range of one.
+  private static Stream<String> forDevicesAndPartitions(String line) {
+    if (!line.contains("{CONTENT}")) {
+      return Stream.of(line);
+    }
+    return Stream.of(
+        line.replace("{CONTENT}", "{DEVICE}"),
+        "sh -c {RANGE_SCRIPT} sh {MODE} {NUMBER} {NUMBER} {DEVICE} "
+            + line.replace("{CONTENT}", Confinement.RANGE));
+  }
 
   /// Whether the helper runs it.
   public static boolean allows(Command command) {

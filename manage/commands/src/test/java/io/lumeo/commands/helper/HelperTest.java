@@ -7,6 +7,7 @@ import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
+import io.lumeo.commands.Confinement;
 import io.lumeo.commands.LocalCommands;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -175,6 +176,37 @@ class HelperTest {
   void whatWouldMakeOneRootIsRefused(String line) {
     var words = line.replace("CONFIG", CONFIG).split("\\|", -1);
     assertThat(Vocabulary.allows(Command.of(List.of(words)))).isFalse();
+  }
+
+  @Test
+  void inAnImageNoLinkIsFollowedAndNoOtherProgramIsRun() {
+    var safe = "nosuid,nodev,noexec,nosymfollow,ro";
+    assertThat(allowedInImage(safe, "sha256sum", "--", "./etc/shadow")).containsOnly(true);
+    assertThat(
+            List.of(
+                allowedInImage("nosuid,nodev,noexec,ro", "sha256sum", "--", "./link"),
+                allowedInImage(safe + ",symfollow", "sha256sum", "--", "./link"),
+                allowedInImage(safe, "sha256sum", "--", "/etc/shadow"),
+                allowedInImage(safe, "sha256sum", "--", "./a", "./../../etc/shadow"),
+                allowedInImage(safe, "realpath", "-e", "-z", "--", "./link"),
+                allowedInImage(safe, "cp", "-a", "--", "./passwd", "/etc"),
+                allowedInImage(safe, "sh")))
+        .containsOnly(List.of(false, false));
+    assertThat(
+            Vocabulary.allows(
+                Command.of(Confinement.onRange("/dev/vg/a", 0, 512, true, List.of("sh")))))
+        .isFalse();
+  }
+
+  /// On a whole device, and in a partition.
+  private static List<Boolean> allowedInImage(String options, String... program) {
+    var place = Path.of(Vocabulary.INSPECTIONS, "01KJMMANG0HHNSNJRJNVNBSND1");
+    var inRange = Confinement.inMount("ext4", options, Confinement.RANGE, place, List.of(program));
+    return Stream.of(
+            Confinement.inMount("ext4", options, "/dev/vg/a", place, List.of(program)),
+            Confinement.onRange("/dev/vg/a", 512, 4096, false, inRange))
+        .map(words -> Vocabulary.allows(Command.of(words)))
+        .toList();
   }
 
   @Test

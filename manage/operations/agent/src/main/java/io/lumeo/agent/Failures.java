@@ -75,7 +75,7 @@ public final class Failures {
             case UNDONE -> AuditResult.FAILED;
           };
       case Upshot.Would _ -> AuditResult.DRY_RUN;
-      case Upshot.Refused _ -> AuditResult.REFUSED;
+      case Upshot.Refused _, Upshot.Unsupported _ -> AuditResult.REFUSED;
       case Upshot.Failed(_, var uncertain) -> uncertain ? AuditResult.PARTIAL : AuditResult.FAILED;
     };
   }

@@ -23,7 +23,7 @@ public record RunRecord(
     /// Some of it.
     PARTIAL,
     FAILED,
-    /// A rule forbade it.
+    /// A rule forbade it, or none of it is supported.
     REFUSED,
     /// It was cut off by the agent's end before it could tell anything.
     INTERRUPTED;

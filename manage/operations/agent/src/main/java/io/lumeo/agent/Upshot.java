@@ -59,6 +59,14 @@ public sealed interface Upshot {
     }
   }
 
+  /// It was not done, and nothing is known to be wrong: it is not possible with such an object.
+  record Unsupported(String reason) implements Upshot {
+    @Override
+    public String words() {
+      return reason;
+    }
+  }
+
   /// It could not be done.
   ///
   /// @param uncertain whether some of it may have been done all the same
@@ -74,7 +82,7 @@ public sealed interface Upshot {
     return switch (this) {
       case Done(var outcome, _) -> outcome.result() != Outcome.Result.UNDONE;
       case Would _ -> true;
-      case Refused _, Failed _ -> false;
+      case Refused _, Unsupported _, Failed _ -> false;
     };
   }
 }

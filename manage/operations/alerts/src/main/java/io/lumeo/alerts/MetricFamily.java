@@ -204,7 +204,7 @@ public record MetricFamily(String name, Type type, String help, List<String> lab
           of(
               "verification_failed",
               GAUGE,
-              "1 if the last verification did not prove all snapshots readable.",
+              "1 if the last verification failed; what is not verifiable is no failure.",
               POLICY),
           of(
               "copied_up_to_timestamp_seconds",

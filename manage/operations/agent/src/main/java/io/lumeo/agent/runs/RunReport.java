@@ -31,16 +31,21 @@ public record RunReport(List<Line> lines) {
     }
   }
 
-  /// How the run ended.
+  /// How the run ended. What is unsupported does not count, unless there was nothing else.
   public RunRecord.Result result() {
-    var good = lines.stream().filter(line -> line.upshot().isGood()).count();
-    if (good == lines.size()) {
+    var tried =
+        lines.stream().filter(line -> !(line.upshot() instanceof Upshot.Unsupported)).toList();
+    if (tried.isEmpty() && !lines.isEmpty()) {
+      return RunRecord.Result.REFUSED;
+    }
+    var good = tried.stream().filter(line -> line.upshot().isGood()).count();
+    if (good == tried.size()) {
       return RunRecord.Result.DONE;
     }
     if (good > 0) {
       return RunRecord.Result.PARTIAL;
     }
-    return lines.stream().allMatch(line -> line.upshot() instanceof Upshot.Refused)
+    return tried.stream().allMatch(line -> line.upshot() instanceof Upshot.Refused)
         ? RunRecord.Result.REFUSED
         : RunRecord.Result.FAILED;
   }

@@ -11,6 +11,8 @@ import io.lumeo.commands.CommandFailure;
 import io.lumeo.configuration.VerificationSettings;
 import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.storage.Inspection;
+import io.lumeo.storage.Inspection.Finding;
+import io.lumeo.storage.Inspection.Verdict;
 import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Outcome;
@@ -20,6 +22,7 @@ import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +30,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /// Proves that snapshots can be read: the newest that a policy made of each volume is looked into,
 /// its file system checked, its sentinels looked for, its sums compared.
@@ -123,6 +127,8 @@ public final class VerificationRun {
     Upshot upshot;
     try {
       upshot = looked(host, uuid, name, sentinels, manifest, progress);
+    } catch (StorageFailure.Unsupported cannotLook) {
+      upshot = notVerifiable(name, Failures.words(cannotLook));
     } catch (StorageFailure | RuntimeException failure) {
       // Whatever a driver throws, the record says that nothing was proven.
       upshot = new Upshot.Failed("%s: %s".formatted(name, failure.getMessage()), false);
@@ -132,7 +138,7 @@ public final class VerificationRun {
     } finally {
       inspected.remove(uuid);
     }
-    ledger.endLook(look, upshot.isGood() ? AuditResult.DONE : AuditResult.FAILED, upshot.words());
+    ledger.endLook(look, Failures.result(upshot), upshot.words());
     return upshot;
   }
 
@@ -145,9 +151,13 @@ public final class VerificationRun {
       Progress progress)
       throws StorageFailure, InterruptedException {
     var sums = Map.<String, String>of();
+    var findings = new ArrayList<Finding>();
     if (manifest.isPresent()) {
       try {
         sums = Manifest.read(copiedOut(host, uuid, manifest.get(), progress));
+      } catch (StorageFailure.Unsupported cannotLook) {
+        findings.add(
+            new Finding("read the manifest", Verdict.NOT_VERIFIABLE, Failures.words(cannotLook)));
       } catch (IllegalArgumentException noManifest) {
         return new Upshot.Failed(
             "%s: its manifest %s proves nothing: %s"
@@ -155,34 +165,41 @@ public final class VerificationRun {
             false);
       }
     }
-    return judged(
-        name,
-        host.system()
-            .inspect(
-                new InspectionRequest(uuid, true, sentinels, sums, List.of(), null), progress));
+    var request = new InspectionRequest(uuid, true, sentinels, sums, List.of(), null);
+    findings.addAll(host.system().inspect(request, progress).findings());
+    return judged(name, new Inspection(findings, List.of()));
   }
 
   private static Upshot judged(String name, Inspection inspection) {
-    var failed =
-        inspection.findings().stream()
-            .filter(finding -> !finding.passed())
-            .map(finding -> finding.check() + ": " + finding.detail())
-            .toList();
-    if (inspection.passed()) {
-      return new Upshot.Done(
-          new Outcome(
-              "",
-              Outcome.Result.DONE,
-              List.of(),
-              List.of(
-                  "%s can be read: %d checks passed".formatted(name, inspection.findings().size())),
-              List.of()));
-    }
-    return new Upshot.Failed(
-        failed.isEmpty()
-            ? "%s: nothing in it could be checked".formatted(name)
-            : "%s cannot be relied on: %s".formatted(name, String.join("; ", failed)),
-        false);
+    var unchecked = words(inspection.with(Verdict.NOT_VERIFIABLE));
+    return switch (inspection.verdict()) {
+      case FAILED ->
+          new Upshot.Failed(
+              "%s cannot be relied on: %s".formatted(name, words(inspection.with(Verdict.FAILED))),
+              false);
+      case NOT_VERIFIABLE ->
+          notVerifiable(name, unchecked.isEmpty() ? "nothing in it could be checked" : unchecked);
+      case PASSED -> {
+        int passed = inspection.with(Verdict.PASSED).size();
+        var effect =
+            unchecked.isEmpty()
+                ? "%s can be read: %d checks passed".formatted(name, passed)
+                : "%s is verified in part: %d checks passed; not verifiable: %s"
+                    .formatted(name, passed, unchecked);
+        yield new Upshot.Done(
+            new Outcome("", Outcome.Result.DONE, List.of(), List.of(effect), List.of()));
+      }
+    };
+  }
+
+  private static Upshot notVerifiable(String name, String reason) {
+    return new Upshot.Unsupported("%s is not verifiable: %s".formatted(name, reason));
+  }
+
+  private static String words(List<Finding> findings) {
+    return findings.stream()
+        .map(finding -> finding.check() + ": " + finding.detail())
+        .collect(Collectors.joining("; "));
   }
 
   /// The text of a file in the snapshot. It lies in a folder of its own on the host meanwhile.
@@ -202,8 +219,12 @@ public final class VerificationRun {
                   new InspectionRequest(
                       uuid, false, List.of(), Map.of(), List.of(file.toString()), Path.of(folder)),
                   progress);
+      if (inspection.verdict() == Verdict.NOT_VERIFIABLE) {
+        throw new StorageFailure.Unsupported(words(inspection.findings()));
+      }
       if (inspection.copied().isEmpty()) {
-        throw new IllegalArgumentException("it could not be copied out");
+        throw new IllegalArgumentException(
+            "it could not be copied out: " + words(inspection.findings()));
       }
       return answer(host, Command.of("cat", "--", inspection.copied().getFirst()));
     } finally {

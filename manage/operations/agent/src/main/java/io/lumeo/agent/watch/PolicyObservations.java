@@ -168,9 +168,7 @@ record PolicyObservations(RunBook runs, List<PolicySettings> policies) {
       if (standing.policy().verification().isPresent()) {
         seen.add(
             Observation.of(
-                "lumeo_verification_failed",
-                labels,
-                hasFailed(Task.verification(id), host) ? 1 : 0));
+                "lumeo_verification_failed", labels, hasFailedToVerify(id, host) ? 1 : 0));
       }
       seen.add(Observation.of("lumeo_policy_snapshots", labels, (double) standing.snapshots()));
       seen.add(
@@ -236,7 +234,16 @@ record PolicyObservations(RunBook runs, List<PolicySettings> policies) {
         .collect(Collectors.toUnmodifiableSet());
   }
 
-  /// Whether the latest run did not do all it was for.
+  /// Whether the latest run did not do all it was for. A run that found nothing verifiable is
+  /// neither a failure nor a success.
+  private boolean hasFailedToVerify(String policy, String host) {
+    return runs.lastEnded(Task.verification(policy), host)
+        .flatMap(RunRecord::end)
+        .map(RunRecord.End::result)
+        .filter(result -> result != RunRecord.Result.DONE && result != RunRecord.Result.REFUSED)
+        .isPresent();
+  }
+
   private boolean hasFailed(Task task, String host) {
     return runs.lastEnded(task, host).filter(run -> !run.succeeded()).isPresent();
   }

@@ -10,6 +10,7 @@ import io.lumeo.agent.RealHand;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.TrimGain;
+import io.lumeo.agent.Upshot;
 import io.lumeo.agent.Workplace;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.Configuration;
@@ -17,6 +18,7 @@ import io.lumeo.configuration.TrashSettings;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inspection;
 import io.lumeo.storage.InspectionRequest;
+import io.lumeo.storage.Outcome;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.Volume;
 import io.lumeo.testing.MemorySystem;
@@ -178,6 +180,30 @@ class UpkeepTest {
     assertThat(lastVerification().detail()).contains("its superblock is gone");
     assertThat(place.runs().lastSuccess(Task.verification("nightly"), "host")).isEmpty();
     assertThat(place.results("snapshot.verify")).containsExactly(AuditResult.FAILED);
+  }
+
+  @Test
+  void whatIsNotVerifiableIsNeitherAFailureNorASuccess() throws Exception {
+    var configuration = verified("      manifest: /SHA256SUMS");
+    untilVerification(configuration);
+    system.setNotVerifiable(
+        Holdings.snapshotVolumes(system.inventory()).findFirst().orElseThrow().uuid());
+    upkeep().round(terms(configuration), configuration.trim());
+
+    assertThat(lastVerification().result()).isEqualTo(RunRecord.Result.REFUSED);
+    assertThat(lastVerification().detail()).contains("is not verifiable", "it holds ntfs");
+    assertThat(place.results("snapshot.verify")).containsExactly(AuditResult.REFUSED);
+  }
+
+  @Test
+  void besideWhatIsNotVerifiableTheOtherSnapshotsDecide() {
+    var skipped = new RunReport.Line("windows", new Upshot.Unsupported("it holds ntfs"));
+    var good =
+        new Upshot.Done(new Outcome("", Outcome.Result.DONE, List.of(), List.of(), List.of()));
+    assertThat(List.<Upshot>of(good, new Upshot.Failed("damaged", false)))
+        .extracting(
+            other -> new RunReport(List.of(skipped, new RunReport.Line("linux", other))).result())
+        .containsExactly(RunRecord.Result.DONE, RunRecord.Result.FAILED);
   }
 
   @Test

@@ -428,6 +428,9 @@ class WatchTest {
       ran(station, task, RunRecord.Result.INTERRUPTED);
       station.poll();
       assertThat(station.told()).as("it says nothing of any snapshot").isEmpty();
+      ran(station, task, RunRecord.Result.REFUSED);
+      station.poll();
+      assertThat(station.told()).as("what is not verifiable is not damaged").isEmpty();
       ran(station, task, RunRecord.Result.FAILED);
       station.poll();
       assertThat(station.told())

@@ -1,0 +1,104 @@
+package io.lumeo.lvm;
+
+import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.Confinement;
+import io.lumeo.lvm.PrivateMount.NotMounted;
+import io.lumeo.storage.Inspection.Finding;
+import io.lumeo.storage.Inspection.Verdict;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Words;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+
+/// Has a file system judged by its own checker, and tells damage from what this host cannot judge.
+///
+/// It is mounted once before, so that a clone's log is replayed: the checkers would complain of
+/// what the log still holds.
+record FileSystemCheck(
+    HostCommands host, PrivateMount place, DiskContent content, Progress progress) {
+  private static final int NOT_INSTALLED = 127;
+
+  /// What `e2fsck` and `xfs_repair` say of a file system that newer tools have made.
+  private static final Pattern TOO_NEW =
+      Pattern.compile("has unsupported feature|Found unsupported filesystem features");
+
+  Finding run() throws StorageFailure {
+    if (!content.isSupported()) {
+      return hasLostItsSuperblock()
+          ? found(Verdict.FAILED, "it holds an ext file system whose superblock is destroyed")
+          : found(Verdict.NOT_VERIFIABLE, content.whyUnsupported());
+    }
+    try {
+      place.mountOnce(content, progress.atMost(Step.LONG));
+    } catch (NotMounted e) {
+      return isTooNew(runChecker()) ? tooNew() : e.as(content.label("mount"));
+    }
+    return judge(runChecker());
+  }
+
+  /// `e2fsck` begins its passes only if it finds a backup of the superblock.
+  private boolean hasLostItsSuperblock() throws StorageFailure {
+    return content.type().isEmpty() && runChecker().stdout().contains("Pass 1");
+  }
+
+  private String checker() {
+    return content.isXfs() ? "xfs_repair" : "e2fsck";
+  }
+
+  private CommandResult runChecker() throws StorageFailure {
+    var program = List.of(checker(), content.isXfs() ? "-n" : "-fn", content.path());
+    try {
+      return host.run(content.command(program).within(progress.atMost(Step.LONG)));
+    } catch (StorageFailure.CommandFailed notStarted) {
+      // As the shell reports it for a partition.
+      return new CommandResult(
+          NOT_INSTALLED, "", String.valueOf(notStarted.getMessage()), Duration.ZERO, false);
+    }
+  }
+
+  private Finding judge(CommandResult result) {
+    if (result.succeeded()) {
+      return found(Verdict.PASSED, checker() + " finds nothing wrong");
+    }
+    var complaint = Words.printable(result.complaint());
+    if (result.exit() == NOT_INSTALLED || result.exit() == Confinement.NO_LOOP_DEVICE) {
+      return found(Verdict.NOT_VERIFIABLE, "%s cannot be run: %s".formatted(checker(), complaint));
+    }
+    if (isTooNew(result)) {
+      return tooNew();
+    }
+    if (!content.writeable() && complainsOfLog(result)) {
+      return new Finding(
+          content.label("mount without the log"),
+          Verdict.PASSED,
+          "its log was not replayed, as it may not be written to, so %s cannot judge it"
+              .formatted(checker()));
+    }
+    return found(
+        Verdict.FAILED,
+        "%s ended with status %d: %s".formatted(checker(), result.exit(), complaint));
+  }
+
+  private static boolean isTooNew(CommandResult result) {
+    return TOO_NEW.matcher(result.stdout() + result.stderr()).find();
+  }
+
+  private Finding tooNew() {
+    return found(
+        Verdict.NOT_VERIFIABLE,
+        "it has features that %s on %s does not know; install a newer one"
+            .formatted(checker(), host.host()));
+  }
+
+  private static boolean complainsOfLog(CommandResult result) {
+    var text = (result.stdout() + result.stderr()).toLowerCase(Locale.ROOT);
+    return text.contains("in a log") || text.contains("journal") || text.contains("dirty log");
+  }
+
+  private Finding found(Verdict verdict, String detail) {
+    return new Finding(content.label("check the file system"), verdict, detail);
+  }
+}

@@ -1,0 +1,196 @@
+package io.lumeo.lvm;
+
+import io.lumeo.commands.CommandResult;
+import io.lumeo.lvm.PrivateMount.NotMounted;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Cancelled;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/// The files of one file system that somebody else wrote.
+///
+/// The host never follows its links: they would lead to the host's own files. They are read as text
+/// and resolved here, with the file system as the root, as in a `chroot`. Each command costs a
+/// mount, so many paths are asked about at once.
+final class SnapshotFiles {
+  /// Names in one path, with those of its links. This ends loops of links.
+  private static final int MOST_STEPS = 256;
+
+  private static final int LONGEST_PATH = 4095;
+  private static final int BATCH_PATHS = 200;
+
+  /// Behind `ssh` a whole command is one argument, which may have 128 KiB.
+  private static final int BATCH_CHARACTERS = 16_000;
+
+  private static final String ROOT = ".";
+  private static final Pattern SUM = Pattern.compile("\\\\?(\\p{XDigit}+) .*", Pattern.DOTALL);
+
+  private final PrivateMount place;
+  private final DiskContent content;
+  private final Progress progress;
+  private final Map<String, Optional<Node>> known = new HashMap<>();
+  private final Map<String, String> sums = new HashMap<>();
+
+  /// A file of any type.
+  ///
+  /// @param path from the root, through no link: `./etc/fstab`
+  /// @param type the letter of `find -type`
+  /// @param target of a link
+  record Node(String path, String type, String target) {
+    boolean isRegular() {
+      return type.equals("f");
+    }
+
+    boolean isFolder() {
+      return type.equals("d");
+    }
+
+    boolean isLink() {
+      return type.equals("l");
+    }
+
+    String name() {
+      return path.substring(path.lastIndexOf('/') + 1);
+    }
+  }
+
+  SnapshotFiles(PrivateMount place, DiskContent content, Progress progress) {
+    this.place = place;
+    this.content = content;
+    this.progress = progress;
+  }
+
+  DiskContent content() {
+    return content;
+  }
+
+  /// Reads what it takes to [#find] these paths.
+  void load(List<String> paths) throws StorageFailure, NotMounted {
+    var unknown = new LinkedHashSet<String>();
+    do {
+      unknown.clear();
+      paths.forEach(path -> walk(path, unknown));
+      for (var batch : batches(unknown)) {
+        list(batch);
+      }
+    } while (!unknown.isEmpty());
+  }
+
+  /// What a path that was [loaded][#load] leads to; never a link, nor the root.
+  Optional<Node> find(String path) {
+    return walk(path, new LinkedHashSet<>());
+  }
+
+  /// @param unknown gets what was not asked about yet; until then it is taken for a folder
+  private Optional<Node> walk(String path, Set<String> unknown) {
+    var ahead = new ArrayDeque<>(names(path));
+    var at = ROOT;
+    for (int step = 0; !ahead.isEmpty(); step++) {
+      var name = ahead.removeFirst();
+      var next = at + "/" + name;
+      if (step == MOST_STEPS || next.length() > LONGEST_PATH) {
+        return Optional.empty();
+      }
+      var node = known.get(next);
+      if (name.equals("..")) {
+        at = at.equals(ROOT) ? ROOT : at.substring(0, at.lastIndexOf('/'));
+      } else if (node == null) {
+        unknown.add(next);
+        at = next;
+      } else if (node.isEmpty()) {
+        return node;
+      } else if (node.get().isLink()) {
+        names(node.get().target()).reversed().forEach(ahead::addFirst);
+        at = node.get().target().startsWith("/") ? ROOT : at;
+      } else {
+        at = next;
+      }
+    }
+    return known.getOrDefault(at, Optional.empty());
+  }
+
+  private static List<String> names(String path) {
+    return Stream.of(path.split("/")).filter(name -> !name.isEmpty() && !name.equals(".")).toList();
+  }
+
+  private void list(List<String> paths) throws StorageFailure, NotMounted {
+    var find = new ArrayList<>(List.of("find"));
+    find.addAll(paths);
+    find.addAll(List.of("-maxdepth", "0", "-printf", "%p\\0%y\\0%l\\0"));
+    var fields = run(find).stdout().split("\0", -1);
+    paths.forEach(path -> known.put(path, Optional.empty()));
+    for (int i = 0; i + 2 < fields.length; i += 3) {
+      known.put(fields[i], Optional.of(new Node(fields[i], fields[i + 1], fields[i + 2])));
+    }
+  }
+
+  /// Computes the [#sum] of the regular files that these [loaded][#load] paths lead to.
+  void loadSums(List<String> paths) throws StorageFailure, NotMounted {
+    var files = paths.stream().flatMap(path -> find(path).stream()).filter(Node::isRegular);
+    var batches = batches(files.map(Node::path).distinct().toList());
+    for (int done = 0; done < batches.size(); done++) {
+      progress.report(content.label("compute checksums"), done, batches.size());
+      sumUp(batches.get(done));
+    }
+  }
+
+  /// Sums come in the order of the files. If one is missing, halving finds out whose.
+  private void sumUp(List<String> files) throws StorageFailure, NotMounted {
+    var result = run(Stream.concat(Stream.of("sha256sum", "--"), files.stream()).toList());
+    var lines =
+        Stream.of(result.stdout().split("\n")).map(SUM::matcher).filter(Matcher::matches).toList();
+    if (lines.size() == files.size()) {
+      for (int i = 0; i < files.size(); i++) {
+        sums.put(files.get(i), lines.get(i).group(1));
+      }
+    } else if (!lines.isEmpty() && files.size() > 1) {
+      sumUp(files.subList(0, files.size() / 2));
+      sumUp(files.subList(files.size() / 2, files.size()));
+    }
+  }
+
+  /// Its SHA-256 in hex; empty if it is no regular file, or could not be read.
+  Optional<String> sum(Node file) {
+    return Optional.ofNullable(sums.get(file.path()));
+  }
+
+  /// Copies it into a folder of the host. Links in a folder stay links.
+  CommandResult copy(Node file, Path folder) throws StorageFailure, NotMounted {
+    return run(List.of("cp", "-a", "--", file.path(), folder.toString()));
+  }
+
+  private CommandResult run(List<String> program) throws StorageFailure, NotMounted {
+    if (progress.isCancelled()) {
+      throw new Cancelled("the inspection was stopped before it had read all files");
+    }
+    return place.read(content, progress.atMost(Step.LONG), program);
+  }
+
+  private static List<List<String>> batches(Collection<String> paths) {
+    var batches = new ArrayList<List<String>>();
+    int characters = 0;
+    for (var path : paths) {
+      if (batches.isEmpty()
+          || batches.getLast().size() == BATCH_PATHS
+          || characters > BATCH_CHARACTERS) {
+        batches.add(new ArrayList<>());
+        characters = 0;
+      }
+      batches.getLast().add(path);
+      characters += path.length();
+    }
+    return batches;
+  }
+}

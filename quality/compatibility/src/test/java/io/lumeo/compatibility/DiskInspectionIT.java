@@ -1,0 +1,84 @@
+package io.lumeo.compatibility;
+
+import static io.lumeo.storage.Inspection.Verdict.FAILED;
+import static io.lumeo.storage.Inspection.Verdict.NOT_VERIFIABLE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.commands.Command;
+import io.lumeo.commands.Commands;
+import io.lumeo.commands.LocalCommands;
+import io.lumeo.lvm.DeviceInspection;
+import io.lumeo.lvm.HostCommands;
+import io.lumeo.storage.Inspection;
+import io.lumeo.storage.Inspection.Finding;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.testing.Tool;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A partitioned disk is looked into by this machine's kernel. Needs root and loop devices.
+@Tag("lvm")
+@Tag("commands")
+class DiskInspectionIT {
+  private static final long SUPERBLOCK = (2 << 20) + 1024;
+
+  @TempDir Path folder;
+
+  /// Ids of namespaces are handed out per processor. In one of the two rounds the inspection's is
+  /// lower than the container's, and a file could not hold it.
+  @Test
+  void itWorksInAMountNamespaceThatIsNotTheHosts() throws Exception {
+    var image = PartitionedDisk.image(folder);
+    var processors = processors();
+    for (var order : List.of(processors, processors.reversed())) {
+      var container =
+          ScriptedCommands.answering(command -> {
+            var words = new ArrayList<>(List.of("taskset", "-c", order.getFirst()));
+            words.addAll(List.of("unshare", "--mount", "taskset", "-c", order.getLast()));
+            words.addAll(command.arguments());
+            return LocalCommands.direct().run(Command.of(words).within(command.deadline()));
+          });
+      var out = Files.createTempDirectory(folder, "out");
+      PartitionedDisk.expect(inspect(container, image, out), out);
+    }
+    assertThat(folder.resolve("look")).doesNotExist();
+  }
+
+  private static List<String> processors() throws IOException {
+    var status = Files.readString(Path.of("/proc/self/status"));
+    return List.of(status.replaceFirst("(?s).*Cpus_allowed_list:\\s*(\\S+).*", "$1").split("[-,]"));
+  }
+
+  @Test
+  void aDestroyedSuperblockIsDamageAndAnUnknownFeatureIsNot() throws Exception {
+    var image = PartitionedDisk.image(folder);
+    Tool.named("debugfs")
+        .run("-w", "-R", "feature FEATURE_I30", image + "?offset=2097152")
+        .expectSuccess();
+    var tooNew = inspect(LocalCommands.direct(), image, folder);
+    assertThat(tooNew.verdict()).as(tooNew.toString()).isEqualTo(NOT_VERIFIABLE);
+
+    image = PartitionedDisk.image(Files.createDirectory(folder.resolve("another")));
+    try (var file = new RandomAccessFile(image.toFile(), "rw")) {
+      file.seek(SUPERBLOCK);
+      file.write(new byte[1024]);
+    }
+    assertThat(inspect(LocalCommands.direct(), image, folder).with(FAILED))
+        .extracting(Finding::check)
+        .contains("partition 2: check the file system");
+  }
+
+  private Inspection inspect(Commands commands, Path image, Path out) throws StorageFailure {
+    return new DeviceInspection(new HostCommands(commands), folder.resolve("look"))
+        .inspect(image.toString(), true, PartitionedDisk.request("", out), Progress.none());
+  }
+}
