@@ -60,3 +60,8 @@ export function nameNow(origin: string, now: Date): string {
   const date = [now.getFullYear(), two(now.getMonth() + 1), two(now.getDate())].join('-');
   return `${origin}-${date}-${two(now.getHours())}${two(now.getMinutes())}`;
 }
+
+/** Proxmox VE takes a volume named like a guest's disk for one, and may delete it with the guest. */
+export function safeOnHost(name: string): string {
+  return /^(snap_)?(vm|base)-\d+-/.test(name) ? `lumeo-${name}` : name;
+}

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Volume } from '../../main/web/api/model.ts';
 import type { Descent } from '../../main/web/lineage.ts';
-import { lineage, nameNow, relatives } from '../../main/web/lineage.ts';
+import { lineage, nameNow, relatives, safeOnHost } from '../../main/web/lineage.ts';
 
 let clock = 0;
 
@@ -62,4 +62,9 @@ test('a volume can become any snapshot of its family, its own and the newest fir
 
 test('a snapshot is named after its origin and the minute', () => {
   expect(nameNow('db', new Date(2026, 0, 5, 7, 3))).toBe('db-2026-01-05-0703');
+});
+
+test('a proposed name is none that Proxmox takes for its own', () => {
+  expect(safeOnHost('vm-100-disk-0-copy')).toBe('lumeo-vm-100-disk-0-copy');
+  expect(safeOnHost('vm-images-copy')).toBe('vm-images-copy');
 });

@@ -2,7 +2,7 @@ import { useState } from 'react';
 import { useResource } from '../api/live.ts';
 import type { HostPool, HostVolume } from '../api/model.ts';
 import { bytes, moment, parseBytes } from '../format.ts';
-import { nameNow } from '../lineage.ts';
+import { nameNow, safeOnHost } from '../lineage.ts';
 import { Field } from '../parts/dialog.tsx';
 import { Planned } from '../parts/planned.tsx';
 import { ownTags } from '../parts/small.tsx';
@@ -91,7 +91,7 @@ const STORE_PERCENT = 20;
 
 export function SnapshotHostVolume({ system, volume, onClose }: OfVolume) {
   const { t } = useWords();
-  const [name, setName] = useState(() => nameNow(volume.name, new Date()));
+  const [name, setName] = useState(() => safeOnHost(nameNow(volume.name, new Date())));
   const [percent, setPercent] = useState(String(STORE_PERCENT));
   const storePercent = Number(percent);
   const hasStore = !isThick(volume) || (Number.isInteger(storePercent) && storePercent >= 1 && storePercent <= 100);
@@ -220,7 +220,7 @@ export function RemoveHostVolume({ system, volume, onClose }: OfVolume) {
 /** A writable volume that begins as what a snapshot holds. */
 export function CopyHostVolume({ system, volume, onClose }: OfVolume) {
   const { t } = useWords();
-  const [name, setName] = useState(`${volume.name}-copy`);
+  const [name, setName] = useState(safeOnHost(`${volume.name}-copy`));
   return (
     <Planned
       title={t.hostChanges.copyOf(volume.path)}

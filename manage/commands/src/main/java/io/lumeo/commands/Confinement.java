@@ -8,7 +8,7 @@ import java.util.List;
 /// both when the process ends, however it ends, so nothing is left to clean up.
 ///
 /// A mount namespace can also be held by a file. But the kernel allows that only if the new
-/// namespace has a higher id than the caller's, and recent kernels hand out ids per processor: in a
+/// namespace has a higher id than the caller's, and some kernels hand out ids per processor: in a
 /// container it fails at random.
 ///
 /// The two scripts are constants. Whatever varies is an argument, which the shell does not parse.

@@ -66,6 +66,15 @@ public record Inventory(
     return outer.equals(pool) ? pool.name() : outer.name() + "/" + pool.name();
   }
 
+  /// How snapshots are named in the pool of that uuid.
+  public SnapshotNames snapshotNames(String pool) {
+    return new SnapshotNames(
+        pool(pool)
+            .filter(one -> one.kind() != Pool.Kind.LUMEO_POOL)
+            .map(one -> outermost(one).name())
+            .orElse(null));
+  }
+
   private Pool outermost(Pool pool) {
     return pool.parent() == null ? pool : pool(pool.parent()).orElse(pool);
   }

@@ -33,8 +33,8 @@ class DiskInspectionIT {
 
   @TempDir Path folder;
 
-  /// Ids of namespaces are handed out per processor. In one of the two rounds the inspection's is
-  /// lower than the container's, and a file could not hold it.
+  /// Some kernels hand out ids of namespaces per processor. There, in one of the two rounds, the
+  /// inspection's is lower than the container's, and a file could not hold it.
   @Test
   void itWorksInAMountNamespaceThatIsNotTheHosts() throws Exception {
     var image = PartitionedDisk.image(folder);

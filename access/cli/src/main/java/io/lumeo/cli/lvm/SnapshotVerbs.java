@@ -142,7 +142,13 @@ final class SnapshotVerbs {
         found -> {
           var from = found.snapshot(snapshot);
           var volume = found.origin(from);
-          var name = safety == null ? volume.name() + "-before-" + from.name() : safety;
+          var name =
+              safety == null
+                  ? found
+                      .inventory()
+                      .snapshotNames(volume.pool())
+                      .safe(volume.name() + "-before-" + from.name())
+                  : safety;
           return new Change.RollBack(volume.uuid(), from.uuid(), keep, withoutSafety ? null : name);
         });
   }

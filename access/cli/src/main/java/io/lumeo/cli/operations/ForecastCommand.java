@@ -108,9 +108,9 @@ final class ForecastCommand implements Callable<Integer> {
           "nothing was measured yet, so nothing can be foreseen; run the agent for a day or two");
     }
     try (var database = state.get()) {
-      var looks = new Looks(session).take(configuration, options.host, options.sudo);
-      var onDemand = new OnDemand(configuration, database, looks);
-      var hosts = foreseen(onDemand, looks);
+      var survey = new Looks(session).takeAndWarn(configuration, options);
+      var onDemand = new OnDemand(configuration, database, survey.looks());
+      var hosts = foreseen(onDemand, survey.seen());
       if (months != null) {
         session.printer(options).list(purchases(hosts, months), PurchaseLine.COLUMNS);
       } else if (load) {
@@ -120,19 +120,17 @@ final class ForecastCommand implements Callable<Integer> {
       } else {
         session.printer(options).list(whatIf(onDemand, hosts), WhatIfLine.COLUMNS);
       }
+      return survey.exitCode();
     }
-    return 0;
   }
 
-  private List<Foreseen> foreseen(OnDemand onDemand, List<Look> looks) {
+  private List<Foreseen> foreseen(OnDemand onDemand, List<Look.Seen> looks) {
     var now = session.surroundings().time().instant();
     var hosts = new ArrayList<Foreseen>();
-    for (var look : looks) {
-      if (look instanceof Look.Seen seen) {
-        onDemand
-            .forecast(seen.host().name(), now)
-            .ifPresent(outlook -> hosts.add(new Foreseen(seen.inventory(), outlook)));
-      }
+    for (var seen : looks) {
+      onDemand
+          .forecast(seen.host().name(), now)
+          .ifPresent(outlook -> hosts.add(new Foreseen(seen.inventory(), outlook)));
     }
     return hosts;
   }

@@ -33,19 +33,21 @@ final class GrowCommands {
   @Command(
       name = "explain",
       description = "Says of everything that a growth rule is for whether it grows now, and why.")
-  void explain(@Mixin HostChoice options) throws StorageFailure, IOException {
+  int explain(@Mixin HostChoice options) throws StorageFailure, IOException {
     var configuration = session.configuration(options);
+    var survey = new Looks(session).takeAndWarn(configuration, options);
     var now = session.surroundings().time().instant();
     var lines = new ArrayList<GrowthExplanation>();
     try (var measured = Measurements.open(session.surroundings(), configuration)) {
-      for (var settings : OperationsSession.hosts(configuration, options.host)) {
-        var host = session.setup(configuration, settings, options.sudo);
-        var inventory = host.system().inventory();
+      for (var seen : survey.seen()) {
+        var host = seen.host();
+        var inventory = seen.inventory();
         items(host, inventory, measured, measured.foresee(host, inventory, now))
             .forEach(item -> lines.add(GrowthExplanation.of(host.name(), item, now)));
       }
     }
     session.printer(options).list(lines, COLUMNS);
+    return survey.exitCode();
   }
 
   private static List<GrowthItem> items(

@@ -9,7 +9,9 @@ import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
@@ -20,17 +22,54 @@ record Looks(OperationsSession session) {
   /// each `ssh` is a process here.
   private static final int AT_ONCE = 16;
 
-  /// One look at each of the wanted hosts. One that does not answer is a missed look.
-  List<Look> take(Configuration configuration, @Nullable String wanted, boolean sudo)
-      throws StorageFailure, IOException {
-    var hosts = session.setups(configuration, OperationsSession.hosts(configuration, wanted), sudo);
-    try (var threads = Executors.newFixedThreadPool(AT_ONCE, Thread.ofVirtual().factory())) {
-      var looks = hosts.stream().map(host -> supplyAsync(() -> look(host), threads)).toList();
-      return looks.stream().map(CompletableFuture::join).toList();
+  /// The looks at some hosts, in the order of the configuration.
+  ///
+  /// @param failures why looks were missed, by the host's name
+  record Survey(List<Look> looks, Map<String, StorageFailure> failures) {
+    List<Look.Seen> seen() {
+      return looks.stream().filter(Look.Seen.class::isInstance).map(Look.Seen.class::cast).toList();
+    }
+
+    /// As of any command over several hosts.
+    int exitCode() {
+      return RunLine.exitCode(looks.stream().map(look -> line(look.host().name())).toList());
+    }
+
+    private RunLine line(String host) {
+      var failure = failures.get(host);
+      return failure == null ? RunLine.done(host, "", "") : RunLine.of(host, failure);
     }
   }
 
-  private Look look(HostSetup host) {
+  /// Looks at the chosen hosts, and names on standard error those that do not answer.
+  ///
+  /// @throws StorageFailure if there is only one, and it does not
+  Survey takeAndWarn(Configuration configuration, HostChoice options)
+      throws StorageFailure, IOException {
+    var survey = take(configuration, options.host, options.sudo);
+    for (var missed : survey.failures().entrySet()) {
+      if (survey.looks().size() == 1) {
+        throw missed.getValue();
+      }
+      var reason = missed.getValue().getMessage();
+      session.console().warn("host %s is left out: %s".formatted(missed.getKey(), reason));
+    }
+    return survey;
+  }
+
+  /// One look at each of the wanted hosts. One that does not answer is a missed look.
+  Survey take(Configuration configuration, @Nullable String wanted, boolean sudo)
+      throws StorageFailure, IOException {
+    var failures = new ConcurrentSkipListMap<String, StorageFailure>();
+    var hosts = session.setups(configuration, OperationsSession.hosts(configuration, wanted), sudo);
+    try (var threads = Executors.newFixedThreadPool(AT_ONCE, Thread.ofVirtual().factory())) {
+      var looks =
+          hosts.stream().map(host -> supplyAsync(() -> look(host, failures), threads)).toList();
+      return new Survey(looks.stream().map(CompletableFuture::join).toList(), failures);
+    }
+  }
+
+  private Look look(HostSetup host, Map<String, StorageFailure> failures) {
     var time = session.surroundings().time();
     var began = time.nanos();
     try {
@@ -38,6 +77,7 @@ record Looks(OperationsSession session) {
       var cost = Duration.ofNanos(Math.max(0, time.nanos() - began));
       return new Look.Seen(host, time.instant(), inventory, List.of(), cost);
     } catch (StorageFailure failure) {
+      failures.put(host.name(), failure);
       return new Look.Missed(host, time.instant(), String.valueOf(failure.getMessage()), null);
     }
   }

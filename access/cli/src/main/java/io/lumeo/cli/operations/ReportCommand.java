@@ -80,7 +80,7 @@ final class ReportCommand implements Callable<Integer> {
           "nothing was measured yet, so there is nothing to report; see 'lumeo host show'");
     }
     try (var database = state.get()) {
-      var looks = new Looks(session).take(read, null, sudo);
+      var looks = new Looks(session).take(read, null, sudo).looks();
       var now = session.surroundings().time().instant();
       var data = new OnDemand(read, database, looks).report(settings, period, now);
       boolean asHtml = html || settings.format() == Format.HTML;

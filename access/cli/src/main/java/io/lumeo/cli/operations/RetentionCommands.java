@@ -1,6 +1,5 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.runs.PolicyTerms;
 import io.lumeo.agent.runs.RetentionExplanation;
 import io.lumeo.agent.runs.RetentionExplanation.Line;
@@ -41,7 +40,7 @@ final class RetentionCommands {
         "The agent asks the same function, so it does nothing else; but it spares besides what is"
             + " being verified at that moment, and everything for a day after the clock was set."
       })
-  void explain(
+  int explain(
       @Mixin HostChoice options,
       @Parameters(arity = "0..1", paramLabel = "POLICY", description = "Only by this one.")
           @Nullable String id)
@@ -50,14 +49,15 @@ final class RetentionCommands {
     var policies = policies(configuration, id);
     var lines = new ArrayList<Line>();
     var warnings = new ArrayList<String>();
-    for (var settings : OperationsSession.hosts(configuration, options.host)) {
-      var host = session.setup(configuration, settings, options.sudo);
-      var explained = explain(host, policies);
+    var survey = new Looks(session).takeAndWarn(configuration, options);
+    for (var seen : survey.seen()) {
+      var explained = RetentionExplanation.of(policies, seen.inventory(), seen.at());
       lines.addAll(explained.lines());
       warnings.addAll(explained.warnings());
     }
     session.printer(options).list(lines, COLUMNS);
     warnings.forEach(session.console()::warn);
+    return survey.exitCode();
   }
 
   private static List<PolicyTerms> policies(Configuration configuration, @Nullable String id)
@@ -75,11 +75,5 @@ final class RetentionCommands {
                   .formatted(id));
     }
     return policies;
-  }
-
-  private RetentionExplanation explain(HostSetup host, List<PolicyTerms> policies)
-      throws StorageFailure {
-    return RetentionExplanation.of(
-        policies, host.system().inventory(), session.surroundings().time().instant());
   }
 }

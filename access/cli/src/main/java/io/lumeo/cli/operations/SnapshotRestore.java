@@ -95,6 +95,7 @@ final class SnapshotRestore implements Callable<Integer> {
       return found.line(
           restores.inPlace(
               found.host(),
+              found.inventory(),
               volume(found),
               found.snapshot(),
               keep,

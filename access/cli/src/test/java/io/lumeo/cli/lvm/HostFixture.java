@@ -13,13 +13,16 @@ import io.lumeo.cli.operations.Connections;
 import io.lumeo.cli.operations.OperationsCommands;
 import io.lumeo.cli.operations.PoolChronicle;
 import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.Commands;
 import io.lumeo.lvm.SimulatedHost;
+import io.lumeo.testing.ScriptedCommands;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringReader;
 import java.io.StringWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -46,6 +49,9 @@ public final class HostFixture {
   public final List<String> connections = new ArrayList<>();
 
   public final Map<String, String> environment = new TreeMap<>();
+
+  /// Other hosts than the one, by their destination.
+  private final Map<String, Commands> others = new TreeMap<>();
 
   /// Whether somebody has asked the process to end.
   public boolean stopped;
@@ -75,7 +81,7 @@ public final class HostFixture {
           @Override
           public Commands ssh(String destination, boolean sudo) {
             connections.add((sudo ? "sudo " : "") + destination);
-            return host;
+            return others.getOrDefault(destination, host);
           }
         },
         time(),
@@ -123,6 +129,20 @@ public final class HostFixture {
       @Override
       public void await() {}
     };
+  }
+
+  /// Puts a host that never answers, `silent`, before those of the configuration.
+  public void addSilentHost() throws IOException {
+    others.put(
+        "nowhere",
+        ScriptedCommands.answering(_ -> {
+          throw new CommandFailure.TimedOut("it does not answer");
+        }));
+    var file = folder.resolve("lumeo.yaml");
+    Files.writeString(
+        file,
+        Files.readString(file)
+            .replace("hosts:\n", "hosts:\n  - {name: silent, kind: lvm, ssh: nowhere}\n"));
   }
 
   /// Runs a command with nobody to ask.

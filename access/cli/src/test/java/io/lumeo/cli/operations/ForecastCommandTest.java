@@ -92,6 +92,15 @@ class ForecastCommandTest {
   }
 
   @Test
+  void aHostThatDoesNotAnswerIsNamed() throws IOException {
+    lumeo.addSilentHost();
+    var outcome = lumeo.run("forecast");
+    assertThat(outcome.out()).contains("vg/pool");
+    assertThat(outcome.err()).startsWith("lumeo: host silent is left out: ");
+    assertThat(outcome.exitCode()).isEqualTo(6);
+  }
+
+  @Test
   void eachThingThatFillsHasItsLineAndTheFirstIsNamed() {
     assertThat(lumeo.ok("forecast"))
         .containsPattern("HOST +OBJECT +FULL +USED +LIMIT +A DAY +EARLY +LIKELY +LATE +CONFIDENCE")

@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -637,6 +638,39 @@ class OperationsCommandsTest {
     lumeo.fails(3, "'%s' is enough".formatted(enough), "config check --config " + first);
     Files.writeString(first, enough);
     assertThat(lumeo.ok("config check --config " + first)).contains("is right");
+  }
+
+  @Test
+  void everyRunGetsANameThatLvmTakesAndProxmoxLeavesAlone() throws IOException {
+    var volume = "vm-100-" + "x".repeat(80) + "-disk-0";
+    host.thin(volume, "pool", 10);
+    var file = folder.resolve("lumeo.yaml");
+    Files.writeString(
+        file,
+        Files.readString(file)
+            .replace(
+                "policies:\n",
+                "policies:\n  - {id: guests, volumes: [{name: 'vm-*'}], schedule: '@daily'}\n"));
+    lumeo.ok("policy run guests");
+    var made =
+        Pattern.compile("lumeo-vm-100-x\\S+x-disk-0-guests-20260301T120000Z").matcher(host.shape());
+    assertThat(made.find()).as(host.shape()).isTrue();
+    lumeo.ok("snapshot restore vg/%s --in-place --keep --yes".formatted(made.group()));
+    assertThat(host.shape()).containsPattern("lumeo-vm-100-x\\S+-before-restore-20260301T120000Z");
+  }
+
+  @Test
+  void aHostThatDoesNotAnswerHidesNoOtherFromAnExplanation() throws IOException {
+    lumeo.addSilentHost();
+    for (var what : List.of("retention", "grow")) {
+      var outcome = lumeo.run(what, "explain");
+      assertThat(outcome.out())
+          .contains("here")
+          .isEqualTo(lumeo.run(what, "explain", "--host", "here").out());
+      assertThat(outcome.err()).startsWith("lumeo: host silent is left out: ");
+      assertThat(outcome.exitCode()).isEqualTo(6);
+      lumeo.fails(9, "does not answer", what + " explain --host silent");
+    }
   }
 
   @Test

@@ -241,7 +241,7 @@ final class ChangeResources implements ResourceGroup {
             : wanted.keepSnapshot(),
         Boolean.FALSE.equals(wanted.keepContent())
             ? null
-            : Restores.safetyName(volume, estate.now()));
+            : Restores.safetyName(named.inventory(), volume, estate.now()));
   }
 
   private static Change changedPool(Named named, Call call) throws IOException {

@@ -15,9 +15,6 @@ import java.util.stream.Collectors;
 /// @param inventory of the host, with what is there already
 /// @param pool that holds them: one of LVM's thin pools, or one of Lumeo's own
 public record CopyPlace(HostSetup host, Inventory inventory, Pool pool) {
-  /// The longest name that is given to a copy: LVM has room for it beside a group's.
-  private static final int LONGEST_NAME = 64;
-
   /// Finds it.
   ///
   /// @param pool its name, `vg0/thin` or `thin`; empty for the only one that the host has
@@ -62,12 +59,12 @@ public record CopyPlace(HostSetup host, Inventory inventory, Pool pool) {
   }
 
   /// A name for a copy that nothing has there and that says where it came from:
-  /// `alpha.home-monday`. What is too long loses its beginning, as the end says when it was taken.
+  /// `alpha.home-monday`.
   ///
   /// @param from the host's name
   public String freeName(String from, String snapshot) {
     var full = (from + "." + snapshot).replaceAll("[^A-Za-z0-9+_.-]", "_");
-    var name = full.substring(Math.max(0, full.length() - LONGEST_NAME)).replaceFirst("^-+", "");
+    var name = inventory.snapshotNames(pool.uuid()).safe(full.replaceFirst("^-+", ""));
     var free = name;
     for (int number = 2; isTaken(free); number++) {
       free = name + "." + number;

@@ -11,6 +11,7 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inspection;
 import io.lumeo.storage.InspectionRequest;
+import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
@@ -47,8 +48,10 @@ public final class Restores {
   }
 
   /// What the snapshot is called that is taken of a volume before it becomes what it once was.
-  public static String safetyName(Volume volume, Instant now) {
-    return "%s-before-restore-%s".formatted(volume.name(), UTC.format(now));
+  public static String safetyName(Inventory inventory, Volume volume, Instant now) {
+    return inventory
+        .snapshotNames(volume.pool())
+        .safe("%s-before-restore-%s".formatted(volume.name(), UTC.format(now)));
   }
 
   /// Makes a volume what a snapshot of it is. Its present content is kept in a snapshot first.
@@ -58,6 +61,7 @@ public final class Restores {
   /// @throws IOException if it cannot be recorded
   public Upshot inPlace(
       HostSetup host,
+      Inventory inventory,
       Volume volume,
       Volume snapshot,
       boolean keepSnapshot,
@@ -68,7 +72,8 @@ public final class Restores {
         host,
         "snapshot.restore",
         List.of(volume.uuid(), snapshot.uuid()),
-        new Change.RollBack(volume.uuid(), snapshot.uuid(), keepSnapshot, safetyName(volume, now)),
+        new Change.RollBack(
+            volume.uuid(), snapshot.uuid(), keepSnapshot, safetyName(inventory, volume, now)),
         "%s becomes what %s is".formatted(volume.name(), snapshot.name()),
         progress);
   }

@@ -257,7 +257,10 @@ sealed interface SnapshotChoice {
       return new Make(
           new Change.CreateSnapshot(
               volume.uuid(),
-              question.key().snapshotName(volume.name()),
+              question
+                  .inventory()
+                  .snapshotNames(volume.pool())
+                  .safe(question.key().snapshotName(volume.name())),
               store,
               settings.active(),
               settings.readOnly(),

@@ -214,8 +214,8 @@ class CopyRunTest {
     assertThat(slow.freeName("a b", "home@monday")).isEqualTo("a_b.home_monday");
     backup.thinVolume("slow", "a.x", GIB);
     assertThat(CopyPlace.on(host, Optional.of("vg1/slow")).freeName("a", "x")).isEqualTo("a.x.2");
-    assertThat(slow.freeName("a".repeat(60), "home-20260301T120000Z"))
-        .hasSize(64)
+    assertThat(slow.freeName("a".repeat(100), "home-20260301T120000Z"))
+        .hasSizeLessThan(100)
         .endsWith("a.home-20260301T120000Z");
   }
 }

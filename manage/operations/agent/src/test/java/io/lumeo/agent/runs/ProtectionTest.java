@@ -1217,7 +1217,14 @@ class ProtectionTest {
         .containsExactly("/tmp/out/passwd");
     assertThat(
             restores
-                .inPlace(host(), volume, snapshot, true, place.time.instant(), Progress.none())
+                .inPlace(
+                    host(),
+                    system.inventory(),
+                    volume,
+                    snapshot,
+                    true,
+                    place.time.instant(),
+                    Progress.none())
                 .isGood())
         .isTrue();
 

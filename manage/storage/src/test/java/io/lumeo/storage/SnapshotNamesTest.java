@@ -1,0 +1,57 @@
+package io.lumeo.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class SnapshotNamesTest {
+  private static final String RUN = "-nightly-20260329T010000Z";
+
+  private final SnapshotNames onLvm = new SnapshotNames("pve");
+  private final SnapshotNames inOwnPool = new SnapshotNames(null);
+
+  @Test
+  void onlyWhatOthersWouldTakeForTheirsGetsAPrefix() {
+    for (var volume : List.of("home", "vm-images", "my-vm-100-disk-0", "snap_home")) {
+      assertThat(onLvm.safe(volume + RUN)).isEqualTo(volume + RUN);
+    }
+    for (var volume :
+        List.of("vm-100-disk-0", "vm-7", "base-9-disk-1", "snap_vm-1-disk-0_a", "snapshots.home")) {
+      assertThat(onLvm.safe(volume + RUN)).isEqualTo("lumeo-" + volume + RUN);
+      assertThat(inOwnPool.safe(volume + RUN)).isEqualTo(volume + RUN);
+    }
+  }
+
+  @Test
+  void aPartThatLvmReservesIsSpelledOtherwise() {
+    assertThat(onLvm.safe("db-with_mlog-20260329T010000Z"))
+        .matches("db-with\\.mlog\\.\\p{XDigit}{8}-20260329T010000Z");
+  }
+
+  @Test
+  void longNamesFitAndStayApartWhereverTheyDiffer() {
+    for (var group : List.of("vg", "a-b".repeat(10), "g".repeat(68))) {
+      var names =
+          IntStream.range(0, 100)
+              .mapToObj(at -> new StringBuilder("ab-c".repeat(25)).insert(at, 'X') + RUN)
+              .map(new SnapshotNames(group)::safe);
+      assertThat(names)
+          .doesNotHaveDuplicates()
+          .allMatch(name -> name.endsWith("-20260329T010000Z"))
+          .allMatch(name -> LvmNameRules.deviceNameLength(group, name + "-ab12") <= 105);
+    }
+  }
+
+  @Test
+  void aShortenedNameKeepsBothEndsAndTheOrderOfTime() {
+    var wanted = "customer-" + "x".repeat(110) + "-disk-0" + RUN;
+    for (var names : List.of(onLvm, inOwnPool)) {
+      var name = names.safe(wanted);
+      assertThat(name).startsWith("customer-").endsWith("-disk-0" + RUN).hasSizeLessThan(123);
+      assertThat(names.safe(wanted.replace("0329T", "0330T")))
+          .isEqualTo(name.replace("0329T", "0330T"));
+    }
+  }
+}
