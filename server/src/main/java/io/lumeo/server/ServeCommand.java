@@ -57,7 +57,7 @@ final class ServeCommand implements Callable<Integer> {
     try (var server = start(read.server(), read.state(), operations);
         var _ = HeapWatch.begin(Server.HEAP_WATCHED_EVERY)) {
       stop.arm(); // who is told that it serves may stop it at once
-      server.warnings().forEach(line -> console.err().printf("lumeo: %s%n", line).flush());
+      server.warnings().forEach(console::warn);
       say("the console and the API: " + address(server, read.server()));
       server
           .firstLink()

@@ -92,7 +92,7 @@ final class UpCommand implements Callable<Integer> {
     try (var server = Server.start(options(), this::openOperations);
         var _ = HeapWatch.begin(Server.HEAP_WATCHED_EVERY)) {
       stop.arm(); // who is told that it serves may stop it at once
-      server.warnings().forEach(line -> console.err().printf("lumeo: %s%n", line).flush());
+      server.warnings().forEach(console::warn);
       console.out().println(new Welcome(server, directory, console.command()).text());
       console.out().flush();
       server.begin();
@@ -129,10 +129,7 @@ final class UpCommand implements Callable<Integer> {
         throw new StorageException.OutOfSpace(
             "cannot write %s: its disk is full".formatted(own.file()));
       }
-      console
-          .err()
-          .println("lumeo: nothing looks after the pool or records its changes: " + e.getMessage());
-      console.err().flush();
+      console.warn("nothing looks after the pool or records its changes: " + e.getMessage());
       return Optional.empty();
     }
   }

@@ -342,7 +342,7 @@ final class VolumeCommands {
         "the pool in %s belongs to user %s, who controls what the kernel reads from '%s'"
             .formatted(change.directory(), owner, name);
     if (change.yes) {
-      session.console().err().printf("lumeo: %s%n", warning).flush();
+      session.console().warn(warning);
     }
     session.requireConsent(change, warning);
     session.look(

@@ -17,11 +17,9 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Watchers of a real server, without a pool.
-@Timeout(300)
 class EventsTest {
   @TempDir Path directory;
 

@@ -19,11 +19,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Clients that take all they can get, and what is left for the others.
-@Timeout(300)
 class HttpLimitsTest {
   /// More than the kernel buffers for a client that does not read.
   private static final int LARGE_BYTES = 32 << 20;

@@ -60,7 +60,7 @@ public record PoolChronicle(Surroundings surroundings, Console console) implemen
       var actor = surroundings.actor();
       pending.end(doings.stream().map(doing -> entry(actor, doing)).toList());
     } catch (IOException | RuntimeException e) {
-      console.err().printf("lumeo: the outcome is not in the record: %s%n", e.getMessage()).flush();
+      console.warn("the outcome is not in the record: " + e.getMessage());
     }
   }
 

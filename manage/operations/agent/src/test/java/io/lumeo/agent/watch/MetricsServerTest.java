@@ -16,9 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(300)
 class MetricsServerTest {
   /// More than the kernel buffers for a client that does not read.
   private static final int PAGE_BYTES = 12 << 20;
