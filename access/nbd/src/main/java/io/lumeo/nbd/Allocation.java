@@ -1,36 +1,55 @@
 package io.lumeo.nbd;
 
+import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 
-/// How extents are told in the metadata context `base:allocation`.
+/// The metadata contexts that every export offers, and how each tells extents.
 ///
-/// The protocol promises that a write where HOLE is clear never fails with ENOSPC. A block that a
-/// snapshot shares holds data, yet a write there needs a new block, so it is told as HOLE without
-/// ZERO: "not known to be zero, and a write may need space". Readers lose nothing, since only ZERO
-/// lets them skip a range. Where nobody can write (a read-only export) the promise is empty and
-/// shared data is told as what it is: data.
-final class Allocation {
-  private Allocation() {}
+/// Both use the same two flags. They differ only in what a device shares with another.
+enum Allocation {
+  /// Where there is something to read. Shared data is data: clients take HOLE for "not allocated"
+  /// and leave such a range out of their copies, whether or not it is also ZERO.
+  BASE(Protocol.BASE_ALLOCATION, 0),
 
-  static MetadataContext of(Export export) {
-    var device = export.device();
-    boolean readOnly = export.readOnly();
-    return (offset, lengthBytes, visitor) ->
-        device.extents(
-            offset,
-            lengthBytes,
-            (_, length, state) -> visitor.take(length, flags(state, readOnly)));
+  /// Where a write may need space: flag 1 is set for holes and for shared data.
+  ///
+  /// A server that offers `base:allocation` alone promises that a write to data never fails with
+  /// ENOSPC. We reserve nothing for shared data, so this context must always be offered.
+  SPACE("lumeo:space", Protocol.STATE_HOLE);
+
+  private final String contextName;
+  private final int sharedFlags;
+
+  Allocation(String contextName, int sharedFlags) {
+    this.contextName = contextName;
+    this.sharedFlags = sharedFlags;
   }
 
-  static int flags(ExtentState state, boolean readOnly) {
+  String contextName() {
+    return contextName;
+  }
+
+  /// Whether a query of LIST_META_CONTEXT asks for it: by its name or by its namespace.
+  boolean isListedFor(String query) {
+    return query.endsWith(":") ? contextName.startsWith(query) : contextName.equals(query);
+  }
+
+  MetadataContext of(BlockDevice device) {
+    return (offset, lengthBytes, visitor) ->
+        device.extents(
+            offset, lengthBytes, (_, length, state) -> visitor.take(length, flags(state)));
+  }
+
+  private int flags(ExtentState state) {
     return switch (state) {
       case HOLE -> Protocol.STATE_HOLE | Protocol.STATE_ZERO;
       case ZERO -> Protocol.STATE_ZERO;
       case DATA -> 0;
-      case SHARED -> readOnly ? 0 : Protocol.STATE_HOLE;
+      case SHARED -> sharedFlags;
     };
   }
 
+  /// What a server means by these flags, in either context. Only ZERO lets a reader skip a range.
   static ExtentState state(int flags) {
     boolean hole = (flags & Protocol.STATE_HOLE) != 0;
     boolean zero = (flags & Protocol.STATE_ZERO) != 0;

@@ -73,7 +73,9 @@ final class ClientHandshake {
 
   private Agreement choose(String exportName) throws IOException {
     boolean structured = isTaken(Protocol.OPT_STRUCTURED_REPLY, new byte[0]);
-    boolean allocation = structured && selectAllocation(exportName);
+    // Only our own context tells shared data from exclusive data.
+    boolean allocation =
+        structured && (select(exportName, Allocation.SPACE) || select(exportName, Allocation.BASE));
     var facts = new ExportFacts();
     var last = ask(Protocol.OPT_GO, info(exportName), facts);
     if (last.isError()) {
@@ -93,9 +95,9 @@ final class ClientHandshake {
         allocation);
   }
 
-  private boolean selectAllocation(String exportName) throws IOException {
+  private boolean select(String exportName, Allocation context) throws IOException {
     byte[] name = exportName.getBytes(UTF_8);
-    byte[] query = Protocol.BASE_ALLOCATION.getBytes(UTF_8);
+    byte[] query = context.contextName().getBytes(UTF_8);
     byte[] data =
         ByteBuffer.allocate(3 * Integer.BYTES + name.length + query.length)
             .putInt(name.length)

@@ -24,8 +24,8 @@ public interface Export extends Closeable {
     return "";
   }
 
-  /// What it can tell of its bytes besides `base:allocation`, by the name of the context, such as
-  /// `lumeo:since:monday`; null if it knows none of that name.
+  /// What it can tell of its bytes besides `base:allocation` and `lumeo:space`, by the name of the
+  /// context, such as `lumeo:since:monday`; null if it knows none of that name.
   default @Nullable MetadataContext context(String name) throws IOException {
     return null;
   }

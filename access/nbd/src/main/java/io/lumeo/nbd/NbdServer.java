@@ -25,9 +25,9 @@ import java.util.function.IntFunction;
 /// var server = NbdServer.builder(exports).listen(new InetSocketAddress("127.0.0.1", 10809)).start();
 /// ```
 ///
-/// Offers fixed newstyle negotiation, structured replies, `base:allocation`, several connections to
-/// one export, and all commands but RESIZE. Requests of a connection are answered in the order in
-/// which they are done. Safe for use by many threads.
+/// Offers fixed newstyle negotiation, structured replies, `base:allocation` and `lumeo:space`,
+/// several connections to one export, and all commands but RESIZE. Requests of a connection are
+/// answered in the order in which they are done. Safe for use by many threads.
 public final class NbdServer implements Closeable {
   /// The port that is registered for NBD.
   public static final int DEFAULT_PORT = 10809;

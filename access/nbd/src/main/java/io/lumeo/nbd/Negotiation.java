@@ -245,7 +245,12 @@ final class Negotiation implements Closeable {
   }
 
   private static @Nullable MetadataContext context(Export export, String name) throws IOException {
-    return name.equals(Protocol.BASE_ALLOCATION) ? Allocation.of(export) : export.context(name);
+    for (var allocation : Allocation.values()) {
+      if (allocation.contextName().equals(name)) {
+        return allocation.of(export.device());
+      }
+    }
+    return export.context(name);
   }
 
   /// No query asks for everything, and a bare namespace for everything in it. Contexts that are one
@@ -257,10 +262,10 @@ final class Negotiation implements Closeable {
         replies.metaContext(option, 0, beginning);
       }
     }
-    if (queries.isEmpty()
-        || queries.contains(Protocol.BASE_ALLOCATION)
-        || queries.contains("base:")) {
-      replies.metaContext(option, 0, Protocol.BASE_ALLOCATION);
+    for (var allocation : Allocation.values()) {
+      if (queries.isEmpty() || queries.stream().anyMatch(allocation::isListedFor)) {
+        replies.metaContext(option, 0, allocation.contextName());
+      }
     }
     return acknowledge(option);
   }

@@ -143,7 +143,7 @@ class NegotiationTest {
   @Test
   void theContextListAnswersNothingTheNamespaceAndTheName() {
     structured();
-    for (var queries : new String[][] {{}, {"base:"}, {"base:allocation"}, {"x:y", "base:"}}) {
+    for (var queries : new String[][] {{"base:"}, {"base:allocation"}, {"x:y", "base:"}}) {
       ask(Protocol.OPT_LIST_META_CONTEXT, RawClient.contexts("disk", queries));
       assertThat(replies())
           .containsExactly(
@@ -154,6 +154,16 @@ class NegotiationTest {
     assertThat(types()).containsExactly(Protocol.REP_ACK);
     ask(Protocol.OPT_LIST_META_CONTEXT, RawClient.contexts("nothing"));
     assertThat(types()).containsExactly(Protocol.REP_ERR_UNKNOWN);
+  }
+
+  @Test
+  void everyExportOffersToTellWhereAWriteNeedsSpace() {
+    structured();
+    for (var queries : new String[][] {{}, {"lumeo:"}, {"lumeo:space"}}) {
+      ask(Protocol.OPT_LIST_META_CONTEXT, RawClient.contexts("disk", queries));
+      assertThat(replies())
+          .contains(new Reply(9, Protocol.REP_META_CONTEXT, "\0\0\0\0lumeo:space"));
+    }
   }
 
   @Test
@@ -183,6 +193,7 @@ class NegotiationTest {
         .containsExactly(
             new Reply(9, Protocol.REP_META_CONTEXT, "\0\0\0\0test:"),
             new Reply(9, Protocol.REP_META_CONTEXT, "\0\0\0\0base:allocation"),
+            new Reply(9, Protocol.REP_META_CONTEXT, "\0\0\0\0lumeo:space"),
             new Reply(9, Protocol.REP_ACK, ""),
             new Reply(9, Protocol.REP_META_CONTEXT, "\0\0\0\0test:"),
             new Reply(9, Protocol.REP_ACK, ""),

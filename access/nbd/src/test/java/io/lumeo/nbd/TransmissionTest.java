@@ -15,6 +15,7 @@ import io.lumeo.nbd.RawClient.SimpleReply;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Random;
@@ -315,7 +316,7 @@ class TransmissionTest {
   }
 
   @Test
-  void sharedBlocksAreToldAsHolesThatAreNotZero() throws IOException {
+  void sharedBlocksAreDataWhereAWriteNeedsSpace() throws IOException {
     var shared =
         new ForwardingDevice(new MemoryDevice(SIZE)) {
           @Override
@@ -327,13 +328,22 @@ class TransmissionTest {
           }
         };
     server.exports.with("shared", shared).with("frozen", new ReadOnlyDevice(shared, "is frozen"));
-    try (var client = RawClient.structured(server.address(), "shared")) {
-      client.request(Command.BLOCK_STATUS, 0, 7, 0, 8192);
-      assertThat(client.chunk().body()).isEqualTo(ints(1, 4096, 2, 4096, 1));
+    for (var export : new String[] {"shared", "frozen"}) {
+      try (var client = RawClient.greeted(server.address())) {
+        client.option(Protocol.OPT_STRUCTURED_REPLY);
+        client.option(
+            Protocol.OPT_SET_META_CONTEXT,
+            RawClient.contexts(export, "base:allocation", "lumeo:space"));
+        client.go(export);
+        client.request(Command.BLOCK_STATUS, 0, 7, 0, 8192);
+        assertThat(client.chunk().body()).isEqualTo(ints(1, 4096, 2, 4096, 0));
+        assertThat(client.chunk().body()).isEqualTo(ints(2, 4096, 2, 4096, 1));
+      }
     }
-    try (var client = RawClient.structured(server.address(), "frozen")) {
-      client.request(Command.BLOCK_STATUS, 0, 7, 0, 8192);
-      assertThat(client.chunk().body()).isEqualTo(ints(1, 4096, 2, 4096, 0));
+    try (var client = NbdClient.connect(server.address(), "shared")) {
+      var states = new ArrayList<ExtentState>();
+      client.extents(0, 8192, (_, _, state) -> states.add(state));
+      assertThat(states).containsExactly(ExtentState.ZERO, ExtentState.SHARED);
     }
   }
 

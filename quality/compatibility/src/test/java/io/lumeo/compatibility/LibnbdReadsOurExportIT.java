@@ -50,6 +50,7 @@ class LibnbdReadsOurExportIT {
             "\"protocol\": \"newstyle-fixed\"",
             "\"structured\": true",
             "\"base:allocation\"",
+            "\"lumeo:space\"",
             "\"export-size\": " + SIZE,
             "\"is_read_only\": false",
             "\"can_multi_conn\": true",
@@ -75,10 +76,11 @@ class LibnbdReadsOurExportIT {
         .containsExactly(
             "0 1048576 3 hole,zero", "1048576 1048576 0 data", "2097152 132120576 3 hole,zero");
     pool.createSnapshot("snap", "vol0");
-    // A write to a shared block needs space, so it may not be told as allocated.
     assertThat(map("vol0"))
         .containsExactly(
-            "0 1048576 3 hole,zero", "1048576 1048576 1 hole", "2097152 132120576 3 hole,zero");
+            "0 1048576 3 hole,zero", "1048576 1048576 0 data", "2097152 132120576 3 hole,zero");
+    assertThat(nbdinfo("--map=lumeo:space", pool.uri("vol0")))
+        .containsPattern("1048576 +1048576 +1\\b");
   }
 
   private List<String> map(String volume) {

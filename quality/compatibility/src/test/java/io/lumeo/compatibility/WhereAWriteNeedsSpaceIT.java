@@ -16,9 +16,9 @@ import java.util.Collections;
 import java.util.Random;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The promise of `base:allocation`: where the map of an export shows no hole, a write does not
-/// fail for lack of space, however full the pool is. Blocks that a snapshot shares are the trap.
-class WhatIsNotAHoleHasItsSpaceIT {
+/// A full pool takes every write for which `lumeo:space`, which our client asks, says that no space
+/// is needed. It refuses writes to holes and to shared data, and the shared data stays.
+class WhereAWriteNeedsSpaceIT {
   private static final int MIB = 1 << 20;
   private static final int BLOCK = 64 << 10;
   private static final long SIZE = 32 * MIB;
@@ -26,7 +26,7 @@ class WhatIsNotAHoleHasItsSpaceIT {
   @TempDir Path directory;
 
   @SeededTest(seeds = 5)
-  void inAFullPoolEveryWriteOutsideOfHolesSucceeds(Random random) throws IOException {
+  void aFullPoolTakesJustTheWritesThatNeedNoSpace(Random random) throws IOException {
     var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
     try (var pool = ServedPool.in(directory, 64 * MIB, options)) {
       pool.createVolume("vol0", SIZE);
@@ -61,6 +61,9 @@ class WhatIsNotAHoleHasItsSpaceIT {
         assertThat(stateAt(volume, 0)).isEqualTo(ExtentState.HOLE);
         assertThatThrownBy(() -> write(volume, 0, 512, random))
             .isInstanceOf(StorageException.OutOfSpace.class);
+        assertThatThrownBy(() -> write(volume, 2 * MIB, 512, random))
+            .isInstanceOf(StorageException.OutOfSpace.class);
+        assertThat(stateAt(volume, 2 * MIB)).isEqualTo(ExtentState.SHARED);
       }
     }
   }
