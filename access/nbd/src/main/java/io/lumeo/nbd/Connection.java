@@ -23,6 +23,7 @@ final class Connection implements Watch.Watched {
   private static final System.Logger LOG = System.getLogger(Connection.class.getName());
 
   private final SocketChannel channel;
+  private final Door<Connection> door;
   private final NbdServer server;
   private final Resources resources;
   private final long handshakeDeadlineNanos;
@@ -31,8 +32,9 @@ final class Connection implements Watch.Watched {
   private volatile boolean draining;
   private volatile boolean stalled;
 
-  Connection(SocketChannel channel, NbdServer server, Resources resources) {
+  Connection(SocketChannel channel, Door<Connection> door, NbdServer server, Resources resources) {
     this.channel = channel;
+    this.door = door;
     this.server = server;
     this.resources = resources;
     this.handshakeDeadlineNanos = System.nanoTime() + resources.limits().handshake().toNanos();
@@ -41,6 +43,11 @@ final class Connection implements Watch.Watched {
   /// Serves the client to the end, on a thread of its own.
   void start() {
     resources.readers().execute(this::run);
+  }
+
+  /// Where it came in.
+  Door<Connection> door() {
+    return door;
   }
 
   /// Who it serves, from the choice of an export to the end.
@@ -118,7 +125,13 @@ final class Connection implements Watch.Watched {
     var outcome = Outcome.FAILED_HANDSHAKE;
     try {
       configure();
-      var session = Handshake.run(channel, server.exports(), resources.limits(), () -> draining);
+      var session =
+          Handshake.run(
+              channel,
+              server.exports(),
+              resources.limits(),
+              () -> draining,
+              () -> door.established(this));
       if (session != null) {
         return session;
       }

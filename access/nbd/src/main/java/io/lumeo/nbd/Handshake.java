@@ -21,16 +21,21 @@ final class Handshake {
 
   /// Comes to terms with the client. Returns null if it ended the connection in order.
   ///
+  /// @param chosen called when the client has chosen an export, before it is told that it has it
   /// @throws IOException if the client broke the protocol or went away
   static @Nullable Session run(
-      SocketChannel channel, Exports exports, Limits limits, BooleanSupplier shuttingDown)
+      SocketChannel channel,
+      Exports exports,
+      Limits limits,
+      BooleanSupplier shuttingDown,
+      Runnable chosen)
       throws IOException {
     try (var negotiation = new Negotiation(exports, limits, shuttingDown)) {
-      return new Handshake(channel, negotiation).run();
+      return new Handshake(channel, negotiation).run(chosen);
     }
   }
 
-  private @Nullable Session run() throws IOException {
+  private @Nullable Session run(Runnable chosen) throws IOException {
     writeFully(Negotiation.greeting());
     int flags = read(Integer.BYTES).getInt();
     if (!negotiation.acceptClientFlags(flags)) {
@@ -38,6 +43,9 @@ final class Handshake {
     }
     while (true) {
       var next = option();
+      if (next == Negotiation.Next.TRANSMISSION) {
+        chosen.run();
+      }
       writeFully(negotiation.takeReplies());
       switch (next) {
         case OPTION -> {}

@@ -4,7 +4,9 @@ import java.time.Duration;
 
 /// What a server grants its clients, so that none of them can hurt it or the others.
 ///
-/// @param connections how many may be open at once; further ones are closed when accepted
+/// @param connections how many may be open at once on each address that the server listens on. One
+///   more takes the place of the oldest that has not chosen an export, or is closed if all have
+/// @param connectionsPerAddress as `connections`, for those from one IPv4 address or IPv6 /64
 /// @param handshake how long a client may take from connecting to choosing an export
 /// @param optionBytes the longest option data that is looked at; longer is skipped and refused
 /// @param payloadBytes the longest READ or WRITE, advertised to clients; at least 1 MiB
@@ -18,6 +20,7 @@ import java.time.Duration;
 /// @param shutdown how long a closing server waits for requests in flight
 public record Limits(
     int connections,
+    int connectionsPerAddress,
     Duration handshake,
     int optionBytes,
     int payloadBytes,
@@ -31,6 +34,7 @@ public record Limits(
   public static final Limits DEFAULT =
       new Limits(
           512,
+          256,
           Duration.ofSeconds(30),
           64 << 10,
           32 << 20,
@@ -42,6 +46,8 @@ public record Limits(
 
   public Limits {
     require(connections > 0, "connections must be positive", connections);
+    require(
+        connectionsPerAddress > 0, "connectionsPerAddress must be positive", connectionsPerAddress);
     require(optionBytes >= 8 << 10, "optionBytes must be at least 8192", optionBytes);
     require(payloadBytes >= 1 << 20, "payloadBytes must be at least 1 MiB", payloadBytes);
     require(
@@ -56,9 +62,11 @@ public record Limits(
     require(!shutdown.isNegative(), "shutdown must not be negative", shutdown);
   }
 
-  public Limits withConnections(int count) {
+  /// Sets how many connections each listener keeps: in all, and from one address.
+  public Limits withConnections(int count, int perAddress) {
     return new Limits(
         count,
+        perAddress,
         handshake,
         optionBytes,
         payloadBytes,
@@ -72,6 +80,7 @@ public record Limits(
   public Limits withHandshake(Duration timeout) {
     return new Limits(
         connections,
+        connectionsPerAddress,
         timeout,
         optionBytes,
         payloadBytes,
@@ -85,6 +94,7 @@ public record Limits(
   public Limits withPayloadBytes(int count) {
     return new Limits(
         connections,
+        connectionsPerAddress,
         handshake,
         optionBytes,
         count,
@@ -99,6 +109,7 @@ public record Limits(
   public Limits withInFlight(int requestsPerConnection, int bytesPerConnection, long bytes) {
     return new Limits(
         connections,
+        connectionsPerAddress,
         handshake,
         optionBytes,
         payloadBytes,
@@ -112,6 +123,7 @@ public record Limits(
   public Limits withStall(Duration timeout) {
     return new Limits(
         connections,
+        connectionsPerAddress,
         handshake,
         optionBytes,
         payloadBytes,
@@ -125,6 +137,7 @@ public record Limits(
   public Limits withShutdown(Duration timeout) {
     return new Limits(
         connections,
+        connectionsPerAddress,
         handshake,
         optionBytes,
         payloadBytes,

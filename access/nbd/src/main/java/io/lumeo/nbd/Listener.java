@@ -20,7 +20,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 
 /// One address on which the server listens.
 final class Listener {
@@ -72,7 +72,7 @@ final class Listener {
     return SocketAddresses.toText(address);
   }
 
-  void start(Consumer<SocketChannel> accept) {
+  void start(BiConsumer<SocketChannel, SocketAddress> accept) {
     Thread.ofPlatform().daemon().name("nbd-listen " + text()).start(() -> run(accept));
   }
 
@@ -90,10 +90,11 @@ final class Listener {
     }
   }
 
-  private void run(Consumer<SocketChannel> accept) {
+  private void run(BiConsumer<SocketChannel, SocketAddress> accept) {
     while (channel.isOpen()) {
       try {
-        accept.accept(channel.accept());
+        var client = channel.accept();
+        accept.accept(client, client.getRemoteAddress());
       } catch (ClosedChannelException _) {
         return; // the server stops
       } catch (IOException | RuntimeException | Error e) {

@@ -41,6 +41,7 @@ public final class NbdServer implements Closeable {
   private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
   private final LongAdder accepted = new LongAdder();
   private final LongAdder refused = new LongAdder();
+  private final LongAdder evicted = new LongAdder();
   private final LongAdder failedHandshakes = new LongAdder();
   private final LongAdder stalled = new LongAdder();
   private boolean closed; // guarded by connections
@@ -111,7 +112,7 @@ public final class NbdServer implements Closeable {
         server.close();
         throw e;
       }
-      server.listeners.forEach(listener -> listener.start(server::accept));
+      server.listeners.forEach(server::serve);
       return server;
     }
   }
@@ -129,6 +130,7 @@ public final class NbdServer implements Closeable {
         connections.size(),
         accepted.sum(),
         refused.sum(),
+        evicted.sum(),
         failedHandshakes.sum(),
         stalled.sum(),
         resources.budget().taken(),
@@ -186,15 +188,20 @@ public final class NbdServer implements Closeable {
     return counters.computeIfAbsent(exportName, _ -> new ExportCounters());
   }
 
-  private void accept(SocketChannel channel) {
+  private void serve(Listener listener) {
+    var door = new Door<Connection>(resources.limits(), this::evict);
+    listener.start((channel, from) -> accept(door, channel, from));
+  }
+
+  private void accept(Door<Connection> door, SocketChannel channel, SocketAddress from) {
     accepted.increment();
-    Connection connection;
+    var connection = new Connection(channel, door, this, resources);
     synchronized (connections) {
-      if (closed || connections.size() >= resources.limits().connections()) {
-        refuse(channel);
+      if (closed || !door.admit(connection, from)) {
+        refused.increment();
+        connection.closeChannel();
         return;
       }
-      connection = new Connection(channel, this, resources);
       connections.add(connection);
     }
     resources.watch().add(connection);
@@ -207,13 +214,9 @@ public final class NbdServer implements Closeable {
     }
   }
 
-  private void refuse(SocketChannel channel) {
-    refused.increment();
-    try {
-      channel.close();
-    } catch (IOException e) {
-      LOG.log(Level.DEBUG, "Closing a refused connection failed", e);
-    }
+  private void evict(Connection connection) {
+    evicted.increment();
+    connection.closeChannel();
   }
 
   /// Called by a connection when it is closed.
@@ -224,6 +227,7 @@ public final class NbdServer implements Closeable {
       case STALLED -> stalled.increment();
     }
     resources.watch().remove(connection);
+    connection.door().leave(connection);
     synchronized (connections) {
       connections.remove(connection);
       connections.notifyAll();

@@ -7,6 +7,7 @@ import java.util.Map;
 /// @param connections open now, in either phase
 /// @param accepted connections since the start
 /// @param refused connections closed at once because there were too many
+/// @param evicted connections closed before they chose an export, to make room for newer ones
 /// @param failedHandshakes connections that ended without choosing an export or aborting
 /// @param stalled connections closed because the client left a message unfinished or untaken
 /// @param bytesInFlight what requests hold of the memory now, in whole buffers
@@ -17,6 +18,7 @@ public record Statistics(
     int connections,
     long accepted,
     long refused,
+    long evicted,
     long failedHandshakes,
     long stalled,
     long bytesInFlight,

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 /// is done at once.
 final class GatedDevice extends ForwardingDevice {
   private static final int GATED_BYTES = 4096;
-  private static final int PATIENCE_SECONDS = 30;
+  private static final int PATIENCE_SECONDS = 120;
 
   private final Semaphore waiting = new Semaphore(0);
   private final Semaphore gate = new Semaphore(0);

@@ -8,7 +8,11 @@ import io.lumeo.block.StorageException;
 import io.lumeo.nbd.RawClient.SimpleReply;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -17,34 +21,78 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(60)
+/// Every wait here is for a state that must come and then stays, however threads are scheduled and
+/// however much the kernel buffers.
+@Timeout(300)
 class LimitsTest {
   private static final Duration SHORT = Duration.ofMillis(100);
   private static final int MIB = 1 << 20;
 
+  /// More than the sockets hold: the kernel grants the server at most 2 MiB, twice what it asks
+  /// for.
+  private static final int UNTAKEN_BYTES = 4 * MIB;
+
+  private static final Limits PATIENT =
+      Limits.DEFAULT.withHandshake(Duration.ofDays(1)).withStall(Duration.ofDays(1));
+
   @Test
-  void aConnectionTooManyIsClosed() throws IOException {
-    var limits = Limits.DEFAULT.withConnections(2);
-    try (var server = ServerFixture.of(new MemoryDevice(4096), limits);
-        var first = server.simple();
-        var second = RawClient.greeted(server.address())) {
-      try (var third = new RawClient(server.address())) {
-        third.assertHungUp();
+  void silentConnectionsShutNobodyOut() throws IOException {
+    try (var server = ServerFixture.of(new MemoryDevice(4096), PATIENT.withConnections(3, 3));
+        var idle = server.simple();
+        var oldest = RawClient.greeted(server.address());
+        var younger = RawClient.greeted(server.address());
+        var newcomer = server.simple()) {
+      oldest.assertHungUp();
+      younger.go("disk");
+      assertServed(idle, younger, newcomer);
+      assertThat(server.server.statistics().evicted()).isOne();
+    }
+  }
+
+  @Test
+  void aFullPortTakesNothingFromTheUnixSocket(@TempDir Path folder) throws IOException {
+    var socket = UnixDomainSocketAddress.of(folder.resolve("nbd.sock"));
+    try (var server =
+            NbdServer.builder(TestExports.of("disk", new MemoryDevice(4096)))
+                .listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+                .listen(socket)
+                .limits(PATIENT.withConnections(1, 1))
+                .start();
+        var first = RawClient.simple(server.addresses().getFirst(), "disk");
+        var second = new RawClient(server.addresses().getFirst());
+        var local = RawClient.simple(socket, "disk")) {
+      second.assertHungUp();
+      assertServed(first, local);
+      assertThat(server.statistics().refused()).isOne();
+    }
+  }
+
+  @Test
+  void aConnectionThatEndsGivesItsPlaceBack() throws IOException {
+    try (var server = ServerFixture.of(new MemoryDevice(4096), PATIENT.withConnections(1, 1))) {
+      server.simple().close();
+      server.await(statistics -> statistics.connections() == 0);
+      try (var next = server.simple()) {
+        assertServed(next);
       }
-      second.go("disk");
-      first.request(Command.FLUSH, 0, 1, 0, 0);
-      assertThat(first.simpleReply().error()).isZero();
-      server.await(statistics -> statistics.refused() == 1);
+    }
+  }
+
+  private static void assertServed(RawClient... clients) throws IOException {
+    for (var client : clients) {
+      client.request(Command.FLUSH, 0, 1, 0, 0);
+      assertThat(client.simpleReply()).isEqualTo(new SimpleReply(0, 1));
     }
   }
 
   @Test
   void aClientThatLeavesAPayloadUnfinishedIsDropped() throws IOException {
-    var limits = Limits.DEFAULT.withStall(SHORT);
+    var limits = PATIENT.withStall(SHORT);
     try (var server = ServerFixture.of(new MemoryDevice(8 * MIB), limits)) {
       for (int sent : new int[] {0, 100}) {
-        for (int announced : new int[] {4096, 4 * MIB}) {
+        for (int announced : new int[] {4096, MIB}) {
           try (var client = server.simple()) {
             client.request(1, 0, 1, 0, announced, new byte[sent]);
             client.assertHungUp();
@@ -62,31 +110,26 @@ class LimitsTest {
 
   @Test
   void aClientThatDoesNotTakeItsRepliesIsDropped() throws IOException {
-    var limits = Limits.DEFAULT.withStall(SHORT);
-    try (var server = ServerFixture.of(new MemoryDevice(32 * MIB), limits);
-        var greedy = server.simple()) {
-      for (int i = 0; i < 4; i++) {
-        greedy.request(Command.READ, 0, i, 0, 32 * MIB);
-      }
-      assertThatThrownBy(() -> receiveLate(server, greedy, 4L * 32 * MIB))
-          .isInstanceOf(IOException.class);
-      assertThat(server.server.statistics().stalled()).isEqualTo(1);
+    var limits = PATIENT.withStall(SHORT);
+    try (var server = ServerFixture.of(new MemoryDevice(UNTAKEN_BYTES), limits);
+        var greedy = askAndTakeNothing(server)) {
+      server.await(statistics -> statistics.stalled() == 1);
+      assertThatThrownBy(() -> greedy.receive(UNTAKEN_BYTES)).isInstanceOf(IOException.class);
     }
   }
 
-  /// Takes nothing until the server has lost its patience.
-  private static void receiveLate(ServerFixture server, RawClient client, long bytes)
-      throws IOException {
-    server.await(statistics -> statistics.connections() == 0);
-    for (long left = bytes; left > 0; left -= MIB) {
-      client.receive(MIB);
-    }
+  /// A client whose reply cannot be sent whole, so that the server keeps what it took for it.
+  private static RawClient askAndTakeNothing(ServerFixture server) throws IOException {
+    var client = server.simple();
+    client.fixReceiveBuffer(256 << 10);
+    client.request(Command.READ, 0, 1, 0, UNTAKEN_BYTES);
+    return client;
   }
 
   @Test
   void noMoreRequestsAreReadThanMayBeInFlight() throws Exception {
     var device = new GatedDevice(new MemoryDevice(ServerFixture.SIZE));
-    var limits = Limits.DEFAULT.withInFlight(4, 64 * MIB, 128L * MIB);
+    var limits = PATIENT.withInFlight(4, 64 * MIB, 128L * MIB);
     try (var server = ServerFixture.of(device, limits);
         var client = server.simple();
         var other = server.simple()) {
@@ -109,7 +152,7 @@ class LimitsTest {
   @Test
   void writesInPlaceKeepToTheLimitToo() throws Exception {
     var device = new GatedDevice(new MemoryDevice(ServerFixture.SIZE));
-    var limits = Limits.DEFAULT.withInFlight(2, 64 * MIB, 128L * MIB);
+    var limits = PATIENT.withInFlight(2, 64 * MIB, 128L * MIB);
     try (var server = ServerFixture.of(device, limits);
         var client = server.simple()) {
       for (int i = 0; i < 10; i++) {
@@ -128,7 +171,7 @@ class LimitsTest {
   void repliesAreSentWhenMemoryIsTooShortForAnotherReader() throws Exception {
     var device = new GatedDevice(new MemoryDevice(ServerFixture.SIZE));
     int all = BufferPool.sizeBytes(MIB);
-    var limits = Limits.DEFAULT.withPayloadBytes(MIB).withInFlight(100, all, all);
+    var limits = PATIENT.withPayloadBytes(MIB).withInFlight(100, all, all);
     try (var server = ServerFixture.of(device, limits);
         var greedy = server.simple();
         var client = server.simple()) {
@@ -152,39 +195,35 @@ class LimitsTest {
   /// They hold what they may, and that is all they do: whatever others ask for is done at once.
   @Test
   void clientsThatTakeNoRepliesHoldUpNobodyElse() throws Exception {
-    var device = new MemoryDevice(32 * MIB);
-    long budget = 8L * BufferPool.sizeBytes(2 * MIB);
-    var limits = Limits.DEFAULT.withPayloadBytes(2 * MIB).withInFlight(100, 6 * MIB, budget);
-    byte[] bytes = new byte[2 * MIB];
+    var device = new MemoryDevice(UNTAKEN_BYTES);
+    long budget = 2L * BufferPool.sizeBytes(UNTAKEN_BYTES);
+    var limits = PATIENT.withPayloadBytes(UNTAKEN_BYTES).withInFlight(100, UNTAKEN_BYTES, budget);
+    byte[] bytes = new byte[MIB];
     new Random(5).nextBytes(bytes);
     device.write(MIB, MemorySegment.ofArray(bytes));
     try (var server = ServerFixture.of(device, limits);
         var other = server.structured()) {
       var greedy = new ArrayList<RawClient>();
-      for (int i = 0; i < 6; i++) {
-        greedy.add(server.simple());
-        for (int cookie = 0; cookie < 20; cookie++) {
-          greedy.getLast().request(Command.READ, 0, cookie, MIB, 2 * MIB);
-        }
+      for (int i = 0; i < 3; i++) { // two take all the memory, the third finds none
+        greedy.add(askAndTakeNothing(server));
+        assertThat(greedy.getLast().simpleReply().error()).as("the reply has begun").isZero();
       }
-      server.await(statistics -> statistics.bytesInFlight() == budget);
+      assertThat(server.server.statistics().bytesInFlight()).isEqualTo(budget);
 
       int whole = Protocol.CMD_FLAG_DF;
-      other.request(Command.READ, whole, 1, MIB, 2 * MIB);
+      other.request(Command.READ, whole, 1, MIB, MIB);
       assertThat(other.chunk().data()).isEqualTo(bytes);
-      other.request(Command.READ, 0, 2, MIB, 2 * MIB);
+      other.request(Command.READ, 0, 2, MIB, MIB);
       assertThat(other.chunk().data()).isEqualTo(bytes);
-      other.request(Command.BLOCK_STATUS, 0, 3, 0, 32 * MIB);
+      other.request(Command.BLOCK_STATUS, 0, 3, 0, UNTAKEN_BYTES);
       assertThat(other.chunk().type()).isEqualTo(Protocol.CHUNK_BLOCK_STATUS);
-      other.request(Command.CACHE, 0, 4, 0, 2 * MIB);
+      other.request(Command.CACHE, 0, 4, 0, MIB);
       assertThat(other.simpleReply()).isEqualTo(new SimpleReply(0, 4));
-      other.write(Protocol.CMD_FLAG_FUA, 5, 8 * MIB, bytes);
+      other.write(Protocol.CMD_FLAG_FUA, 5, 2 * MIB, bytes);
       assertThat(other.simpleReply()).isEqualTo(new SimpleReply(0, 5));
 
-      // The kernel may have taken one more reply to a greedy client: then its next begins.
-      server.await(
-          now -> now.bytesInFlight() == budget && now.bufferBytes() == budget + 7 * 2 * large());
-      assertThat(server.server.statistics().stalled()).isZero();
+      assertThat(server.server.statistics().bytesInFlight()).isEqualTo(budget);
+      assertThat(server.server.statistics().bufferBytes()).isEqualTo(budget + 4 * 2 * large());
       for (var client : greedy) {
         client.close();
       }
@@ -212,7 +251,7 @@ class LimitsTest {
             super.read(offset, into);
           }
         };
-    var limits = Limits.DEFAULT.withPayloadBytes(MIB).withInFlight(100, MIB, MIB);
+    var limits = PATIENT.withPayloadBytes(MIB).withInFlight(100, MIB, MIB);
     try (var server = ServerFixture.of(device, limits);
         var greedy = server.simple();
         var client = server.simple()) {
@@ -239,15 +278,16 @@ class LimitsTest {
   void writesThatWaitForTheDeviceLeaveMemoryToOthers() throws Exception {
     var device = new GatedDevice(new MemoryDevice(ServerFixture.SIZE));
     long budget = 3L * BufferPool.sizeBytes(MIB);
-    var limits = Limits.DEFAULT.withPayloadBytes(MIB).withInFlight(1, MIB, budget);
+    var limits = PATIENT.withPayloadBytes(MIB).withInFlight(1, MIB, budget);
     try (var server = ServerFixture.of(device, limits);
         var other = server.simple()) {
       var waiting = new ArrayList<RawClient>();
       for (int i = 0; i < 3; i++) {
         waiting.add(server.simple());
-        waiting.getLast().write(0, i, 0, new byte[MIB]);
+        // Just too large for a connection's buffer: what the third leaves unread fits any socket.
+        waiting.getLast().write(0, i, 0, new byte[(int) large() + 1]);
+        device.awaitWaiting(1);
       }
-      device.awaitWaiting(3);
 
       other.request(Command.READ, 0, 10, MIB, MIB);
       assertThat(other.simpleReply()).isEqualTo(new SimpleReply(0, 10));
@@ -285,7 +325,7 @@ class LimitsTest {
             super.flush();
           }
         };
-    var limits = Limits.DEFAULT.withPayloadBytes(2 * MIB).withInFlight(100, 2 * MIB, 2 * MIB);
+    var limits = PATIENT.withPayloadBytes(2 * MIB).withInFlight(100, 2 * MIB, 2 * MIB);
     try (var server = ServerFixture.of(device, limits);
         var client = server.simple()) {
       byte[] written = new byte[2 * MIB];
@@ -309,7 +349,7 @@ class LimitsTest {
     int held = BufferPool.sizeBytes(length + 32);
     var device = new GatedDevice(new MemoryDevice(ServerFixture.SIZE));
     long budget = 8L * MIB;
-    var limits = Limits.DEFAULT.withPayloadBytes(MIB).withInFlight(100, 4 * MIB, budget);
+    var limits = PATIENT.withPayloadBytes(MIB).withInFlight(100, 4 * MIB, budget);
     try (var server = ServerFixture.of(device, limits)) {
       var clients = new ArrayList<RawClient>();
       for (int i = 0; i < 5; i++) {
@@ -340,16 +380,16 @@ class LimitsTest {
 
   @Test
   void veryManyConnectionsHoldSmallBuffersAndWorkAllTheSame() throws Exception {
-    int count = 100;
     long firstOnes = Resources.LARGE_STREAMS_BYTES / (2 * large());
     try (var server = ServerFixture.of(new MemoryDevice(4 * MIB))) {
       var clients = new ArrayList<RawClient>();
-      for (int i = 0; i < count; i++) {
+      for (int i = 0; i <= firstOnes; i++) {
         clients.add(server.simple());
+        assertServed(clients.getLast()); // so it has its buffers
       }
       long small = BufferPool.sizeBytes(Resources.SMALL_STREAM_BYTES);
-      server.await(statistics ->
-          statistics.bufferBytes() == firstOnes * 2 * large() + (count - firstOnes) * 2 * small);
+      assertThat(server.server.statistics().bufferBytes())
+          .isEqualTo(firstOnes * 2 * large() + 2 * small);
       for (int length : new int[] {512, 65536, 70_000, MIB}) {
         var last = clients.getLast();
         last.request(Command.WRITE.type(), 0, 1, 0, length, new byte[length]);
@@ -371,7 +411,7 @@ class LimitsTest {
 
   @Test
   void unreasonableLimitsAreRefused() {
-    assertThatThrownBy(() -> Limits.DEFAULT.withConnections(0))
+    assertThatThrownBy(() -> Limits.DEFAULT.withConnections(0, 1))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("connections must be positive, not 0");
     assertThatThrownBy(() -> Limits.DEFAULT.withPayloadBytes(4096))

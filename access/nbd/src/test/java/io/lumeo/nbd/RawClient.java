@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketAddress;
+import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
@@ -193,6 +194,11 @@ final class RawClient implements AutoCloseable {
     } catch (IOException e) {
       assertThat(e).hasMessageContaining("reset");
     }
+  }
+
+  /// Keeps the kernel from growing the buffer in which it takes replies for this client.
+  void fixReceiveBuffer(int sizeBytes) throws IOException {
+    channel.setOption(StandardSocketOptions.SO_RCVBUF, sizeBytes);
   }
 
   /// Tells the server that nothing more will be sent.

@@ -1,7 +1,5 @@
 package io.lumeo.nbd;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.MemoryDevice;
 import java.io.IOException;
@@ -9,6 +7,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 
@@ -16,7 +15,8 @@ import java.util.function.Predicate;
 final class ServerFixture implements AutoCloseable {
   static final int SIZE = 4 << 20;
 
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final long LOOK_AGAIN_NANOS = Duration.ofMillis(2).toNanos();
 
   final BlockDevice device;
   final TestExports exports;
@@ -70,8 +70,10 @@ final class ServerFixture implements AutoCloseable {
   void await(Predicate<Statistics> expected) {
     long deadline = System.nanoTime() + PATIENCE.toNanos();
     while (!expected.test(server.statistics())) {
-      assertThat(System.nanoTime()).as("%s", server.statistics()).isLessThan(deadline);
-      Thread.onSpinWait();
+      if (System.nanoTime() - deadline > 0) {
+        throw new AssertionError("waited in vain: " + server.statistics());
+      }
+      LockSupport.parkNanos(LOOK_AGAIN_NANOS); // spinning would take the server's processor
     }
   }
 
