@@ -48,6 +48,13 @@ final class PoolSettings {
   private @Nullable Long noSpaceTimeoutSeconds;
 
   @Option(
+      names = "--commit-period",
+      paramLabel = "SECONDS",
+      description =
+          "How long changes that nobody flushes stay uncommitted, 1 to 300 (new pools: 1).")
+  private @Nullable Long commitPeriodSeconds;
+
+  @Option(
       names = "--auto-extend-step",
       paramLabel = "SIZE",
       converter = Size.Converter.class,
@@ -86,7 +93,8 @@ final class PoolSettings {
         errorIfNoSpace,
         noSpaceTimeoutSeconds,
         bytes(autoExtendStep),
-        bytes(autoExtendMaximum));
+        bytes(autoExtendMaximum),
+        commitPeriodSeconds);
   }
 
   /// What they change, in the words of the options: `low-water 1 MiB, discard ignore`.
@@ -101,6 +109,7 @@ final class PoolSettings {
         words,
         "no-space-timeout",
         noSpaceTimeoutSeconds == null ? null : noSpaceTimeoutSeconds + " s");
+    say(words, "commit-period", commitPeriodSeconds == null ? null : commitPeriodSeconds + " s");
     say(words, "auto-extend-step", autoExtendStep);
     say(words, "auto-extend-max", autoExtendMaximum);
     say(words, "read-only", readOnly);

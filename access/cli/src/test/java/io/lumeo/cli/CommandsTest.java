@@ -190,6 +190,8 @@ class CommandsTest {
         "false",
         "--no-space-timeout",
         "5",
+        "--commit-period",
+        "30",
         "--auto-extend-step",
         "1M",
         "--auto-extend-max",
@@ -202,6 +204,7 @@ class CommandsTest {
         .containsEntry("errorIfNoSpace", true)
         .containsEntry("zeroNewBlocks", false)
         .containsEntry("noSpaceTimeoutSeconds", 5L)
+        .containsEntry("commitPeriodSeconds", 30L)
         .containsEntry("autoExtendStepBytes", 1L << 20);
     assertThat(ok("pool", "dump").out())
         .startsWith("<superblock uuid=\"\" time=\"0\" transaction=\"0\" version=\"2\"")

@@ -47,6 +47,7 @@ final class PoolResources implements ResourceGroup {
     "readOnly",
     "errorIfNoSpace",
     "noSpaceTimeoutSeconds",
+    "commitPeriodSeconds",
     "autoExtendStepBytes",
     "autoExtendMaximumBytes"
   };

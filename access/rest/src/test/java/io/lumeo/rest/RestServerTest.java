@@ -237,7 +237,7 @@ class RestServerTest {
                 true,
                 5L,
                 1L << 20,
-                4 * GIB));
+                4 * GIB, 30L));
 
     assertThat(changed.dataSizeBytes()).isEqualTo(2 * GIB);
     assertThat(changed.lowWaterBytes()).isEqualTo(1L << 20);
@@ -245,6 +245,7 @@ class RestServerTest {
     assertThat(changed.zeroNewBlocks()).isFalse();
     assertThat(changed.readOnly()).as("read-only from the next opening on").isFalse();
     assertThat(changed.errorIfNoSpace()).isTrue();
+    assertThat(changed.commitPeriodSeconds()).isEqualTo(30);
     assertThat(changed.noSpaceTimeoutSeconds()).isEqualTo(5);
     assertThat(changed.autoExtendMaximumBytes()).isEqualTo(4 * GIB);
     assertThat(remote.pool()).isEqualTo(changed);
@@ -256,7 +257,7 @@ class RestServerTest {
   }
 
   private static PoolChange growingTo(long maximumBytes) {
-    return new PoolChange(null, null, null, null, null, null, null, null, null, maximumBytes);
+    return new PoolChange(null, null, null, null, null, null, null, null, null, maximumBytes, null);
   }
 
   @Test

@@ -668,6 +668,7 @@ final class Catalogue implements Closeable {
     fields.put("read-only", Boolean.toString(options.readOnly()));
     fields.put("error-if-no-space", Boolean.toString(options.errorIfNoSpace()));
     fields.put("no-space-timeout", options.noSpaceTimeout().toString());
+    fields.put("commit-period", options.commitPeriod().toString());
     fields.put("metadata-cache", Long.toString(options.metadataCacheBytes()));
     var extension = options.autoExtension();
     if (extension != null) {
@@ -679,6 +680,7 @@ final class Catalogue implements Closeable {
 
   private static PoolOptions options(Map<String, String> fields) {
     var step = fields.get("extend-step");
+    var period = fields.get("commit-period"); // older catalogues have none
     return new PoolOptions(
         Long.parseLong(required(fields, "low-water-blocks")),
         Boolean.parseBoolean(required(fields, "zero")),
@@ -690,7 +692,8 @@ final class Catalogue implements Closeable {
             ? null
             : new AutoExtension(
                 Long.parseLong(step), Long.parseLong(required(fields, "extend-maximum"))),
-        Long.parseLong(required(fields, "metadata-cache")));
+        Long.parseLong(required(fields, "metadata-cache")),
+        period == null ? PoolOptions.DEFAULT.commitPeriod() : Duration.parse(period));
   }
 
   private static void putIfPresent(Map<String, String> fields, String key, @Nullable Object value) {

@@ -3,6 +3,8 @@ package io.lumeo.thin;
 import io.lumeo.persistentdata.FreedBlocks;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /// Makes the transactions of a pool durable, one after the other.
@@ -11,13 +13,13 @@ import org.jspecify.annotations.Nullable;
 /// transaction is sealed in memory and the next begins; without it the data device is flushed, the
 /// sealed blocks, then the superblock are written; under it again the blocks the transaction freed
 /// become free to use. A mapping enters a transaction only after its data was written, so the flush
-/// of the data covers every mapping of the sealed transaction. All who wait for a flush share one
-/// commit.
+/// of the data covers every mapping of the sealed transaction.
+///
+/// **Group commit.** The first to want the next commit leads it, and is the only one who waits for
+/// the commit lock. All who come before it begins wait for its end instead. Queued on the lock,
+/// they would be overtaken, and would sit through later commits although their writes are durable.
 final class Commits {
   private static final System.Logger LOG = System.getLogger(Pool.class.getName());
-
-  /// How long a change may stay uncommitted when nobody flushes, as in the kernel.
-  private static final Duration PERIOD = Duration.ofSeconds(1);
 
   /// Dirty metadata blocks beyond which a commit is started early, to bound memory: 32 MiB.
   private static final int MAX_DIRTY_BLOCKS = 8192;
@@ -29,7 +31,11 @@ final class Commits {
   private final PoolState pool;
   private final SpaceQueue space;
   private final PoolClock clock;
-  private volatile long started;
+
+  /// The commit that has a leader and has not begun. It ends with whether it succeeded.
+  private final AtomicReference<@Nullable CompletableFuture<Boolean>> next =
+      new AtomicReference<>();
+
   private volatile boolean dataDirty;
 
   // Under the metadata lock.
@@ -51,14 +57,21 @@ final class Commits {
 
   // By the clock; under the metadata lock
 
-  /// Something has changed: there is to be a commit within the second.
+  /// Something has changed: there is to be a commit within the commit period.
   void schedule() {
     if (!scheduled) {
       scheduled = true;
-      clock.schedule(PERIOD, this::commitByClock);
+      clock.schedule(pool.options().commitPeriod(), this::commitByClock);
     }
     if (pool.metadata().dirtyBlockCount() > MAX_DIRTY_BLOCKS) {
       scheduleEarly();
+    }
+  }
+
+  /// The commit period is another: what is uncommitted waits no longer than the new one.
+  void periodChanged() {
+    if (scheduled) {
+      clock.schedule(pool.options().commitPeriod(), this::commitByClock);
     }
   }
 
@@ -113,17 +126,32 @@ final class Commits {
 
   /// As [#commit], for those who hold stripes, under which no listener may be called.
   void makeDurable() throws IOException {
-    long before = started;
+    var own = new CompletableFuture<Boolean>();
+    while (true) {
+      var joined = next.compareAndExchange(null, own);
+      if (joined == null) {
+        lead(own);
+        return;
+      }
+      if (joined.join()) {
+        return;
+      }
+      pool.requireCommitted(); // if nothing was lost, the next try succeeds or says why not
+    }
+  }
+
+  private void lead(CompletableFuture<Boolean> group) throws IOException {
     Freed freed = null;
+    boolean durable = false;
     pool.commitLock.lock();
     try {
-      if (started == before) {
-        started = before + 1;
-        freed = commitLocked();
-      }
+      next.set(null); // what is written from here on may miss this commit
+      freed = commitLocked();
       pool.requireCommitted();
+      durable = true;
     } finally {
       pool.commitLock.unlock();
+      group.complete(durable);
       if (freed != null) {
         giveBack(freed);
       }

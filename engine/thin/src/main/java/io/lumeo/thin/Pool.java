@@ -696,7 +696,11 @@ public final class Pool implements Closeable {
   public void setOptions(PoolOptions wanted) {
     state.lock();
     try {
+      var period = state.options().commitPeriod();
       state.setOptions(wanted);
+      if (!wanted.commitPeriod().equals(period)) {
+        commits.periodChanged();
+      }
       space.checkLowWater();
       state.noteChange();
     } finally {

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// @param noSpaceTimeout how long a write waits for space before it fails; zero waits for ever
 /// @param autoExtension how the data file grows by itself, or null when it does not
 /// @param metadataCacheBytes bound of the cache of clean metadata blocks
+/// @param commitPeriod how long a change of the metadata may stay uncommitted when nobody flushes;
+///   1 to 300 seconds
 public record PoolOptions(
     long lowWaterBlocks,
     boolean zeroNewBlocks,
@@ -24,19 +26,35 @@ public record PoolOptions(
     boolean errorIfNoSpace,
     Duration noSpaceTimeout,
     @Nullable AutoExtension autoExtension,
-    long metadataCacheBytes) {
+    long metadataCacheBytes,
+    Duration commitPeriod) {
+  private static final long LONGEST_COMMIT_PERIOD_SECONDS = 300;
 
   /// The kernel's defaults: zeroing on, discards passed down, queue for 60 seconds when space is
-  /// out.
+  /// out, commit every second.
   public static final PoolOptions DEFAULT =
       new PoolOptions(
-          0, true, DiscardMode.PASSDOWN, false, false, Duration.ofSeconds(60), null, 64L << 20);
+          0,
+          true,
+          DiscardMode.PASSDOWN,
+          false,
+          false,
+          Duration.ofSeconds(60),
+          null,
+          64L << 20,
+          Duration.ofSeconds(1));
 
   public PoolOptions {
     if (lowWaterBlocks < 0 || metadataCacheBytes < 0 || noSpaceTimeout.isNegative()) {
       throw new IllegalArgumentException(
           "negative pool option: low water %d, cache %d, timeout %s"
               .formatted(lowWaterBlocks, metadataCacheBytes, noSpaceTimeout));
+    }
+    long seconds = commitPeriod.toSeconds();
+    if (seconds < 1 || seconds > LONGEST_COMMIT_PERIOD_SECONDS) {
+      throw new IllegalArgumentException(
+          "a commit period of %d s is not possible; give 1 to %d"
+              .formatted(seconds, LONGEST_COMMIT_PERIOD_SECONDS));
     }
   }
 
@@ -49,7 +67,8 @@ public record PoolOptions(
         errorIfNoSpace,
         noSpaceTimeout,
         autoExtension,
-        metadataCacheBytes);
+        metadataCacheBytes,
+        commitPeriod);
   }
 
   public PoolOptions withZeroNewBlocks(boolean zero) {
@@ -61,7 +80,8 @@ public record PoolOptions(
         errorIfNoSpace,
         noSpaceTimeout,
         autoExtension,
-        metadataCacheBytes);
+        metadataCacheBytes,
+        commitPeriod);
   }
 
   public PoolOptions withDiscard(DiscardMode mode) {
@@ -73,7 +93,8 @@ public record PoolOptions(
         errorIfNoSpace,
         noSpaceTimeout,
         autoExtension,
-        metadataCacheBytes);
+        metadataCacheBytes,
+        commitPeriod);
   }
 
   public PoolOptions withReadOnly(boolean only) {
@@ -85,7 +106,8 @@ public record PoolOptions(
         errorIfNoSpace,
         noSpaceTimeout,
         autoExtension,
-        metadataCacheBytes);
+        metadataCacheBytes,
+        commitPeriod);
   }
 
   public PoolOptions withErrorIfNoSpace(boolean error) {
@@ -97,7 +119,8 @@ public record PoolOptions(
         error,
         noSpaceTimeout,
         autoExtension,
-        metadataCacheBytes);
+        metadataCacheBytes,
+        commitPeriod);
   }
 
   public PoolOptions withNoSpaceTimeout(Duration timeout) {
@@ -109,7 +132,8 @@ public record PoolOptions(
         errorIfNoSpace,
         timeout,
         autoExtension,
-        metadataCacheBytes);
+        metadataCacheBytes,
+        commitPeriod);
   }
 
   public PoolOptions withAutoExtension(@Nullable AutoExtension extension) {
@@ -121,7 +145,21 @@ public record PoolOptions(
         errorIfNoSpace,
         noSpaceTimeout,
         extension,
-        metadataCacheBytes);
+        metadataCacheBytes,
+        commitPeriod);
+  }
+
+  public PoolOptions withCommitPeriod(Duration period) {
+    return new PoolOptions(
+        lowWaterBlocks,
+        zeroNewBlocks,
+        discard,
+        readOnly,
+        errorIfNoSpace,
+        noSpaceTimeout,
+        autoExtension,
+        metadataCacheBytes,
+        period);
   }
 
   public PoolOptions withMetadataCacheBytes(long bytes) {
@@ -133,6 +171,7 @@ public record PoolOptions(
         errorIfNoSpace,
         noSpaceTimeout,
         autoExtension,
-        bytes);
+        bytes,
+        commitPeriod);
   }
 }

@@ -72,6 +72,27 @@ class CatalogueTest {
   }
 
   @Test
+  void optionsFromBeforeThereWasACommitPeriodHaveTheDefault() throws IOException {
+    try (var catalogue = open()) {
+      catalogue.setOptions(
+          PoolOptions.DEFAULT
+              .withLowWaterBlocks(7)
+              .withCommitPeriod(java.time.Duration.ofSeconds(9)));
+    }
+    var older = new StringBuilder();
+    for (var line : Files.readAllLines(file)) {
+      older.append(
+          line.contains("commit-period")
+              ? line(line.substring(9).replaceFirst(" commit-period=\\S+", ""))
+              : line + "\n");
+    }
+    Files.writeString(file, older);
+    try (var catalogue = open()) {
+      assertThat(catalogue.options()).isEqualTo(PoolOptions.DEFAULT.withLowWaterBlocks(7));
+    }
+  }
+
+  @Test
   void everyFieldSurvives() throws IOException {
     var options =
         new PoolOptions(
@@ -82,7 +103,8 @@ class CatalogueTest {
             true,
             java.time.Duration.ofMillis(1500),
             new AutoExtension(1, 2),
-            3);
+            3,
+            java.time.Duration.ofSeconds(30));
     try (var catalogue = open()) {
       for (int id = 0; id < 40; id++) {
         catalogue.put(List.of(entry(id, "v" + id)));

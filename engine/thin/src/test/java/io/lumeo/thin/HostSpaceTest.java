@@ -17,9 +17,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// What is told as data can be written although the file system under the pool is full: a block of
-/// which only 512 bytes were ever written has the space of all of it. The file system is a tmpfs,
-/// which only root can mount.
+/// What a volume has alone can be written although the file system under the pool is full: a block
+/// of which only 512 bytes were ever written has the space of all of it. The file system is a
+/// tmpfs, which only root can mount.
 class HostSpaceTest {
   private static final int SECTOR = 512;
   private static final long MIB = 1 << 20;

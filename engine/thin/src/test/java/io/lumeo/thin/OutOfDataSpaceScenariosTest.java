@@ -410,7 +410,7 @@ class OutOfDataSpaceScenariosTest {
   }
 
   @Test
-  void aRangeReportedAsDataNeverFailsForLackOfSpace() throws IOException {
+  void anExclusiveRangeNeverFailsForLackOfSpace() throws IOException {
     var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
     try (var scenario = new ScenarioPool(16, options)) {
       var origin = scenario.create(0, 16);

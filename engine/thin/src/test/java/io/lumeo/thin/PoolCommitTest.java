@@ -15,6 +15,10 @@ import java.lang.foreign.Arena;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
 /// What goes on beside what: commits, provisioning, overwrites, reads, closing.
@@ -118,6 +122,73 @@ class PoolCommitTest {
     }
   }
 
+  /// Whoever is answered first writes and flushes again at once, and that commit does not end.
+  @Test
+  void whoseWritesAreDurableWaitsForNoLaterCommit() throws Exception {
+    try (var scenario = new ScenarioPool(64)) {
+      var device = scenario.create(0, 64);
+      device.write(0, bytes(1, BLOCK));
+      var first = new Gate(Operation.FLUSH);
+      var third = new Gate(Operation.FLUSH);
+      scenario.data.inject(flushesMeet(first, Fault.NONE, third));
+      var writers = new ArrayList<>(List.of(Background.run(device::flush)));
+      first.awaitArrival();
+      device.write(0, bytes(2, 512));
+      var answered = new CountDownLatch(16);
+      for (int i = 0; i < 16; i++) {
+        writers.add(
+            Background.run(() -> {
+              try {
+                device.flush();
+              } finally {
+                answered.countDown();
+              }
+              scenario.pool().dataWritten();
+              device.flush();
+            }));
+        awaitBlocked(writers.getLast());
+      }
+      first.open();
+      answered.await(); // or the third gate loses patience, which fails its writer
+      third.open();
+      for (var writer : writers) {
+        writer.join();
+      }
+    }
+  }
+
+  @Test
+  void aCommitThatFailsFailsAllWhoShareIt() throws IOException {
+    var scenario = new ScenarioPool(64);
+    var device = scenario.create(0, 64);
+    device.write(0, bytes(1, BLOCK));
+    var gate = new Gate(Operation.FLUSH);
+    scenario.data.inject(flushesMeet(gate, Fault.atNth(Operation.FLUSH, 1)));
+    var first = Background.run(device::flush);
+    gate.awaitArrival();
+    device.write(BLOCK, bytes(2, BLOCK));
+    var group = new ArrayList<Background>();
+    for (int i = 0; i < 3; i++) {
+      group.add(Background.run(device::flush));
+      awaitBlocked(group.getLast());
+    }
+    gate.open();
+    first.join();
+    for (var member : group) {
+      assertThatThrownBy(member::join).isInstanceOf(IOException.class);
+    }
+  }
+
+  /// The first flush meets the first of these, the second the second, and so on.
+  private static Fault flushesMeet(Fault... faults) {
+    var left = new ConcurrentLinkedQueue<>(List.of(faults));
+    return (operation, offset, length) -> {
+      if (operation == Operation.FLUSH && !left.isEmpty()) {
+        left.remove().before(operation, offset, length);
+      }
+    };
+  }
+
   /// Whoever closes a pool closes its devices next. Its own commit is over and the blocks that it
   /// freed are being punched, when another begins.
   @Test
@@ -157,7 +228,7 @@ class PoolCommitTest {
 
   private static void awaitBlocked(Background background) {
     while (background.thread().getState() != Thread.State.WAITING) {
-      Thread.onSpinWait();
+      LockSupport.parkNanos(100_000);
     }
   }
 
@@ -255,6 +326,28 @@ class PoolCommitTest {
       scenario.clock.advance(Duration.ofMinutes(1));
       device.flush();
       assertThat(traffic.operations(Operation.FLUSH)).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void theCommitPeriodIsAnOptionAndAShorterOneHoldsAtOnce() throws IOException {
+    var options = PoolOptions.DEFAULT.withCommitPeriod(Duration.ofSeconds(30));
+    try (var scenario = new ScenarioPool(64, options)) {
+      var device = scenario.create(0, 64);
+      device.write(0, bytes(1, BLOCK));
+      scenario.clock.advance(Duration.ofSeconds(29));
+      assertThat(dirtyBlocks(scenario)).isPositive();
+      scenario.clock.advance(Duration.ofSeconds(1));
+      assertThat(dirtyBlocks(scenario)).isZero();
+
+      device.write(BLOCK, bytes(1, BLOCK));
+      scenario.pool().setOptions(options.withCommitPeriod(Duration.ofSeconds(2)));
+      scenario.clock.advance(Duration.ofSeconds(2));
+      assertThat(dirtyBlocks(scenario)).isZero();
+    }
+    for (int seconds : new int[] {0, 301}) {
+      assertThatThrownBy(() -> options.withCommitPeriod(Duration.ofSeconds(seconds)))
+          .hasMessageContaining("give 1 to 300");
     }
   }
 

@@ -99,6 +99,7 @@ public final class LocalVolumes implements VolumeService {
         options.readOnly(),
         options.errorIfNoSpace(),
         options.noSpaceTimeout().toSeconds(),
+        options.commitPeriod().toSeconds(),
         extension == null ? null : extension.stepBytes(),
         extension == null ? null : extension.maximumBytes(),
         capacity.volumeCount(),

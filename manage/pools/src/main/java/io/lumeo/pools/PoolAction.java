@@ -414,7 +414,17 @@ sealed interface PoolAction {
     public String run(VolumeService pool, Progress progress) throws IOException {
       pool.changePool(
           new PoolChange(
-              null, null, lowWaterBytes, discard, null, null, null, null, stepBytes, maximumBytes));
+              null,
+              null,
+              lowWaterBytes,
+              discard,
+              null,
+              null,
+              null,
+              null,
+              stepBytes,
+              maximumBytes,
+              null));
       return "";
     }
   }
@@ -439,7 +449,7 @@ sealed interface PoolAction {
     @Override
     public String run(VolumeService pool, Progress progress) throws IOException {
       pool.changePool(
-          new PoolChange(null, null, null, null, null, null, enabled, null, null, null));
+          new PoolChange(null, null, null, null, null, null, enabled, null, null, null, null));
       return "";
     }
   }

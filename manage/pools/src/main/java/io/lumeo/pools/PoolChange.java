@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// @param readOnly whether the pool is never to be written, from the next opening on
 /// @param autoExtendStepBytes by how much the data file grows by itself; 0 turns it off
 /// @param autoExtendMaximumBytes how far it grows by itself
+/// @param commitPeriodSeconds how long a change may stay uncommitted when nobody flushes; 1 to 300
 public record PoolChange(
     @Nullable Long dataSizeBytes,
     @Nullable Long metadataSizeBytes,
@@ -26,13 +27,14 @@ public record PoolChange(
     @Nullable Boolean errorIfNoSpace,
     @Nullable Long noSpaceTimeoutSeconds,
     @Nullable Long autoExtendStepBytes,
-    @Nullable Long autoExtendMaximumBytes) {
+    @Nullable Long autoExtendMaximumBytes,
+    @Nullable Long commitPeriodSeconds) {
 
   /// Only a new size for data or metadata.
   public static PoolChange extension(
       @Nullable Long dataSizeBytes, @Nullable Long metadataSizeBytes) {
     return new PoolChange(
-        dataSizeBytes, metadataSizeBytes, null, null, null, null, null, null, null, null);
+        dataSizeBytes, metadataSizeBytes, null, null, null, null, null, null, null, null, null);
   }
 
   /// Whether it changes nothing.
@@ -53,6 +55,7 @@ public record PoolChange(
         || differs(readOnly, now.readOnly())
         || differs(errorIfNoSpace, now.errorIfNoSpace())
         || differs(noSpaceTimeoutSeconds, now.noSpaceTimeoutSeconds())
+        || differs(commitPeriodSeconds, now.commitPeriodSeconds())
         || differs(autoExtendStepBytes, step == null ? 0L : step)
         || differs(autoExtendMaximumBytes, now.autoExtendMaximumBytes());
   }
@@ -68,6 +71,7 @@ public record PoolChange(
         || readOnly != null
         || errorIfNoSpace != null
         || noSpaceTimeoutSeconds != null
+        || commitPeriodSeconds != null
         || autoExtendStepBytes != null
         || autoExtendMaximumBytes != null;
   }
@@ -96,6 +100,9 @@ public record PoolChange(
       }
       if (noSpaceTimeoutSeconds != null) {
         options = options.withNoSpaceTimeout(Duration.ofSeconds(noSpaceTimeoutSeconds));
+      }
+      if (commitPeriodSeconds != null) {
+        options = options.withCommitPeriod(Duration.ofSeconds(commitPeriodSeconds));
       }
       if (autoExtendStepBytes != null || autoExtendMaximumBytes != null) {
         options = options.withAutoExtension(autoExtension(options.autoExtension()));

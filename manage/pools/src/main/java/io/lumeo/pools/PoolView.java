@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// @param zeroNewBlocks whether a partly written new block is zeroed first
 /// @param errorIfNoSpace whether writes that need space fail at once when there is none
 /// @param noSpaceTimeoutSeconds how long they wait otherwise; 0 is for ever
+/// @param commitPeriodSeconds how long a change may stay uncommitted when nobody flushes
 /// @param autoExtendStepBytes by how much the data file grows by itself, or null when it does not
 /// @param autoExtendMaximumBytes how far it grows by itself, or null
 /// @param virtualSizeBytes the sum of the sizes of all volumes and snapshots
@@ -50,6 +51,7 @@ public record PoolView(
     boolean readOnly,
     boolean errorIfNoSpace,
     long noSpaceTimeoutSeconds,
+    long commitPeriodSeconds,
     @Nullable Long autoExtendStepBytes,
     @Nullable Long autoExtendMaximumBytes,
     int volumeCount,

@@ -226,7 +226,8 @@ class CopiesBetweenPoolsTest {
   @Test
   void aPoolThatDoesNotZeroNewBlocksTakesNoCopies() throws Exception {
     try (var pool = there.connect()) {
-      pool.changePool(new PoolChange(null, null, null, null, false, null, null, null, null, null));
+      pool.changePool(
+          new PoolChange(null, null, null, null, false, null, null, null, null, null, null));
     }
     here.write(0, 1, new Random(1));
     var snapshot = here.snapshot("s");

@@ -47,7 +47,7 @@ class LocalVolumesTest {
   }
 
   private static PoolChange extension(@Nullable Long step, @Nullable Long maximum) {
-    return new PoolChange(null, null, null, null, null, null, null, null, step, maximum);
+    return new PoolChange(null, null, null, null, null, null, null, null, step, maximum, null);
   }
 
   @Test
@@ -108,7 +108,7 @@ class LocalVolumesTest {
   @Test
   void aPoolDoesNotGrowForOptionsThatAreRefused() throws IOException {
     var beyond =
-        new PoolChange(32 * MIB, 4 * MIB, 64 * MIB, null, null, null, null, null, null, null);
+        new PoolChange(32 * MIB, 4 * MIB, 64 * MIB, null, null, null, null, null, null, null, null);
     assertThatThrownBy(() -> pool.changePool(beyond))
         .isInstanceOf(StorageException.InvalidArgument.class);
     assertThat(pool.pool().dataSizeBytes()).isEqualTo(16 * MIB);
@@ -202,7 +202,8 @@ class LocalVolumesTest {
                 true,
                 5L,
                 MIB,
-                64 * MIB));
+                64 * MIB,
+                30L));
     assertThat(changed.dataSizeBytes()).isEqualTo(32 * MIB);
     assertThat(changed.metadataSizeBytes()).isEqualTo(4 * MIB);
     assertThat(changed.lowWaterBytes()).isEqualTo(2 * BLOCK);
@@ -215,6 +216,7 @@ class LocalVolumesTest {
                 .withZeroNewBlocks(false)
                 .withErrorIfNoSpace(true)
                 .withNoSpaceTimeout(Duration.ofSeconds(5))
+                .withCommitPeriod(Duration.ofSeconds(30))
                 .withAutoExtension(new AutoExtension(MIB, 64 * MIB)));
     assertThat(PoolChange.extension(null, null).isEmpty()).isTrue();
   }
@@ -257,7 +259,7 @@ class LocalVolumesTest {
     assertThat(pool.changePool(extension(0L, null)).autoExtendStepBytes()).isNull();
     assertThatThrownBy(() ->
             pool.changePool(
-                new PoolChange(null, null, -1L, null, null, null, null, null, null, null)))
+                new PoolChange(null, null, -1L, null, null, null, null, null, null, null, null)))
         .isInstanceOf(StorageException.InvalidArgument.class);
   }
 

@@ -846,6 +846,7 @@ class PoolSystemTest {
             now.readOnly(),
             now.errorIfNoSpace(),
             now.noSpaceTimeoutSeconds(),
+            now.commitPeriodSeconds(),
             now.autoExtendStepBytes(),
             now.autoExtendMaximumBytes(),
             now.volumeCount(),

@@ -32,6 +32,7 @@ public final class Benchmarks {
   private static final List<Chapter> CHAPTERS =
       List.of(
           new Chapter("Over NBD, beside peers", List.of("peers")),
+          new Chapter("Flushed writes", List.of("flushes")),
           new Chapter("In process", List.of("reads", "trees", "snapshots", "open")),
           new Chapter("The process", List.of("process")),
           new Chapter("The server", List.of("server")),
@@ -52,10 +53,16 @@ public final class Benchmarks {
     }
   }
 
-  /// `hosts` is short for its parts.
+  /// `hosts` is short for its parts, and `peers` includes `flushes`.
   private static List<String> names(String... arguments) {
     return Stream.of(arguments)
-        .flatMap(name -> name.equals("hosts") ? HOSTS.parts().stream() : Stream.of(name))
+        .flatMap(name ->
+            switch (name) {
+              case "hosts" -> HOSTS.parts().stream();
+              case "peers" -> Stream.of("peers", "flushes");
+              default -> Stream.of(name);
+            })
+        .distinct()
         .toList();
   }
 
@@ -97,6 +104,7 @@ public final class Benchmarks {
   private List<Figure> part(String name) throws IOException, InterruptedException, RunnerException {
     return switch (name) {
       case "peers" -> new PeerBenchmark(lumeo, scratch).run();
+      case "flushes" -> FlushBenchmark.run(lumeo, scratch);
       case "reads" -> EngineBenchmark.reads();
       case "trees" -> EngineBenchmark.trees();
       case "snapshots" -> SnapshotBenchmark.run(scratch);
@@ -110,7 +118,7 @@ public final class Benchmarks {
       case "carry" -> CarryBenchmark.run(scratch);
       default ->
           throw new IllegalArgumentException(
-              ("no part '%s'; there are peers, reads, trees, snapshots, open, process, server, and"
+              ("no part '%s'; there are peers, flushes, reads, trees, snapshots, open, process, server, and"
                       + " hosts with its parts digest, doctor, agent, ssh, carry")
                   .formatted(name));
     };

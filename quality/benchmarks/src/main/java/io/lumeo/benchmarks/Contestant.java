@@ -2,15 +2,14 @@ package io.lumeo.benchmarks;
 
 import java.io.IOException;
 
-/// A server of volumes over NBD on a Unix socket.
+/// What fio is pointed at: a server of volumes over NBD on a Unix socket, or a plain file.
 interface Contestant extends AutoCloseable {
 
   /// Its name in the report.
   String name();
 
-  /// Serves a volume of `sizeBytes` whose state is `ground`, and says where. The same volume each
-  /// time for [Workload.Ground#MAPPED], a new one each time for the others. A volume served before
-  /// is no longer served.
+  /// Serves a volume of `sizeBytes` whose state is `ground`, and says where. A new one each time,
+  /// but one for [Workload.Ground#MAPPED] may be kept. A volume served before is no longer served.
   String serve(Workload.Ground ground, long sizeBytes) throws IOException, InterruptedException;
 
   @Override

@@ -77,7 +77,7 @@ final class ImageServer implements Contestant {
                 "qemu-nbd",
                 "-t",
                 "-e",
-                "8",
+                "32",
                 "-f",
                 format,
                 "-k",

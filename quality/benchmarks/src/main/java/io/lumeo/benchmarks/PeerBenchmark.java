@@ -4,7 +4,6 @@ import io.lumeo.benchmarks.Figure.Target;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -42,43 +41,21 @@ final class PeerBenchmark {
             workload.ground == Workload.Ground.MAPPED
                 ? List.of(raw, qcow2, nbdkit)
                 : List.of(qcow2);
-        figures.addAll(measure(workload, ours, peers));
+        figures.addAll(
+            new Turns(ours, peers, ROUNDS)
+                .measure(
+                    workload.title,
+                    one ->
+                        workload.run(one.serve(workload.ground, SIZE_BYTES), SIZE_BYTES, SECONDS),
+                    peer -> target(workload, peer)));
       }
       return figures;
     }
   }
 
-  private static List<Figure> measure(
-      Workload workload, Contestant ours, List<? extends Contestant> peers)
-      throws IOException, InterruptedException {
-    var all = new ArrayList<Contestant>(peers);
-    all.addFirst(ours);
-    var rates = new LinkedHashMap<String, List<Double>>();
-    for (int round = -1; round < ROUNDS; round++) {
-      for (var contestant : all) {
-        var uri = contestant.serve(workload.ground, SIZE_BYTES);
-        var rate = workload.run(uri, SIZE_BYTES, SECONDS);
-        Console.say("%-48s %-16s %,12.0f/s".formatted(workload.title, contestant.name(), rate));
-        // The first round warms up.
-        if (round >= 0) {
-          rates.computeIfAbsent(contestant.name(), _ -> new ArrayList<>()).add(rate);
-        }
-      }
-    }
-    return peers.stream().map(peer -> figure(workload, rates, ours.name(), peer.name())).toList();
-  }
-
-  private static Figure figure(
-      Workload workload, Map<String, List<Double>> rates, String ours, String peer) {
-    var ourRates = rates.getOrDefault(ours, List.of());
-    var peerRates = rates.getOrDefault(peer, List.of());
-    return new Figure(
-        workload.title + " : " + peer,
-        "%,.0f/s beside %,.0f/s".formatted(Medians.median(ourRates), Medians.median(peerRates)),
-        Medians.ofRatios(ourRates, peerRates),
-        "×",
-        workload.ground == Workload.Ground.MAPPED
-            ? MAPPED_TARGETS.getOrDefault(peer, new Target.None())
-            : new Target.AtLeast(1.5));
+  private static Target target(Workload workload, String peer) {
+    return workload.ground == Workload.Ground.MAPPED
+        ? MAPPED_TARGETS.getOrDefault(peer, new Target.None())
+        : new Target.AtLeast(1.5);
   }
 }

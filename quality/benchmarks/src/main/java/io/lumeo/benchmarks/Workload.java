@@ -28,11 +28,6 @@ enum Workload {
     SNAPSHOTTED
   }
 
-  /// Where fio's terse output, version 3, has the requests per second of reads and of writes.
-  private static final int READ_IOPS = 7;
-
-  private static final int WRITE_IOPS = 48;
-
   final String title;
   final Ground ground;
   private final String pattern;
@@ -48,10 +43,9 @@ enum Workload {
   /// Runs it for `seconds`, or until every block was written once where that is the point; returns
   /// requests per second.
   double run(String uri, long sizeBytes, int seconds) throws IOException, InterruptedException {
-    var command =
+    var options =
         new ArrayList<>(
             List.of(
-                "fio",
                 "--name=" + this,
                 "--ioengine=nbd",
                 "--uri=" + uri,
@@ -59,21 +53,10 @@ enum Workload {
                 "--bs=" + blockBytes,
                 "--iodepth=32",
                 "--size=" + sizeBytes,
-                "--runtime=" + seconds,
-                "--randrepeat=0",
-                "--output-format=terse",
-                "--terse-version=3"));
+                "--runtime=" + seconds));
     if (ground == Ground.MAPPED) {
-      command.add("--time_based");
+      options.add("--time_based");
     }
-    var output = Program.run(command.toArray(String[]::new));
-    var fields =
-        output
-            .lines()
-            .filter(line -> line.startsWith("3;"))
-            .findFirst()
-            .orElseThrow()
-            .split(";", -1);
-    return Double.parseDouble(fields[READ_IOPS]) + Double.parseDouble(fields[WRITE_IOPS]);
+    return Fio.requestsPerSecond(options);
   }
 }
