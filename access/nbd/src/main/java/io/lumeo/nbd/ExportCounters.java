@@ -12,6 +12,11 @@ final class ExportCounters {
   private final LongAdder[] bytes = adders();
   private final LongAdder opened = new LongAdder();
   private final LongAdder closed = new LongAdder();
+  private final FailureLog failureLog = new FailureLog();
+
+  FailureLog failureLog() {
+    return failureLog;
+  }
 
   void opened() {
     opened.increment();

@@ -749,8 +749,10 @@ final class Transmission {
     if (failure instanceof IOException known) {
       var message = known.getMessage();
       var text = message == null ? known.toString() : message;
-      LOG.log(Level.DEBUG, "{0} of export \"{1}\": {2}", command, session.exportName(), text);
-      replies.failure(cookie, NbdError.of(command, known), text);
+      var error = NbdError.of(command, known);
+      var level = counters.failureLog().level(error, System.nanoTime());
+      LOG.log(level, "{0} of export \"{1}\" fails: {2}", command, session.exportName(), text);
+      replies.failure(cookie, error, text);
     } else {
       LOG.log(Level.ERROR, command + " of export \"" + session.exportName() + "\"", failure);
       var error = failure instanceof OutOfMemoryError ? NbdError.ENOMEM : NbdError.EIO;

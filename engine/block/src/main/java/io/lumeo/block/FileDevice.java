@@ -562,9 +562,18 @@ public final class FileDevice implements BlockDevice {
     return switch (errno) {
       case Errno.ENOSPC, Errno.EDQUOT ->
           new StorageException.OutOfSpace(
-              "%s: %s; free or add space on its file system"
-                  .formatted(what, Errno.describe(errno)));
+              "%s: %s; free or add space on its file system%s"
+                  .formatted(what, Errno.describe(errno), fileSystem()));
       default -> new IOException("%s: %s".formatted(what, Errno.describe(errno)));
     };
+  }
+
+  /// Its mount point and device after a comma, such as `, /srv (/dev/sdb1)`; or nothing.
+  private String fileSystem() {
+    try {
+      return regular ? ", " + Files.getFileStore(path()) : "";
+    } catch (IOException _) {
+      return ""; // the file was moved, or the mounts cannot be read: its path has to do
+    }
   }
 }

@@ -41,14 +41,14 @@ class FileDeviceErrorsTest {
   }
 
   @Test
-  void aFullFileSystemIsOutOfSpace() {
+  void aFullFileSystemIsOutOfSpace() throws IOException {
     kernel.writeAnswer = -Errno.ENOSPC;
     assertThatThrownBy(() -> device.write(4096, bytes(10)))
         .isInstanceOf(StorageException.OutOfSpace.class)
         .hasMessage(
             "cannot write %s at 4096+10: no space left (ENOSPC); free or add space on its file"
-                + " system",
-            path);
+                + " system, %s",
+            path, Files.getFileStore(path));
     kernel.allocateAnswer = -Errno.EDQUOT;
     assertThatThrownBy(() -> device.writeZeroes(0, 10, ZeroMode.KEEP_ALLOCATED))
         .isInstanceOf(StorageException.OutOfSpace.class);

@@ -79,6 +79,7 @@ class FullDiskIT {
       Files.write(image, Contents.random(new Random(1), 8 * MIB));
       assertThat(Tool.named("nbdcopy").run(image, uri).expectExit(1).stderr())
           .contains("No space left on device");
+      up.awaitLogged("free or add space on its file system, " + disk.toRealPath() + " (tmpfs)");
       assertThat(up.run("snapshot", "create", "vol0", "full").exit()).isIn(0, OUT_OF_SPACE);
 
       Tool.named("mount").run("-o", "remount,size=64m", disk).expectSuccess();

@@ -86,6 +86,11 @@ final class LumeoUp implements AutoCloseable {
     }
   }
 
+  /// Waits until the server's log says this.
+  void awaitLogged(String text) {
+    server.await(() -> server.output().contains(text));
+  }
+
   @Override
   public void close() {
     try {
