@@ -1,12 +1,15 @@
 package io.lumeo.rest;
 
 import io.lumeo.pools.ExportView;
+import io.lumeo.pools.IoView;
 import io.lumeo.pools.PoolView;
 import io.lumeo.pools.VolumeService;
 import io.lumeo.pools.VolumeView;
 import io.lumeo.thin.PoolMode;
 import io.prometheus.metrics.config.EscapingScheme;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.InfoSnapshot;
@@ -39,7 +42,9 @@ final class Metrics {
     var list = volumes.list();
     return out -> {
       write(out, build());
-      write(out, connections(pool, volumes.exports()));
+      var exports = volumes.exports();
+      write(out, connections(pool, exports));
+      write(out, traffic(pool, exports));
       write(out, about(pool));
       write(
           out,
@@ -150,6 +155,37 @@ final class Metrics {
               .build());
     }
     return gauge.build();
+  }
+
+  /// Only of exports that clients use or have used: a pool may have very many that are idle.
+  private static MetricSnapshot[] traffic(PoolView pool, List<ExportView> exports) {
+    var used =
+        exports.stream()
+            .filter(export -> export.connectionCount() > 0 || !export.io().equals(IoView.NONE))
+            .toList();
+    return new MetricSnapshot[] {
+      counter(pool, used, "reads", "Read requests of NBD clients.", IoView::readCount),
+      counter(pool, used, "writes", "Write requests of NBD clients.", IoView::writeCount),
+      counter(pool, used, "read_bytes", "What NBD clients have read.", IoView::readBytes),
+      counter(pool, used, "written_bytes", "What NBD clients have written.", IoView::writtenBytes)
+    };
+  }
+
+  private static CounterSnapshot counter(
+      PoolView pool,
+      List<ExportView> exports,
+      String name,
+      String help,
+      ToDoubleFunction<IoView> value) {
+    var counter = CounterSnapshot.builder().name("lumeo_export_" + name).help(help);
+    for (var export : exports) {
+      counter.dataPoint(
+          CounterDataPointSnapshot.builder()
+              .labels(Labels.of("pool", pool.name(), "export", export.name()))
+              .value(value.applyAsDouble(export.io()))
+              .build());
+    }
+    return counter.build();
   }
 
   private static GaugeSnapshot connections(PoolView pool, List<ExportView> exports) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.pools.ExportView;
+import io.lumeo.pools.IoView;
 import io.lumeo.pools.LocalVolumes;
 import io.lumeo.pools.PoolChange;
 import io.lumeo.pools.SnapshotRequest;
@@ -13,6 +14,7 @@ import io.lumeo.pools.VolumeChange;
 import io.lumeo.pools.VolumeRequest;
 import io.lumeo.pools.VolumeService;
 import io.lumeo.pools.VolumeView;
+import io.lumeo.testing.Repository;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolOptions;
@@ -36,6 +38,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -44,6 +47,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -69,7 +73,14 @@ class RestServerTest {
     var format = new Volumes.Format(64 << 10, GIB, 0, PoolOptions.DEFAULT);
     var export =
         new ExportView(
-            "v", "nbd+unix:///v?socket=s", "nbd://h/v", GIB, false, 3, List.of("a", "b", "c"));
+            "v",
+            "nbd+unix:///v?socket=s",
+            "nbd://h/v",
+            GIB,
+            false,
+            3,
+            List.of("a", "b", "c"),
+            new IoView(4096, 512, 2, 1));
     local =
         new LocalVolumes(Volumes.create(PoolFiles.in(directory), format), () -> List.of(export));
     token = Token.in(directory);
@@ -237,7 +248,8 @@ class RestServerTest {
                 true,
                 5L,
                 1L << 20,
-                4 * GIB, 30L));
+                4 * GIB,
+                30L));
 
     assertThat(changed.dataSizeBytes()).isEqualTo(2 * GIB);
     assertThat(changed.lowWaterBytes()).isEqualTo(1L << 20);
@@ -394,6 +406,10 @@ class RestServerTest {
         .containsExactly(
             "# TYPE lumeo_build_info gauge",
             "# TYPE lumeo_export_connections gauge",
+            "# TYPE lumeo_export_read_bytes_total counter",
+            "# TYPE lumeo_export_reads_total counter",
+            "# TYPE lumeo_export_writes_total counter",
+            "# TYPE lumeo_export_written_bytes_total counter",
             "# TYPE lumeo_pool_data_size_bytes gauge",
             "# TYPE lumeo_pool_data_used_bytes gauge",
             "# TYPE lumeo_pool_low_water_bytes gauge",
@@ -410,8 +426,16 @@ class RestServerTest {
             "# TYPE lumeo_volume_size_bytes gauge");
     assertThat(response.body())
         .contains("lumeo_export_connections{export=\"v\",pool=\"pool\"} 3.0")
+        .contains("lumeo_export_read_bytes_total{export=\"v\",pool=\"pool\"} 4096.0")
+        .contains("lumeo_export_written_bytes_total{export=\"v\",pool=\"pool\"} 512.0")
+        .contains("lumeo_export_reads_total{export=\"v\",pool=\"pool\"} 2.0")
+        .contains("lumeo_export_writes_total{export=\"v\",pool=\"pool\"} 1.0")
         .contains("lumeo_pool_mode{mode=\"write\",pool=\"pool\"} 1")
         .contains("lumeo_volume_size_bytes{kind=\"volume\",pool=\"pool\",volume=\"v\"}");
+    var dashboard = Files.readString(Repository.path(Path.of("docs/grafana/lumeo-exports.json")));
+    assertThat(Pattern.compile("lumeo_\\w+").matcher(dashboard).results())
+        .isNotEmpty()
+        .allSatisfy(metric -> assertThat(response.body()).contains(metric.group() + "{"));
   }
 
   @Test

@@ -69,7 +69,7 @@ class PrometheusReadsOurMetricsIT {
     var file = JsonMapper.builder().build().createObjectNode();
     var group = file.putArray("groups").addObject().put("name", "panels");
     var rules = group.putArray("rules");
-    for (var question : questions()) {
+    for (var question : questions("fleet", "pool", "policy", "exports")) {
       rules.addObject().put("record", "panel" + rules.size()).put("expr", question);
     }
     assertThat(rules.size()).isGreaterThan(30);
@@ -78,14 +78,14 @@ class PrometheusReadsOurMetricsIT {
     Tool.named("promtool").run("check", "rules", panels).expectSuccess();
   }
 
-  /// The same questions, asked of a Prometheus that has read everything we expose: a name, a label
-  /// or a join that does not exist answers nothing.
+  /// Those about the agent's metrics, asked of a Prometheus that has read all of them: a name, a
+  /// label or a join that does not exist answers nothing.
   @Test
   void everyPanelOfTheDashboardsShowsSomething() throws IOException {
     page.update(everything(), Instant.now());
     try (var metrics = serve();
         var prometheus = start(metrics.port())) {
-      for (var question : questions()) {
+      for (var question : questions("fleet", "pool", "policy")) {
         var asked = question.replaceAll("\\$\\w+", ".*");
         prometheus.await(
             "/api/v1/query?query=" + WebProgram.encoded(asked),
@@ -94,10 +94,10 @@ class PrometheusReadsOurMetricsIT {
     }
   }
 
-  private static List<String> questions() throws IOException {
+  private static List<String> questions(String... boards) throws IOException {
     var mapper = JsonMapper.builder().build();
     var questions = new ArrayList<String>();
-    for (var board : List.of("fleet", "pool", "policy")) {
+    for (var board : boards) {
       var json = Repository.path(Path.of("docs/grafana/lumeo-%s.json".formatted(board)));
       for (var panel : mapper.readTree(Files.readString(json)).get("panels")) {
         panel.get("targets").forEach(target -> questions.add(target.get("expr").stringValue()));

@@ -157,6 +157,10 @@ public record MetricFamily(String name, Type type, String help, List<String> lab
               "When the file system will be full at the rate of the last minutes; +Inf for never.",
               with(VOLUME, "mountpoint")),
           of("volume_iops", GAUGE, "Operations per second on the volume.", VOLUME),
+          of("volume_read_iops", GAUGE, "Reads per second on the volume.", VOLUME),
+          of("volume_write_iops", GAUGE, "Writes per second on the volume.", VOLUME),
+          of("volume_read_bytes_per_second", GAUGE, "Read bandwidth of the volume.", VOLUME),
+          of("volume_write_bytes_per_second", GAUGE, "Write bandwidth of the volume.", VOLUME),
           of(
               "volume_iops_drop_ratio",
               GAUGE,

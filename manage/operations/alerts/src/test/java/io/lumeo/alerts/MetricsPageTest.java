@@ -45,6 +45,10 @@ class MetricsPageTest {
         them makes nobody look at storage, and `lumeo_scrape_age_seconds` says how old they are. Alert rules for them are
         in [prometheus/lumeo.rules.yaml](prometheus/lumeo.rules.yaml), dashboards in `grafana`. These names are kept.
 
+        IOPS and bandwidth below are of LVM volumes. For volumes that Lumeo serves over NBD, `/metrics` of the server has the counters
+        `lumeo_export_reads_total`, `lumeo_export_writes_total`, `lumeo_export_read_bytes_total` and
+        `lumeo_export_written_bytes_total`, by `pool` and `export`, once an export is used. Take their `rate()`.
+
         | metric | type | labels | meaning |
         | --- | --- | --- | --- |
         """);

@@ -257,6 +257,10 @@ final class HostObservations {
       var labels = Names.labels(inventory, volume);
       var last = loads.getLast().rates();
       see("volume_iops", labels, last.iops());
+      see("volume_read_iops", labels, last.readIops());
+      see("volume_write_iops", labels, last.writeIops());
+      see("volume_read_bytes_per_second", labels, last.readBytesPerSecond());
+      see("volume_write_bytes_per_second", labels, last.writeBytesPerSecond());
       var latency = last.latencySeconds();
       if (latency != null) {
         see("volume_latency_seconds", labels, latency);

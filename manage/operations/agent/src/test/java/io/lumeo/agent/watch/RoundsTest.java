@@ -73,7 +73,16 @@ class RoundsTest {
       for (var look = 0; look <= 8; look++) {
         counters.put(
             "data-uuid",
-            new DiskCounters(24_000L * look, 1, 1, 0, 0, 0, 8, 60_000L * look, 480_000L * look));
+            new DiskCounters(
+                18_000L * look,
+                120L * look,
+                1,
+                6_000L * look,
+                480L * look,
+                0,
+                8,
+                60_000L * look,
+                480_000L * look));
         monitors.look(host.seen(NOW.plusSeconds(60L * look)));
       }
       var baselines = new Baselines(monitors, samples, ZoneOffset.UTC);
@@ -90,6 +99,13 @@ class RoundsTest {
               List.of(),
               List.of(),
               now);
+      assertThat(seen)
+          .extracting(one -> one.metric() + " " + one.value())
+          .contains(
+              "lumeo_volume_read_iops 300.0",
+              "lumeo_volume_write_iops 100.0",
+              "lumeo_volume_read_bytes_per_second 1024.0",
+              "lumeo_volume_write_bytes_per_second 4096.0");
       assertThat(seen)
           .filteredOn(one -> one.metric().equals("lumeo_volume_iops_drop_ratio"))
           .singleElement()
