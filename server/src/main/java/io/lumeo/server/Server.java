@@ -145,13 +145,25 @@ public final class Server implements AutoCloseable {
   }
 
   private RestServer startRest(InetSocketAddress address, String instance) throws IOException {
-    var http = RestServer.builder(address, Token.in(directory), instance, Version.current());
+    var http = RestServer.builder(address, token(), instance, Version.current());
     pool.ifPresent(served -> http.pool(served.volumes()));
     if (operations.isPresent()) {
       operations.get().attach(http);
     }
     full.ifPresent(http::witness);
     return http.start();
+  }
+
+  private Token token() throws IOException {
+    try {
+      return Token.in(directory);
+    } catch (IOException e) {
+      if (!FullDisk.isCauseOf(e)) {
+        throw e;
+      }
+      warnings.add("its owner cannot use the API: there is no room for a token in " + directory);
+      return Token.unwritten(directory);
+    }
   }
 
   /// Lets commands find this server. NBD clients do not need that.

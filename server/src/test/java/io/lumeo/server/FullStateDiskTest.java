@@ -180,6 +180,52 @@ class FullStateDiskTest {
   }
 
   @Test
+  void upAndServeSayWhatIsMissingAndWhere() throws IOException {
+    try (var disk = SmallDisk.mount(folder.resolve("disk"), 1)) {
+      lumeo("pool create --dir DIR/pool --data-size 8M --meta-size 1M");
+      disk.fill();
+      assertThat(
+              lumeo(
+                  "up DIR/disk --rest 0 --meta DIR/pool/pool.meta --data DIR/pool/pool.data --catalogue DIR/pool/pool.catalogue"))
+          .contains(
+              "disk/lumeo.yaml: its disk is full",
+              "no room for a token",
+              "no room for server.json");
+
+      Files.writeString(
+          folder.resolve("serve.yaml"),
+          """
+          state: %1$s/disk/state
+          audit: {file: %1$s/audit.jsonl}
+          server: {listen: '127.0.0.1:0', pool: {folder: %1$s/pool}}
+          """
+              .formatted(folder));
+      assertThat(lumeo("serve --config DIR/serve.yaml"))
+          .contains("disk/state is full", "volumes over NBD");
+    }
+  }
+
+  /// The pool is on the full disk too, as 'lumeo up' has it.
+  @Test
+  void commandsDeleteAndExtendWithoutAServer() throws IOException {
+    try (var disk = SmallDisk.mount(folder, 20)) {
+      lumeo("up DIR --rest 0 --data-size 8M --meta-size 1M");
+      lumeo("snapshot create vol0 old --dir DIR");
+      for (var command :
+          List.of(
+              "snapshot delete old --yes --dir DIR",
+              "volume resize vol0 +1M --dir DIR",
+              "up DIR --rest 0",
+              "audit verify --config DIR/lumeo.yaml")) {
+        disk.fill();
+        assertThat(lumeo(command)).doesNotContain("outcome");
+      }
+      assertThat(lumeo("volume create new 1M --dir DIR", 12))
+          .contains("nothing was done", "state is full");
+    }
+  }
+
+  @Test
   void refusalsBeyondARateAreOnlyCounted() throws IOException {
     var now = new AtomicReference<>(Instant.EPOCH);
     var place = new AuditPlace(folder.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
@@ -213,5 +259,15 @@ class FullStateDiskTest {
           .asString()
           .contains("900 refusals before it were not recorded");
     }
+  }
+
+  private String lumeo(String command) {
+    return lumeo(command, 0);
+  }
+
+  private String lumeo(String command, int exitCode) {
+    var outcome = LumeoInProcess.run(command, folder);
+    assertThat(outcome.exitCode()).as("%s: %s", command, outcome.output()).isEqualTo(exitCode);
+    return outcome.output();
   }
 }

@@ -7,18 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.Console;
-import io.lumeo.cli.Lumeo;
-import io.lumeo.cli.PoolConnector;
-import io.lumeo.cli.Stop;
-import io.lumeo.cli.operations.PoolChronicle;
-import io.lumeo.cli.operations.Surroundings;
 import io.lumeo.rest.DirectoryPool;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.Reader;
-import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -212,30 +202,6 @@ class HostileFolderTest {
   }
 
   private LumeoProcess.Outcome run(String command) {
-    var words = command.replace("DIR", pool.toString()).split(" ", -1);
-    var text = new StringWriter();
-    var out = new PrintWriter(text);
-    var console =
-        new Console(new BufferedReader(Reader.nullReader()), out, out, () -> false, "lumeo");
-    var around = Surroundings.real();
-    var connector = new PoolConnector(new PoolChronicle(around, console));
-    int exitCode =
-        Lumeo.commandLine(connector, console, Main.entries(around, console, new AtOnce()), words)
-            .execute(words);
-    return new LumeoProcess.Outcome(exitCode, text.toString());
-  }
-
-  /// Stops a server as soon as it serves.
-  private record AtOnce() implements Stop {
-    @Override
-    public void arm() {}
-
-    @Override
-    public boolean isAsked() {
-      return false;
-    }
-
-    @Override
-    public void await() {}
+    return LumeoInProcess.run(command, pool);
   }
 }

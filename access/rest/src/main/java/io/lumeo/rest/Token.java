@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -57,6 +58,11 @@ public final class Token {
       }
       return read(folder, directory);
     }
+  }
+
+  /// A token that nobody can show, for a server that has no room to write one into `directory`.
+  public static Token unwritten(Path directory) throws IOException {
+    return new Token(random(), Files.getOwner(directory));
   }
 
   /// 256 random bits, in hexadecimal.

@@ -1,0 +1,47 @@
+package io.lumeo.server;
+
+import io.lumeo.cli.Console;
+import io.lumeo.cli.Lumeo;
+import io.lumeo.cli.PoolConnector;
+import io.lumeo.cli.Stop;
+import io.lumeo.cli.operations.PoolChronicle;
+import io.lumeo.cli.operations.Surroundings;
+import java.io.BufferedReader;
+import java.io.PrintWriter;
+import java.io.Reader;
+import java.io.StringWriter;
+import java.nio.file.Path;
+
+/// The command line in the test's own process, wired as `lumeo` is.
+final class LumeoInProcess {
+  private LumeoInProcess() {}
+
+  /// Runs a command in which `DIR` stands for `folder`. A server stops as soon as it serves.
+  static LumeoProcess.Outcome run(String command, Path folder) {
+    var words = command.replace("DIR", folder.toString()).split(" ", -1);
+    var text = new StringWriter();
+    var out = new PrintWriter(text);
+    var console =
+        new Console(new BufferedReader(Reader.nullReader()), out, out, () -> false, "lumeo");
+    var around = Surroundings.real();
+    var connector = new PoolConnector(new PoolChronicle(around, console));
+    int exitCode =
+        Lumeo.commandLine(connector, console, Main.entries(around, console, new AtOnce()), words)
+            .execute(words);
+    return new LumeoProcess.Outcome(exitCode, text.toString());
+  }
+
+  /// Stops a server as soon as it serves.
+  private record AtOnce() implements Stop {
+    @Override
+    public void arm() {}
+
+    @Override
+    public boolean isAsked() {
+      return false;
+    }
+
+    @Override
+    public void await() {}
+  }
+}
