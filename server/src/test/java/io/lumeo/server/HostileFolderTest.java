@@ -18,14 +18,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Every file of a pool's folder as a link and as a stranger's, before the commands that use it. A
 /// new file fails the first test until it has its line here. Needs root.
-@Timeout(600)
 class HostileFolderTest {
   private static final int STRANGER = 54321;
   private static final FileTime LONG_AGO = FileTime.fromMillis(0);

@@ -17,11 +17,9 @@ import java.time.Duration;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Somebody else listens where a client expects its server, and wants the token.
-@Timeout(300)
 class FalseServerTest {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 

@@ -138,7 +138,7 @@ class ScriptsIT {
     for (var words : List.of(List.of("up", "--help"), List.of("--debug", "up", "pool"))) {
       assertThat(run(lumeo, root(), words.toArray()).expectSuccess().stdout())
           .as("%s", words)
-          .contains(" -Xmx768m ")
+          .contains(" -Xmx768m ", " -XX:+PerfDisableSharedMem ")
           .doesNotContain("TieredStopAtLevel");
     }
     assertThat(run(lumeo, root(), "agent", "--help").expectSuccess().stdout())
