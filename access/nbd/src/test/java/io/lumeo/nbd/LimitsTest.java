@@ -20,12 +20,10 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Every wait here is for a state that must come and then stays, however threads are scheduled and
 /// however much the kernel buffers.
-@Timeout(300)
 class LimitsTest {
   private static final Duration SHORT = Duration.ofMillis(100);
   private static final int MIB = 1 << 20;

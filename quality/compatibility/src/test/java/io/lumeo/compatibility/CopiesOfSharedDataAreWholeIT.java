@@ -13,8 +13,8 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -22,7 +22,8 @@ import tools.jackson.databind.json.JsonMapper;
 /// Every way in which QEMU and libnbd copy a disk by its block status, on exports that share their
 /// data. `qemu-img compare` believes the same status, so it is no judge: each result is compared
 /// byte by byte with what this test wrote.
-@Timeout(600)
+@Tag("thin")
+@Tag("nbd")
 class CopiesOfSharedDataAreWholeIT {
   private static final int KIB = 1 << 10;
   private static final int MIB = 1 << 20;

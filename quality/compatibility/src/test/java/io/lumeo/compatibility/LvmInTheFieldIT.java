@@ -7,11 +7,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Hosts as virtualisation managers, container runtimes and people with a fast disk set them up, on
 /// real LVM and with the commands as they are typed.
+@Tag("lvm")
 class LvmInTheFieldIT {
   @TempDir Path folder;
 

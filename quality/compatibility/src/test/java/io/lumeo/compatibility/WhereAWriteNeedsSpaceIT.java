@@ -14,10 +14,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A full pool takes every write for which `lumeo:space`, which our client asks, says that no space
 /// is needed. It refuses writes to holes and to shared data, and the shared data stays.
+@Tag("thin")
+@Tag("nbd")
 class WhereAWriteNeedsSpaceIT {
   private static final int MIB = 1 << 20;
   private static final int BLOCK = 64 << 10;

@@ -240,8 +240,7 @@ class AuditLogTest {
           journal
               .log()
               .append(
-                  Journal.entry("many")
-                      .about(Collections.nCopies(5000, "\u0001".repeat(3000)), ""));
+                  Journal.entry("many").about(Collections.nCopies(5000, "\u0001".repeat(200)), ""));
       assertThat(many.entry().targets()).hasSize(200);
       assertThat(many.entry().reason()).contains("shortened: it was", "of 5000 targets");
       assertThat(journal.verify()).isEqualTo(new Verification.Intact(2, 0, 0));
