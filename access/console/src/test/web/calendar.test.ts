@@ -6,6 +6,7 @@ const kept = (at: string, until: string | null) => ({ at: `${at}T03:00:00Z`, unt
 test('the calendar has every day, also those without a run, and says how long the longest is kept', () => {
   const days = calendarOf({
     next: [],
+    truncatedAt: null,
     calendar: [
       { date: '2026-02-27', kept: [kept('2026-02-27', '2026-03-06'), kept('2026-02-27', '2026-02-28')] },
       { date: '2026-03-02', kept: [kept('2026-03-02', null)] },
@@ -17,7 +18,7 @@ test('the calendar has every day, also those without a run, and says how long th
     ['2026-03-01', 0],
     ['2026-03-02', null],
   ]);
-  expect(calendarOf({ next: [], calendar: [] })).toEqual([]);
+  expect(calendarOf({ next: [], calendar: [], truncatedAt: null })).toEqual([]);
 });
 
 test('of one day, what stays the longest is told first', () => {

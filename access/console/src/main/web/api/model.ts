@@ -247,6 +247,8 @@ export interface Policy {
 export interface PolicyPreview {
   next: NextRun[];
   calendar: { date: string; kept: { at: string; until: string | null; reasons: string[] }[] }[];
+  /** From when on the calendar knows nothing; null if it is complete. */
+  truncatedAt: string | null;
 }
 
 export interface RunLine {

@@ -318,11 +318,14 @@ function Calendar({ preview, zone }: { preview: PolicyPreview; zone: string }) {
             onClick={() => setChosen(day.date === chosen ? null : day.date)}
           >
             {day === first || day.date.endsWith('-01') ? month.format(Date.parse(day.date)) : Number(day.date.slice(-2))}
-            {day.kept.length > 0 && <small>{t.policies.keptFor(day.longestDays)}</small>}
+            {day.kept.length > 0 && (
+              <small>{day.longestDays === null && preview.truncatedAt ? '?' : t.policies.keptFor(day.longestDays)}</small>
+            )}
             <span className="unseen"> {t.policies.keptOn(day.date, day.kept.length)}</span>
           </button>
         ))}
       </div>
+      {preview.truncatedAt && <p>{t.policies.truncated(moment(preview.truncatedAt, language, zone))}</p>}
       <ul className="kept-of-day" aria-live="polite">
         {chosen && kept.length === 0 && <li>{t.policies.keptNothing}</li>}
         {kept.map((snapshot) => (

@@ -434,6 +434,7 @@ export const en = {
     nextTen: 'Next ten runs',
     calendar: 'What will be kept',
     calendarAbout: 'and for how long. Choose a day to see why.',
+    truncated: (moment: string): string => `This preview ends at ${moment}: later snapshots and deletions are not shown.`,
     keptFor: (count: number | null): string => (count === null ? 'years' : `${count} d`),
     keptOn: (date: string, count: number): string => `${date}: ${count} kept`,
     newestOf: {

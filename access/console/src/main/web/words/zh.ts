@@ -430,6 +430,7 @@ export const zh: Words = {
     nextTen: '接下来十次运行',
     calendar: '将保留的快照',
     calendarAbout: '以及保留多久。选择一天查看原因。',
+    truncated: (moment) => `预览到 ${moment} 为止：此后的快照和删除未显示。`,
     keptFor: (count) => (count === null ? '数年' : `${count} 天`),
     keptOn: (date, count) => `${date}：保留 ${count} 个`,
     newestOf: {

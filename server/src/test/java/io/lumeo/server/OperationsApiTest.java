@@ -262,6 +262,7 @@ class OperationsApiTest {
             200);
     assertThat(list(preview, "next")).hasSize(10);
     assertThat(list(preview, "calendar")).hasSize(14);
+    assertThat(preview).containsEntry("truncatedAt", null);
     var day = object(list(preview, "calendar").getFirst());
     assertThat(object(list(day, "kept").getFirst())).containsKeys("at", "until", "reasons");
 

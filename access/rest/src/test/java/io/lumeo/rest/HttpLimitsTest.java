@@ -3,6 +3,7 @@ package io.lumeo.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -68,9 +69,14 @@ class HttpLimitsTest {
     serve(new HttpLimits(99, 99, 2, NEVER));
     var viewer = viewer();
     for (int i = 0; i < 3; i++) {
-      assertThat(status(ask("GET /api/v1/volumes", viewer))).isEqualTo(200);
+      var socket = ask("GET /api/v1/volumes", viewer);
+      assertThat(status(socket)).isEqualTo(200);
+      var in = socket.getInputStream();
+      for (int next = in.read(); next != ']'; next = in.read()) {
+        assertThat(next).as("before the end of the body").isNotNegative();
+      }
     }
-    assertThat(sockets.getFirst().getInputStream().readAllBytes()).asString().endsWith("[]");
+    assertThat(sockets.getFirst().getInputStream().read()).isNegative();
   }
 
   @Test
@@ -135,7 +141,6 @@ class HttpLimitsTest {
 
     // On a busy machine the deadline may pass before the work has begun.
     await()
-        .atMost(Duration.ofMinutes(3))
         .untilAsserted(() -> {
           var response = api.own("GET", "/api/endless", "");
           assertThat(response.statusCode()).isEqualTo(503);
@@ -176,7 +181,7 @@ class HttpLimitsTest {
   private Socket connect(String from) throws IOException {
     var socket = new Socket();
     sockets.add(socket);
-    socket.setSoTimeout(180_000);
+    socket.setSoTimeout((int) Timeouts.HANG.toMillis());
     socket.bind(new InetSocketAddress(InetAddress.ofLiteral(from), 0));
     socket.connect(api.server.address());
     return socket;

@@ -212,7 +212,9 @@ final class PolicyResources implements ResourceGroup {
               timetable, retention(wanted.retention()).in(timetable.zone()), estate.now(), days);
       return Answer.ok(
           new PreviewView(
-              NextRun.of("preview", timetable, estate.now(), RUNS_SHOWN), calendar.days()));
+              NextRun.of("preview", timetable, estate.now(), RUNS_SHOWN),
+              calendar.days(),
+              calendar.truncatedAt()));
     } catch (IllegalArgumentException | DateTimeException e) {
       throw new StorageException.InvalidArgument(String.valueOf(e.getMessage()));
     }

@@ -2,7 +2,12 @@ package io.lumeo.rest.operations;
 
 import io.lumeo.agent.runs.NextRun;
 import io.lumeo.policies.RetentionCalendar;
+import java.time.Instant;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// What a schedule and a retention come to.
-public record PreviewView(List<NextRun> next, List<RetentionCalendar.Day> calendar) {}
+///
+/// @param truncatedAt from when on the calendar knows nothing; null if it is complete
+public record PreviewView(
+    List<NextRun> next, List<RetentionCalendar.Day> calendar, @Nullable Instant truncatedAt) {}

@@ -237,7 +237,7 @@ final class AlertStore {
   private static List<LabelMatcher> matchers(String json) {
     return AlertJson.parse(json)
         .valueStream()
-        .map(text -> LabelMatcher.parse(text.stringValue()))
+        .map(text -> LabelMatcher.stored(text.stringValue()))
         .toList();
   }
 }

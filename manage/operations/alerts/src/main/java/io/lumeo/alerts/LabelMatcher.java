@@ -1,7 +1,6 @@
 package io.lumeo.alerts;
 
 import java.util.Map;
-import java.util.concurrent.CancellationException;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
@@ -16,13 +15,21 @@ public record LabelMatcher(String label, boolean equal, boolean expression, Stri
       Pattern.compile(
           "\\s*([a-zA-Z_]\\w*)\\s*(=~|!~|!=|=)\\s*(?:\"([^\"]*)\"|((?:[^\"\\s=~][^\"\\s]*)?))\\s*");
 
-  /// How often an expression may look at a character of one label. Sound ones need some hundreds.
-  private static final int MOST_READS = 200_000;
-
   /// Reads one matcher.
   ///
   /// @throws IllegalArgumentException if it is not one, saying why
   public static LabelMatcher parse(String text) {
+    var matcher = stored(text);
+    if (matcher.expression && BoundedRegex.of(matcher.value).isEmpty()) {
+      throw new IllegalArgumentException(
+          "'%s' is not a matcher: use only characters, classes, anchors, groups, | and repetitions up to 999"
+              .formatted(text));
+    }
+    return matcher;
+  }
+
+  /// The same of one that was stored, maybe by a version that took any regular expression.
+  static LabelMatcher stored(String text) {
     var form = FORM.matcher(text);
     if (!form.matches()) {
       throw new IllegalArgumentException(
@@ -46,44 +53,14 @@ public record LabelMatcher(String label, boolean equal, boolean expression, Stri
   /// An expression that backtracks without end would stop all alerts. It is given up and silences
   /// nothing.
   boolean matches(Map<String, String> labels) {
-    try {
-      return pattern().matcher(new Metered(labels.getOrDefault(label, ""))).matches() == equal;
-    } catch (CancellationException _) {
-      return false; // the alert is announced, which shows that its silence does not work
+    var text = labels.getOrDefault(label, "");
+    if (!expression) {
+      return value.equals(text) == equal;
     }
-  }
-
-  /// A text that can be read only so often.
-  private static final class Metered implements CharSequence {
-    private final String text;
-    private int reads;
-
-    Metered(String text) {
-      this.text = text;
-    }
-
-    @Override
-    public char charAt(int index) {
-      if (++reads > MOST_READS) {
-        throw new CancellationException();
-      }
-      return text.charAt(index);
-    }
-
-    @Override
-    public int length() {
-      return text.length();
-    }
-
-    @Override
-    public CharSequence subSequence(int start, int end) {
-      return text.substring(start, end);
-    }
-
-    @Override
-    public String toString() {
-      return text;
-    }
+    return BoundedRegex.of(value)
+        .flatMap(regex -> regex.matches(text))
+        .map(found -> found == equal)
+        .orElse(false);
   }
 
   private Pattern pattern() {

@@ -23,6 +23,8 @@ class SilenceTest {
     "host!=db2, true",
     "lv=~test-.*, true",
     "lv=~test, false",
+    "lv=~(?i)^(?:x|TEST)+\\Q-\\E[^|)a-z]{1}\\d*?$, true",
+    "lv=~test-7|\\Q|\\E|\\), true",
     "lv!~'a|b', true",
     "pool='', true",
     "pool!='', false"
@@ -39,7 +41,20 @@ class SilenceTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "host", "host==x", "lv=~\"(\"", "9=x"})
+  @ValueSource(
+      strings = {
+        "",
+        "host",
+        "host==x",
+        "lv=~\"(\"",
+        "9=x",
+        "a=~(?=x)",
+        "a=~()\\1",
+        "a=~^?^?",
+        "a=~^\\Q\\E?",
+        "a=~x{9}{9}",
+        "a=~(?x)x"
+      })
   void whatIsNotAMatcherIsNamed(String text) {
     assertThatThrownBy(() -> LabelMatcher.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
@@ -91,6 +106,19 @@ class SilenceTest {
         NOW.plus(Duration.ofHours(1)),
         "ann",
         "disks are changed");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"(|)", "(a?|b?)", "(a*|)?", "(((){999}){999}){999}", "^?"})
+  void backtrackingThatReadsNothingIsGivenUpToo(String part) {
+    var matcher = LabelMatcher.stored("absent!~" + part.repeat(60) + "x");
+    assertThat(matcher.matches(Map.of())).isFalse();
+  }
+
+  @Test
+  void anExpressionThatOverflowsTheStackSilencesNothing() {
+    var deep = LabelMatcher.parse("lv=~" + "(".repeat(100) + "a|b" + ")".repeat(100) + "*");
+    assertThat(deep.matches(Map.of("lv", "a".repeat(10_000)))).isFalse();
   }
 
   private static Alert alert(String host) {

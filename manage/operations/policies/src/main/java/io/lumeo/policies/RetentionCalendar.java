@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
 /// runs happen and snapshots are deleted; nothing is known here that they do not know.
 ///
 /// @param days one for each day on which there is a run, in order
-public record RetentionCalendar(List<Day> days) {
+/// @param truncatedAt the first run that was left out to bound the work: from then on nothing is
+///   known of snapshots or deletions. Null if the calendar is complete
+public record RetentionCalendar(List<Day> days, @Nullable Instant truncatedAt) {
   /// The time that is played through has so many runs at most: what a page can wait for.
   private static final int MOST_RUNS = 6000;
 
@@ -59,14 +61,14 @@ public record RetentionCalendar(List<Day> days) {
     var end = from.plus(Duration.ofDays(days));
     var farthest = from.plus(FARTHEST);
     var at = timetable.next(from);
-    for (var runs = 0; runs < MOST_RUNS && at.isBefore(farthest); runs++) {
-      if (play.verdicts >= MOST_VERDICTS || (!at.isBefore(end) && play.isOver())) {
-        break;
+    for (var runs = 0; at.isBefore(farthest) && (at.isBefore(end) || !play.isOver()); runs++) {
+      if (runs >= MOST_RUNS || play.verdicts >= MOST_VERDICTS) {
+        return new RetentionCalendar(play.days(timetable), at);
       }
       play.run(at, at.isBefore(end));
       at = timetable.next(at);
     }
-    return new RetentionCalendar(play.days(timetable));
+    return new RetentionCalendar(play.days(timetable), null);
   }
 
   /// The snapshots of the time that is played.

@@ -37,9 +37,10 @@ class RetentionCalendarTest {
   void whatOutlivesAllThatIsPlayedThroughHasNoEnd() {
     var policy = RetentionPolicy.of("p", Map.of(Bucket.YEAR, 5));
 
-    var days = RetentionCalendar.of(Timetable.of("p", "@yearly"), policy, MONDAY, 400).days();
+    var calendar = RetentionCalendar.of(Timetable.of("p", "@yearly"), policy, MONDAY, 400);
 
-    assertThat(days.getFirst().kept()).extracting(Snapshot::until).containsOnlyNulls();
+    assertThat(calendar.truncatedAt()).isNull();
+    assertThat(calendar.days().getFirst().kept()).extracting(Snapshot::until).containsOnlyNulls();
   }
 
   @Test
@@ -96,7 +97,9 @@ class RetentionCalendarTest {
             2,
             Duration.ofHours(6),
             100_001);
-    var days = RetentionCalendar.of(Timetable.of("p", "* * * * *"), policy, MONDAY, 366).days();
+    var calendar = RetentionCalendar.of(Timetable.of("p", "* * * * *"), policy, MONDAY, 366);
+    assertThat(calendar.truncatedAt()).isEqualTo(MONDAY.plus(Duration.ofMinutes(1001)));
+    var days = calendar.days();
     assertThat(days).hasSize(1);
     assertThat(days.getFirst().kept()).hasSize(1000);
   }
