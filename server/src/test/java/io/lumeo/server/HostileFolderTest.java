@@ -7,13 +7,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.Console;
+import io.lumeo.cli.operations.PoolChronicle;
+import io.lumeo.cli.operations.Surroundings;
 import io.lumeo.rest.DirectoryPool;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.Reader;
+import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;
@@ -140,6 +148,7 @@ class HostileFolderTest {
   void anotherUsersPoolIsNamedBeforeItIsMountedAndLeadsToNobodyElsesVolumes() throws IOException {
     try (var _ = Server.start(ServerOptions.onFreePorts(pool))) {
       giveAway();
+      Files.setAttribute(pool.resolve("token"), "unix:uid", 0); // as if swapped after it was read
       var named = "lumeo: the pool in %s belongs to user %d".formatted(pool, STRANGER);
 
       assertThat(run(MOUNT).output()).startsWith("would mount 'vol0' of user " + STRANGER);
@@ -151,6 +160,36 @@ class HostileFolderTest {
           .contains("its NBD socket is served by user root");
       assertThat(pool.resolve("mounts")).doesNotExist();
     }
+  }
+
+  /// The environment is asked between the check of the folder and the reading.
+  @Test
+  void aConfigurationThatAppearsAfterTheCheckIsNotObeyed() throws IOException {
+    ok(UP);
+    var record = Files.readString(pool.resolve("state/audit.jsonl"));
+    giveAway();
+    var file = pool.resolve("lumeo.yaml");
+    var hidden = Files.move(file, pool.resolve("hidden")).toFile();
+    var real = Surroundings.real();
+    var racing =
+        new Surroundings(
+            _ -> {
+              assertThat(!hidden.exists() || hidden.renameTo(file.toFile())).isTrue();
+              return Optional.empty();
+            },
+            scratch.resolve("none.yaml"),
+            scratch,
+            real.connections(),
+            real.time(),
+            real.random());
+    var out = new PrintWriter(Writer.nullWriter());
+    var console =
+        new Console(new BufferedReader(Reader.nullReader()), out, out, () -> false, "lumeo");
+
+    new PoolChronicle(racing, console).begin(pool, "volume.delete", List.of()).saw(List.of());
+
+    assertThat(file).exists();
+    assertThat(pool.resolve("state/audit.jsonl")).hasContent(record);
   }
 
   /// Tampers with a file, runs the commands, and puts it back as it was.

@@ -97,7 +97,9 @@ public final class Token {
           directory.resolve(FILE)
               + " does not hold a token; stop the server, delete the file and start again");
     }
-    return new Token(text, folder.check(FILE).owner());
+    // Another user could have put any file of root's in its place since it was read.
+    var isForeign = folder.foreignOwner().isPresent();
+    return new Token(text, isForeign ? folder.owner() : folder.check(FILE).owner());
   }
 
   /// Shows that a server knows the token, without giving it away: an HMAC of the challenge and of
@@ -130,7 +132,7 @@ public final class Token {
     return HexFormat.of().formatHex(internet.getAddress().getAddress()) + ":" + internet.getPort();
   }
 
-  /// Whose file it is, and so as whom its server runs.
+  /// As whom its server runs: the owner of another user's folder, else that of the file.
   UserPrincipal owner() {
     return owner;
   }

@@ -109,6 +109,11 @@ public final class TrustedFolder implements Closeable {
     }
   }
 
+  /// Its owner when it was opened.
+  public UserPrincipal owner() {
+    return attributes.owner();
+  }
+
   /// The name of its owner, if that is neither the caller nor root.
   public Optional<String> foreignOwner() {
     return Optional.of(attributes.owner())

@@ -13,6 +13,7 @@ import io.lumeo.configuration.HostSettings.LumeoPool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -66,13 +67,15 @@ public record PoolChronicle(Surroundings surroundings, Console console) implemen
 
   /// That which has the pool among its hosts. One that was moved is known again once it was served.
   private Optional<Configuration> about(Path pool) throws IOException {
+    var files = new ArrayList<Path>();
     try (var folder = TrustedFolder.open(pool)) {
       if (folder.has(PoolConfiguration.FILE)) {
         PoolConfiguration.requireOwn(folder);
+        files.add(pool.resolve(PoolConfiguration.FILE)); // one that appears later is unchecked
       }
     }
-    var usual = ConfigurationFile.of(null, surroundings).path();
-    for (var file : List.of(pool.resolve(PoolConfiguration.FILE), usual)) {
+    files.add(ConfigurationFile.of(null, surroundings).path());
+    for (var file : files) {
       if (Files.isReadable(file)) {
         var configuration = new ConfigurationFile(file).read();
         if (configuration.hosts().stream()
