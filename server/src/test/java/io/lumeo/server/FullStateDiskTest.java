@@ -127,7 +127,12 @@ class FullStateDiskTest {
         assertThat(Files.size(reserve)).as("left by one who keeps failing").isGreaterThan(3 << 20);
 
         disk.fill();
-        assertThat(delete(server, "/snapshots/b", token)).as("by somebody else").isEqualTo(204);
+        for (var i = 0; i < 3; i++) {
+          assertThat(ask(server, "POST", "/snapshots", token)).isEqualTo(507);
+        }
+        assertThat(ask(server, "DELETE", "/snapshots/b", token))
+            .as("by somebody else")
+            .isEqualTo(204);
 
         disk.free();
         assertThat(api.send("POST", "/volumes", VOLUME).statusCode()).isEqualTo(201);
@@ -139,11 +144,14 @@ class FullStateDiskTest {
     }
   }
 
-  private static int delete(Server server, String path, Object token) throws Exception {
+  private static int ask(Server server, String method, String path, Object token) throws Exception {
     var uri =
         URI.create("http://127.0.0.1:%d/api/v1%s".formatted(server.restAddress().getPort(), path));
     try (var client = HttpClient.newHttpClient()) {
-      var request = HttpRequest.newBuilder(uri).DELETE().header("Authorization", "Bearer " + token);
+      var request =
+          HttpRequest.newBuilder(uri)
+              .method(method, HttpRequest.BodyPublishers.noBody())
+              .header("Authorization", "Bearer " + token);
       return client.send(request.build(), BodyHandlers.discarding()).statusCode();
     }
   }

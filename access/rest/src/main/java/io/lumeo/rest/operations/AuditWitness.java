@@ -81,7 +81,7 @@ public final class AuditWitness implements Witness {
     try {
       var pending = PendingChange.begin(audit, intent);
       return deeds -> {
-        deeds.forEach(deed -> refusalsOf(caller).count(deed.outcome(), clock.instant()));
+        deeds.forEach(deed -> refusalsOf(caller).count(deed, clock.instant()));
         pending.end(deeds.stream().map(deed -> entry(deed, "")).toList());
       };
     } catch (IOException e) {
@@ -105,7 +105,7 @@ public final class AuditWitness implements Witness {
     var count = refusalsOf(deed.caller());
     // The owner could write to the disk anyway.
     var isOverRate = deed.caller().via() != Caller.Via.OWNER && count.isOverRate(clock.instant());
-    count.count(deed.outcome(), clock.instant());
+    count.count(deed, clock.instant());
     if (isOverRate || audit.reserve().shortage().isPresent()) {
       count.omit();
       return;

@@ -1,5 +1,6 @@
 package io.lumeo.rest.operations;
 
+import io.lumeo.audit.AuditLog;
 import io.lumeo.rest.Deed;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -14,11 +15,15 @@ final class RefusalCount {
   private long inARow;
   private long omitted;
 
-  synchronized void count(Deed.Outcome outcome, Instant now) {
-    if (outcome == Deed.Outcome.DONE) {
+  /// Only what may use the reserve counts for [#keepsFailing]: a full disk refuses all else, and
+  /// that must not keep the caller from making room.
+  synchronized void count(Deed deed, Instant now) {
+    if (deed.outcome() == Deed.Outcome.DONE) {
       inARow = 0;
     } else {
-      inARow++;
+      if (AuditLog.mayUseReserve(deed.verb())) {
+        inARow++;
+      }
       inMinute = inMinuteOf(now) + 1;
       minute = now.truncatedTo(ChronoUnit.MINUTES);
     }

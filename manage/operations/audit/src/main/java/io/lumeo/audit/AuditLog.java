@@ -127,6 +127,11 @@ public final class AuditLog implements AutoCloseable {
     return reserve;
   }
 
+  /// Whether a change, such as `volume.delete`, is admitted on a full disk.
+  public static boolean mayUseReserve(String verb) {
+    return MAKES_ROOM.matcher(verb).matches();
+  }
+
   /// Makes sure that there is room to record a change. [#begin] does so too; this is for callers
   /// that write to the state before it.
   ///
@@ -136,7 +141,7 @@ public final class AuditLog implements AutoCloseable {
     var shortage = reserve.shortage();
     if (shortage.isEmpty()) {
       reserve.refill();
-    } else if (MAKES_ROOM.matcher(verb).matches()) {
+    } else if (mayUseReserve(verb)) {
       reserve.release();
     } else {
       throw new IOException(

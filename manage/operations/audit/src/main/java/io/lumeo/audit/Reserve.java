@@ -88,11 +88,15 @@ public final class Reserve {
       return;
     }
     for (var folder : onePerDisk()) {
-      if (availableBytes(folder) < STEP_BYTES && Files.isWritable(folder.resolve(FILE))) {
+      var available = availableBytes(folder);
+      if (available < STEP_BYTES && Files.isWritable(folder.resolve(FILE))) {
         try (var ballast = open(folder)) {
-          // Only writing shows what is free: root may use blocks that are not counted as available.
-          grow(ballast, STEP_BYTES);
-          ballast.truncate(Math.max(0, ballast.size() - STEP_BYTES));
+          // Root may use blocks that are not counted as available, which only writing shows. What
+          // is available is left alone: another record may be about to use it.
+          if (available == 0) {
+            grow(ballast, STEP_BYTES);
+          }
+          ballast.truncate(Math.max(0, ballast.size() - (STEP_BYTES - available)));
           ballast.force(true); // journalling file systems reuse blocks only after a commit
         }
       }
