@@ -143,7 +143,7 @@ tests:
             exp_annotations:
               summary: No host is being watched
               description: Nothing is measured, so that no other alert can come.
-              next_steps: "systemctl status lumeo-agent\njournalctl -u lumeo-agent -n 50"
+              next_steps: "systemctl status lumeo-agent # only looks\njournalctl -u lumeo-agent -n 50 # only looks"
       - {eval_time: 9m, alertname: VerificationOld}
       - eval_time: 10m
         alertname: VerificationOld
@@ -161,4 +161,4 @@ tests:
             exp_annotations:
               summary: The newest copies on b of policy n's snapshots on db1 are 2d 0h 0m 0s old
               description: If that host is lost, so is all that was written since.
-              next_steps: "lumeo policy show n\nIf no snapshots were made, mend that first; else see why copying fails or takes so long: lumeo audit list --verb snapshot.copy"
+              next_steps: "lumeo policy show n # only looks\nIf no snapshots were made, mend that first; else see why copying fails or takes so long.\nlumeo audit list --verb snapshot.copy # only looks"

@@ -1,6 +1,5 @@
-import type { Alert, System } from './api/model.ts';
+import type { Alert } from './api/model.ts';
 import { moment } from './format.ts';
-import { quoted } from './served.ts';
 import type { Words } from './words/index.ts';
 
 /** What a person is told of an alert. */
@@ -14,7 +13,7 @@ export interface AlertText {
 const COMMAND = /^(.+: )?([a-z][\w-]* (?:(?!, ).)+)$/;
 
 export function commandIn(step: string): { sentence: string; command: string } | null {
-  const found = COMMAND.exec(step);
+  const found = step.endsWith('.') ? null : COMMAND.exec(step);
   return found ? { sentence: found[1] ?? '', command: found[2] ?? '' } : null;
 }
 
@@ -35,11 +34,6 @@ export function alertText(alert: Alert, t: Words, language: string): AlertText {
     meaning: fill(words.meaning) + (because ? t.alerts.because(because) : ''),
     next: alert.next.flatMap((step) => commandIn(step)?.command ?? []),
   };
-}
-
-/** A command about a pool of Lumeo's own finds it wherever it is given. */
-export function located(step: string, system: System | undefined): string {
-  return system?.kind === 'pool' && / ?lumeo pool [^,]+$/.test(step) ? `${step} --dir ${quoted(system.where)}` : step;
 }
 
 function gapsOf({ labels, value }: Alert, language: string): Record<string, string> {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { alertText, commandIn, located } from '../../main/web/alert-text.ts';
-import type { Alert, System } from '../../main/web/api/model.ts';
+import { alertText, commandIn } from '../../main/web/alert-text.ts';
+import type { Alert } from '../../main/web/api/model.ts';
 import { deed, named } from '../../main/web/deeds.ts';
 import { en } from '../../main/web/words/en.ts';
 import { zh } from '../../main/web/words/zh.ts';
@@ -39,15 +39,7 @@ test('a command is told from a sentence', () => {
     command: 'lvextend -L +1G vg0/before',
   });
   expect(commandIn('A snapshot that is mounted cannot be removed: unmount it, and the next run removes it.')).toBeNull();
-});
-
-test('a command about a pool names its folder', () => {
-  const pool = { kind: 'pool', where: '/srv/my pool' } as System;
-  expect(located('Extend at once: lumeo pool extend --data-size +10G', pool)).toBe(
-    "Extend at once: lumeo pool extend --data-size +10G --dir '/srv/my pool'",
-  );
-  expect(located('fstrim -av', pool)).toBe('fstrim -av');
-  expect(located('lumeo pool extend --data-size +10G', undefined)).toBe('lumeo pool extend --data-size +10G');
+  expect(commandIn('It cannot be mended now: group vg0 is exported.')).toBeNull();
 });
 
 test('what was done is said in words, and of what by its name', () => {

@@ -1,20 +1,14 @@
 import type { ReactNode } from 'react';
 import type { AlertText } from '../alert-text.ts';
-import { alertText, commandIn, located } from '../alert-text.ts';
-import { useResource } from '../api/live.ts';
-import type { Alert, System } from '../api/model.ts';
+import { alertText, commandIn } from '../alert-text.ts';
+import type { Alert } from '../api/model.ts';
 import { useWords } from '../words/index.ts';
 import { Command } from './small.tsx';
 
 /** What to tell of any alert, here and now. */
 export function useAlertText(): (alert: Alert) => AlertText {
   const { t, language } = useWords();
-  const systems = useResource<System[]>('/systems').data;
-  return (alert) => {
-    const text = alertText(alert, t, language);
-    const system = systems?.find(({ name }) => name === alert.system);
-    return { ...text, next: text.next.map((step) => located(step, system)) };
-  };
+  return (alert) => alertText(alert, t, language);
 }
 
 /** What is wrong, what that means, and what to do: commands to be copied, or sentences. */

@@ -7,6 +7,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.math.BigInteger;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.format.DateTimeParseException;
@@ -90,6 +91,7 @@ public final class Records {
       case Enum<?> constant -> word(constant);
       case Instant instant -> instant.toString();
       case LocalDate date -> date.toString();
+      case Duration time -> time.toString();
       default -> value;
     };
   }

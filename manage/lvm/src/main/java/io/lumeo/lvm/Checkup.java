@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// @param volumes by the uuid of the volume; those that LVM hides are not among them, but for
 ///   snapshots that are being merged
 /// @param devices physical volumes, free ones too
+/// @param faults what is wrong with them or below them
+/// @param warnings what the host's tools complain of
 public record Checkup(
     Inventory inventory,
     String version,
@@ -25,13 +27,17 @@ public record Checkup(
     Map<String, Group> groups,
     Map<String, ThinPool> thinPools,
     Map<String, LogicalVolume> volumes,
-    List<PhysicalVolume> devices) {
+    List<PhysicalVolume> devices,
+    List<DeviceFault> faults,
+    List<LvmWarning> warnings) {
 
   public Checkup {
     groups = Map.copyOf(groups);
     thinPools = Map.copyOf(thinPools);
     volumes = Map.copyOf(volumes);
     devices = List.copyOf(devices);
+    faults = List.copyOf(faults);
+    warnings = List.copyOf(warnings);
   }
 
   public Optional<Group> group(String uuid) {
@@ -146,7 +152,6 @@ public record Checkup(
   /// @param sizeBytes what LVM uses of the device
   /// @param deviceBytes what the device has; more than `sizeBytes` after it has grown
   /// @param allocatable whether LVM may put new extents there
-  /// @param duplicate whether another device says that it is the same
   public record PhysicalVolume(
       String path,
       String group,
@@ -154,6 +159,23 @@ public record Checkup(
       long freeBytes,
       long deviceBytes,
       boolean allocatable,
-      boolean duplicate,
       boolean missing) {}
+
+  /// Something wrong with a physical volume's device, or with one below it.
+  ///
+  /// @param device the path of the one that has the fault
+  /// @param physicalVolume the path of the one that LVM uses; may be the same
+  public record DeviceFault(Kind kind, String device, String physicalVolume) {
+    public enum Kind {
+      READ_ONLY,
+      /// The kernel sends it no I/O: it is offline, blocked or suspended.
+      OFFLINE,
+      /// An MD array lacks a member.
+      ARRAY_DEGRADED,
+      /// A multipath device has lost a path.
+      PATH_FAILED,
+      /// The file of a loop device was deleted.
+      FILE_DELETED
+    }
+  }
 }

@@ -15,11 +15,22 @@ final class CheckupMapping {
     this.state = state;
   }
 
-  static Checkup of(String system, LvmVersion version, HostState state, Checkup.Backups backups) {
-    return new CheckupMapping(state).checkup(system, version, backups);
+  static Checkup of(
+      String system,
+      LvmVersion version,
+      HostState state,
+      Checkup.Backups backups,
+      List<Checkup.DeviceFault> faults,
+      List<LvmWarning> warnings) {
+    return new CheckupMapping(state).checkup(system, version, backups, faults, warnings);
   }
 
-  private Checkup checkup(String system, LvmVersion version, Checkup.Backups backups) {
+  private Checkup checkup(
+      String system,
+      LvmVersion version,
+      Checkup.Backups backups,
+      List<Checkup.DeviceFault> faults,
+      List<LvmWarning> warnings) {
     var groups = new HashMap<String, Checkup.Group>();
     var pools = new HashMap<String, Checkup.ThinPool>();
     var volumes = new HashMap<String, Checkup.LogicalVolume>();
@@ -45,7 +56,9 @@ final class CheckupMapping {
         groups,
         pools,
         volumes,
-        devices());
+        devices(),
+        faults,
+        warnings);
   }
 
   private Checkup.Group group(LvmReport.Group group) {
@@ -118,7 +131,6 @@ final class CheckupMapping {
                 device.freeBytes(),
                 device.deviceBytes(),
                 device.allocatable(),
-                device.duplicate(),
                 device.missing()))
         .toList();
   }

@@ -389,6 +389,21 @@ sealed interface Condition {
     }
   }
 
+  /// A physical volume has more than so many bytes.
+  record DeviceLarger(String group, String path, long thanBytes) implements Condition {
+    @Override
+    public boolean holds(HostState now) {
+      return now.report().group(group).stream()
+          .flatMap(g -> g.devices().stream())
+          .anyMatch(device -> device.path().equals(path) && device.sizeBytes() > thanBytes);
+    }
+
+    @Override
+    public String words() {
+      return "the group uses more of %s".formatted(path);
+    }
+  }
+
   record Discards(String pool, String name, String mode) implements Condition {
     @Override
     public boolean holds(HostState now) {

@@ -44,6 +44,8 @@ final class ConditionCodec {
       case Condition.NotInUse(var volume, var name) -> named(node, "volume", volume, name);
       case Condition.Merging(var group, var name) -> named(node, "group", group, name);
       case Condition.HasDevice(var group, var path) -> node.put("group", group).put("path", path);
+      case Condition.DeviceLarger(var group, var path, var bytes) ->
+          node.put("group", group).put("path", path).put("thanBytes", bytes);
       case Condition.Discards(var pool, var name, var mode) ->
           named(node, "pool", pool, name).put("mode", mode);
       case Condition.ErrorsWhenFull(var pool, var name, var enabled) ->
@@ -92,6 +94,8 @@ final class ConditionCodec {
       case "NotInUse" -> new Condition.NotInUse(text(n, "volume"), text(n, "name"));
       case "Merging" -> new Condition.Merging(text(n, "group"), text(n, "name"));
       case "HasDevice" -> new Condition.HasDevice(text(n, "group"), text(n, "path"));
+      case "DeviceLarger" ->
+          new Condition.DeviceLarger(text(n, "group"), text(n, "path"), number(n, "thanBytes"));
       case "Discards" -> new Condition.Discards(text(n, "pool"), text(n, "name"), text(n, "mode"));
       case "ErrorsWhenFull" ->
           new Condition.ErrorsWhenFull(text(n, "pool"), text(n, "name"), flag(n, "enabled"));

@@ -37,16 +37,19 @@ record DeviceRow(Row row) {
     return row.numberOrZero("dev_size");
   }
 
+  /// What the device has behind its last extent; negative when extents lie beyond its end, 0 when
+  /// its size is not known.
+  long unusedBytes() {
+    long start = group().isEmpty() ? 0 : row.numberOrZero("pe_start");
+    return deviceBytes() == 0 ? 0 : deviceBytes() - start - sizeBytes();
+  }
+
   Set<String> tags() {
     return new TreeSet<>(row.list("pv_tags"));
   }
 
   boolean missing() {
     return row.answer("pv_missing").isYes() || new Letters(row.text("pv_attr")).is(3, 'm');
-  }
-
-  boolean duplicate() {
-    return row.answer("pv_duplicate").isYes() || new Letters(row.text("pv_attr")).is(1, 'd');
   }
 
   /// Whether new extents may be put there.

@@ -73,13 +73,14 @@ final class Diagnosis {
                       + " on it, deactivate it and "
                       + RECHECK
                   : "pool %s takes no writes, as its metadata are full or could not be written;"
-                      + " extend them with `lvextend --poolmetadatasize +SIZE %s`")
+                      + " extend them with `lumeo lvm pool extend %s --metadata +SIZE`")
               .formatted(name, name, name));
     }
     if (status.mode() == TargetStatus.ThinPool.Mode.OUT_OF_DATA_SPACE) {
       return new Health(
           State.OUT_OF_SPACE,
-          ("pool %s is out of data space and writes %s; extend it with" + " `lvextend -L +SIZE %s`")
+          ("pool %s is out of data space and writes %s; extend it with"
+                  + " `lumeo lvm pool extend %s --data +SIZE`")
               .formatted(name, status.errorsWhenFull() ? "fail" : "wait, then fail", name));
     }
     if (status.needsCheck()) {
@@ -103,13 +104,13 @@ final class Diagnosis {
       case "out_of_data" ->
           new Health(
               State.OUT_OF_SPACE,
-              "pool %s is out of data space; extend it with `lvextend -L +SIZE %s`"
+              "pool %s is out of data space; extend it with `lumeo lvm pool extend %s --data +SIZE`"
                   .formatted(name, name));
       case "metadata_read_only" ->
           new Health(
               State.READ_ONLY,
-              ("the metadata of pool %s are read-only; extend them with `lvextend"
-                      + " --poolmetadatasize +SIZE %s`, or repair the pool")
+              ("the metadata of pool %s are read-only; extend them with `lumeo lvm pool extend"
+                      + " %s --metadata +SIZE`, or repair the pool")
                   .formatted(name, name));
       case "partial" -> partial(pool);
       default ->
@@ -134,6 +135,13 @@ final class Diagnosis {
   /// How a volume or snapshot is.
   static Health ofVolume(VolumeRow volume, @Nullable TargetStatus status) {
     var name = volume.fullName();
+    // First, as the kernel tells of the origin of such a merge as of a snapshot that is invalid.
+    if (volume.mergeFailed()) {
+      return new Health(
+          State.FAILED,
+          "the merge %s %s has failed; look at the kernel's log before anything is written"
+              .formatted(volume.isClassicSnapshot() ? "of" : "into", name));
+    }
     if (status instanceof TargetStatus.InvalidSnapshot || volume.snapshotInvalid()) {
       return new Health(
           State.INVALID,
@@ -147,12 +155,7 @@ final class Diagnosis {
           "the kernel has given up %s (%s); look at its pool and its devices"
               .formatted(name, failed.word()));
     }
-    if (volume.mergeFailed()) {
-      return new Health(
-          State.FAILED,
-          ("the merge into %s has failed; look at the kernel's log before anything" + " is written")
-              .formatted(name));
-    }
+
     if (volume.healthStatus().equals("partial")) {
       return partial(volume);
     }

@@ -49,7 +49,15 @@ final class GroupPlans {
         throw new Refused("%s belongs to group %s already".formatted(path, group.group().name()));
       }
     }
-    if (site.host().report().freeDevices().stream().anyMatch(d -> d.path().equals(path))) {
+    var unowned =
+        site.host().report().freeDevices().stream().filter(d -> d.path().equals(path)).toList();
+    if (unowned.stream().anyMatch(device -> !device.group().isEmpty())) {
+      throw new Refused(
+          "%s belongs to a group whose metadata are not found; bring back that group's other devices"
+              .formatted(path));
+    }
+    Guards.hasNoDuplicates(site.host(), unowned);
+    if (!unowned.isEmpty()) {
       return; // a physical volume that belongs to nobody
     }
     var content = site.around().devices().get(path);

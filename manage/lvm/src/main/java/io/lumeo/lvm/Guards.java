@@ -56,8 +56,22 @@ final class Guards {
           "group %s belongs to host %s; change it there"
               .formatted(name, Words.printable(row.systemId())));
     }
+    hasNoDuplicates(host, group.devices());
     if (!row.attributes().writeable()) {
       throw new Refused("group %s is read-only; vgchange -p rw it first".formatted(name));
+    }
+  }
+
+  /// LVM refuses to write the metadata of such devices, as it may have chosen the copy.
+  static void hasNoDuplicates(HostState host, List<DeviceRow> devices) throws Refused {
+    for (var warning : LvmWarning.in(host.report().messages())) {
+      for (var device : devices) {
+        if (warning.kind() == LvmWarning.Kind.DUPLICATE && warning.detail().equals(device.uuid())) {
+          throw new Refused(
+              "%s and %s are the same physical volume, and LVM may have chosen the wrong one; detach the copy, or hide it from LVM"
+                  .formatted(device.path(), warning.subject()));
+        }
+      }
     }
   }
 
@@ -90,6 +104,17 @@ final class Guards {
     if (!device.get().allocatable()) {
       throw new Refused(
           "%s takes no new extents: it is missing or closed to allocation".formatted(path));
+    }
+  }
+
+  /// LVM would give out extents that lie beyond the end of the device.
+  static void hasNoShrunkDevice(LvmReport.Group group) throws Refused {
+    for (var device : group.devices()) {
+      if (device.allocatable() && device.freeBytes() > 0 && device.unusedBytes() < 0) {
+        throw new Refused(
+            "%s has shrunk, and group %s counts space that is not there; give the device its size back"
+                .formatted(device.path(), group.group().name()));
+      }
     }
   }
 

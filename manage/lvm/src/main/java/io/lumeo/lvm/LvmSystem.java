@@ -71,6 +71,9 @@ public final class LvmSystem implements StorageSystem {
   /// As it was at some time, to know by what names its volumes go.
   private volatile @Nullable HostState known;
 
+  /// What the last inventory or checkup was made of, with what lies on the volumes.
+  private volatile @Nullable HostState inventoried;
+
   /// A host's LVM.
   ///
   /// @param name unique among the systems of one state folder: letters, digits and `._-`
@@ -116,7 +119,9 @@ public final class LvmSystem implements StorageSystem {
 
   @Override
   public Inventory inventory() throws StorageFailure {
-    return InventoryMapping.of(name, look(reader::read));
+    var state = look(reader::read);
+    inventoried = state;
+    return InventoryMapping.of(name, state);
   }
 
   @Override
@@ -142,7 +147,16 @@ public final class LvmSystem implements StorageSystem {
   /// bite. Changes nothing and keeps nothing on disk.
   public Checkup checkup() throws StorageFailure {
     var state = look(reader::readClosely);
-    return CheckupMapping.of(name, reader.version(), state, new BackupReader(host).read());
+    inventoried = state;
+    var messages = new ArrayList<>(state.warnings());
+    var faults = new DeviceStack(host).faults(state.report(), messages);
+    return CheckupMapping.of(
+        name,
+        reader.version(),
+        state,
+        new BackupReader(host).read(),
+        faults,
+        LvmWarning.in(messages));
   }
 
   @Override
@@ -232,6 +246,15 @@ public final class LvmSystem implements StorageSystem {
     } catch (StorageFailure.NotFound | Refused | StorageFailure.Busy mayBeOld) {
       return plan(change);
     }
+  }
+
+  /// That the host lacks a program is seen only when the change is planned in earnest.
+  @Override
+  public Plan preview(Change change) throws StorageFailure {
+    var state = inventoried;
+    return state == null
+        ? StorageSystem.super.preview(change)
+        : planner.plan(state, Surroundings.NONE, change, PlanId.at(clock.instant(), random)).plan();
   }
 
   /// The change with its new devices called what LVM calls them. A device has many names, and links

@@ -11,7 +11,7 @@ import java.util.Optional;
 /// first step by making it again.
 ///
 /// Who plans what: [SnapshotPlans], [CopyPlans], [RollBackPlans], [VolumePlans], [EncryptionPlans],
-/// [GrowthPlans], [PoolPlans], [GroupPlans], [TrashPlans].
+/// [GrowthPlans], [PoolPlans], [GroupPlans], [MaintenancePlans], [TrashPlans].
 record Planner(String system, DriverRules rules) {
 
   Draft<Step> plan(HostState host, Surroundings around, Change change, PlanId id)
@@ -46,6 +46,7 @@ record Planner(String system, DriverRules rules) {
       case Change.SetSelfExtension c -> PoolPlans.setSelfExtension(site, draft, c);
       case Change.AddDevices c -> GroupPlans.addDevices(site, draft, c);
       case Change.RestoreGroupMetadata c -> GroupPlans.restoreMetadata(site, draft, c);
+      case Change.Maintain c -> MaintenancePlans.plan(site, draft, c);
       case Change.Trash c -> TrashPlans.trash(site, draft, c);
       case Change.RestoreFromTrash c -> TrashPlans.restore(site, draft, c);
       case Change.Purge c -> TrashPlans.purge(site, draft, c);
@@ -99,6 +100,7 @@ record Planner(String system, DriverRules rules) {
       case Change.SetSelfExtension c -> c.pool();
       case Change.AddDevices c -> c.pool();
       case Change.RestoreGroupMetadata c -> c.group();
+      case Change.Maintain c -> c.target();
       case Change.Trash c -> c.volume();
       case Change.RestoreFromTrash c -> c.volume();
       case Change.Purge c -> c.volume();

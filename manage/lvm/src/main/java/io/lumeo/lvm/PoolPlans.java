@@ -314,7 +314,7 @@ final class PoolPlans {
     Guards.wasNotRepaired(site, pool);
     if (site.spareExtents() < site.extents(pool.metadataBytes())) {
       throw new Refused(
-          "%s has no spare as large as the metadata of %s to repair them into; give it one: lvconvert --poolmetadataspare y %s"
+          "%s has no spare as large as the metadata of %s to repair them into; keep that much free in the group and let LVM make one: lvconvert --repair %s"
               .formatted(site.groupName(), pool.fullName(), pool.fullName()));
     }
     var old = pool.name() + OLD_METADATA;

@@ -94,6 +94,7 @@ record Site(HostState host, Surroundings around, DriverRules rules, PlanId id, G
     for (var path : devices) {
       Guards.deviceOfGroup(this, path);
     }
+    Guards.hasNoShrunkDevice(group);
     long free = freeExtents(devices);
     long groupFree = Math.min(free, freeExtents(List.of()) - reserve);
     if (extents > groupFree) {

@@ -70,7 +70,7 @@ record Step(
 
   /// The file in which it keeps a group's metadata, if that is what it does.
   Optional<String> backup() {
-    return arguments.contains(BACK_UP)
+    return arguments.contains(BACK_UP) && arguments.contains("-f")
         ? Optional.of(arguments.get(arguments.indexOf("-f") + 1))
         : Optional.empty();
   }

@@ -81,6 +81,7 @@ class CheckupTest {
       case "lvm" ->
           ScriptedCommands.success(
               "backup=1\nbackup_dir=\"/etc/lvm/backup\"\narchive_dir=\"/var/lib/lvm/archive\"\n");
+      case "lsblk" -> ScriptedCommands.success("{}");
       case "grep" -> ScriptedCommands.success("/etc/lvm/backup/main\0\tseqno = 17\nodd line\n");
       case "find" -> ScriptedCommands.success("/var/lib/lvm/archive/a.vg\n/x/b.vg\n\n");
       default -> throw new AssertionError("not recorded: " + command);

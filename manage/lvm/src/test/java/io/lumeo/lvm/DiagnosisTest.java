@@ -26,7 +26,7 @@ class DiagnosisTest {
       value = {
         "Fail                                                         | FAILED       | repair",
         "1 1/2 3/4 - ro discard_passdown queue_if_no_space needs_check| READ_ONLY    | clear-needs-check",
-        "1 1/2 3/4 - ro discard_passdown queue_if_no_space -          | READ_ONLY    | poolmetadata",
+        "1 1/2 3/4 - ro discard_passdown queue_if_no_space -          | READ_ONLY    | --metadata",
         "1 1/2 4/4 - out_of_data_space x queue_if_no_space -          | OUT_OF_SPACE | wait",
         "1 1/2 4/4 - out_of_data_space x error_if_no_space -          | OUT_OF_SPACE | writes fail",
         "1 1/2 3/4 - rw discard_passdown queue_if_no_space needs_check| DEGRADED     | clear-needs-check",
@@ -43,8 +43,8 @@ class DiagnosisTest {
   @CsvSource({
     "failed, FAILED, repair",
     "error, FAILED, repair",
-    "out_of_data, OUT_OF_SPACE, lvextend",
-    "metadata_read_only, READ_ONLY, poolmetadatasize",
+    "out_of_data, OUT_OF_SPACE, --data",
+    "metadata_read_only, READ_ONLY, --metadata",
     "partial, FAILED, device",
   })
   void withoutTheKernelAPoolIsWhatLvmSays(String status, State state, String reason) {

@@ -55,6 +55,7 @@ class JournalTest {
           new Condition.ReadOnly("v", "n"),
           new Condition.Merging("g", "n"),
           new Condition.HasDevice("g", "/dev/a"),
+          new Condition.DeviceLarger("g", "/dev/a", 1),
           new Condition.Discards("p", "n", "passdown"),
           new Condition.ErrorsWhenFull("p", "vg/p", true),
           new Condition.HasProfile("p", "n", "f"),

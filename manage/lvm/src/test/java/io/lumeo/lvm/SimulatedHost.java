@@ -468,6 +468,7 @@ public final class SimulatedHost implements Commands {
       case "resize2fs", "xfs_growfs" -> grow(a);
       case "grep" -> failed(1, ""); // LVM keeps no backups here
       case "find" -> a.contains("-exec") ? spans(a) : ok("");
+      case "lsblk" -> ok("{\"blockdevices\": []}");
       case "e2fsck" -> ok("clean");
       case "thin_dump", "gzip" -> ok("");
       case "fstrim" -> {

@@ -75,6 +75,8 @@ record PoolPlanner(String system, List<String> options) {
       case Change.AddDevices _ ->
           throw new Unsupported(
               "a Lumeo pool has one device for data and one for metadata and takes no more; extend those");
+      case Change.Maintain _ ->
+          throw new Unsupported("a Lumeo pool needs none of LVM's maintenance");
       case Change.RestoreGroupMetadata _ ->
           throw new Unsupported(
               "a Lumeo pool has no backups of its metadata that could be put back; roll volumes back to their snapshots");

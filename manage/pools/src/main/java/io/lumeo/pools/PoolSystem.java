@@ -48,6 +48,10 @@ public final class PoolSystem implements StorageSystem {
   private final ChangeLocks locks;
   private final InstantSource clock;
   private final RandomGenerator random;
+
+  /// What the last inventory was made of.
+  private volatile @Nullable PoolState inventoried;
+
   private final Connections connections;
   private final PoolInspections inspections;
   private final FileSystemInspector host;
@@ -97,7 +101,9 @@ public final class PoolSystem implements StorageSystem {
 
   @Override
   public Inventory inventory() throws StorageFailure {
-    return PoolInventory.of(name, look());
+    var state = look();
+    inventoried = state;
+    return PoolInventory.of(name, state);
   }
 
   @Override
@@ -208,6 +214,14 @@ public final class PoolSystem implements StorageSystem {
   @Override
   public Plan plan(Change change) throws StorageFailure {
     return planner.plan(look(), change, PlanId.at(clock.instant(), random)).plan();
+  }
+
+  @Override
+  public Plan preview(Change change) throws StorageFailure {
+    var state = inventoried;
+    return state == null
+        ? StorageSystem.super.preview(change)
+        : planner.plan(state, change, PlanId.at(clock.instant(), random)).plan();
   }
 
   @Override

@@ -714,6 +714,22 @@ class PoolSystemTest {
   }
 
   @Test
+  void aPreviewIsByTheLastInventory() throws Exception {
+    var change = new Change.ExtendPoolData(pool.pool(), 1L << 40);
+    assertThatThrownBy(() ->
+            system(
+                    () -> {
+                      throw new AssertionError("the pool is not asked");
+                    })
+                .preview(change))
+        .isInstanceOf(Unsupported.class);
+    pool.system.inventory();
+    assertThat(pool.system.preview(change).steps())
+        .isNotEmpty()
+        .isEqualTo(pool.system.plan(change).steps());
+  }
+
+  @Test
   void aReadOnlyPoolIsShownAndNotChanged() throws Exception {
     pool.foreign("v");
     pool.close();

@@ -181,4 +181,27 @@ public sealed interface Change {
   ///
   /// @param backup the name of the backup in our own store
   record RestoreGroupMetadata(String group, String backup) implements Change {}
+
+  /// Routine maintenance of LVM, which touches no data.
+  ///
+  /// @param target the uuid of what the task is for
+  record Maintain(String target, Maintenance task) implements Change {}
+
+  enum Maintenance {
+    /// Renews LVM's own backup of a group's metadata.
+    BACKUP,
+    /// Writes a group's newest metadata over copies that are old or damaged.
+    METADATA,
+    /// Lets a group use all of those of its devices that have grown.
+    RESIZE,
+    /// Has dmeventd watch a thin pool or a classic snapshot.
+    MONITOR,
+    /// Lets a volume be activated with the others of its group.
+    AUTOACTIVATE;
+
+    /// As it is typed.
+    public String word() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
 }

@@ -98,6 +98,7 @@ public final class ChangeCodec {
       case Change.RestoreFromTrash c -> node.put("volume", c.volume());
       case Change.Purge c -> node.put("volume", c.volume());
       case Change.SetSelfExtension c -> node.put("pool", c.pool()).set("rule", encode(c.rule()));
+      case Change.Maintain c -> node.put("target", c.target()).put("task", c.task().name());
       case Change.RestoreGroupMetadata c -> node.put("group", c.group()).put("backup", c.backup());
     };
   }
@@ -198,6 +199,8 @@ public final class ChangeCodec {
       case "Purge" -> new Change.Purge(text(n, "volume"));
       case "SetSelfExtension" ->
           new Change.SetSelfExtension(text(n, "pool"), rule(n.required("rule")));
+      case "Maintain" ->
+          new Change.Maintain(text(n, "target"), Change.Maintenance.valueOf(text(n, "task")));
       case "RestoreGroupMetadata" ->
           new Change.RestoreGroupMetadata(text(n, "group"), text(n, "backup"));
       default -> throw new IllegalArgumentException("no change is called " + text(n, "type"));

@@ -59,6 +59,11 @@ public abstract class ForwardingSystem implements StorageSystem {
   }
 
   @Override
+  public Plan preview(Change change) throws StorageFailure {
+    return system.preview(change);
+  }
+
+  @Override
   public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
     return system.apply(plan, progress);
   }

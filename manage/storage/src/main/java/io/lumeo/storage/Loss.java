@@ -39,6 +39,7 @@ public final class Loss {
               Change.ExtendSnapshotStore _,
               Change.ExtendPoolData _,
               Change.ExtendPoolMetadata _,
+              Change.Maintain _,
               Change.AddDevices _,
               Change.Trim _,
               Change.SetDiscards _,

@@ -67,6 +67,15 @@ public interface StorageSystem {
     return plan(change);
   }
 
+  /// The plan by what the last [#inventory] found, however long ago. The system is not asked, so
+  /// this never waits: it is for advice, and whoever follows that plans again.
+  ///
+  /// @throws StorageFailure.Unsupported if no inventory is remembered
+  default Plan preview(Change change) throws StorageFailure {
+    throw new StorageFailure.Unsupported(
+        "no inventory of %s is at hand to plan by".formatted(name()));
+  }
+
   /// Does what a plan says, and notes each step where a restart finds it.
   ///
   /// @throws StorageFailure.Moved if the pool has changed since the plan was made

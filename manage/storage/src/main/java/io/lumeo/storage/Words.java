@@ -1,11 +1,13 @@
 package io.lumeo.storage;
 
 import java.util.Locale;
+import java.util.regex.Pattern;
 
 /// How plans and refusals speak of sizes and of names that come from outside.
 public final class Words {
   private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
   private static final int LONGEST = 80;
+  private static final Pattern PLAIN = Pattern.compile("[\\w@%+=:,./-]+");
 
   private Words() {}
 
@@ -28,5 +30,10 @@ public final class Words {
   public static String printable(String text) {
     var clean = text.replaceAll("[^\\x20-\\x7e]", "?");
     return clean.length() <= LONGEST ? clean : clean.substring(0, LONGEST) + "…";
+  }
+
+  /// As one word for a shell.
+  public static String quoted(String word) {
+    return PLAIN.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'";
   }
 }

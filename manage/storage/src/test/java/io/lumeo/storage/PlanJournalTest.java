@@ -66,6 +66,7 @@ class PlanJournalTest {
           new Change.SetSelfExtension("p", new SelfExtension(70, 20, true, 9L)),
           new Change.SetSelfExtension("p", new SelfExtension(70, 20, false, null)),
           new Change.SetSelfExtension("p", null),
+          new Change.Maintain("g", Change.Maintenance.RESIZE),
           new Change.RestoreGroupMetadata("g", "b.vg"));
 
   private record Note(String id, boolean hasEnded) implements PlanJournal.Entry {

@@ -331,7 +331,8 @@ class AgentOnLvmIT {
           dd if=/dev/urandom of=/mnt/plain/more bs=1M count=6 conv=fsync
         done
         """);
-    assertThat(alerts.await("SnapshotInvalid", "vg/lost on").next()).contains("lvremove vg/lost");
+    assertThat(alerts.await("SnapshotInvalid", "vg/lost on").next())
+        .anyMatch(step -> step.startsWith("Lumeo did not make vg/lost"));
     assertThat(guest.output("dmsetup status vg-kept")).doesNotContain("Invalid");
     awaitDone("grow.snapshot-store", guest.uuid("kept"));
     assertThat(reasons("grow.snapshot-store", guest.uuid("lost"), "done")).isEmpty();

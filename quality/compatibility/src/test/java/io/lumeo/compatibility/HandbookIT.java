@@ -3,7 +3,6 @@ package io.lumeo.compatibility;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.doctor.Doctor;
 import io.lumeo.doctor.Trouble;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.Repository;
@@ -196,7 +195,7 @@ class HandbookIT {
       return;
     }
     var found =
-        Doctor.examine(guest.system.checkup()).findings().stream()
+        guest.examine().findings().stream()
             .map(finding -> finding.trouble())
             .map(Trouble::code)
             .toList();

@@ -42,6 +42,7 @@ final class HostShell {
   private final TimeSource time;
   private final Lookout.Factory lookout;
   private final Map<String, String> variables = new TreeMap<>();
+  private Commands commands;
 
   /// A shell in which no agent is started.
   HostShell(KernelRig rig, Path folder) {
@@ -58,9 +59,16 @@ final class HostShell {
   /// @param lookout watches for the agent
   HostShell(KernelRig rig, Path folder, TimeSource time, Lookout.Factory lookout) {
     this.rig = rig;
+    this.commands = rig.commands();
     this.folder = folder;
     this.time = time;
     this.lookout = lookout;
+  }
+
+  /// Has `lumeo` reach the guest in another way.
+  HostShell through(Commands other) {
+    commands = other;
+    return this;
   }
 
   /// Runs lines one after the other; each must succeed, or fail when it begins with `! `. A dry run
@@ -152,7 +160,7 @@ final class HostShell {
         new Connections() {
           @Override
           public Commands local(boolean sudo) {
-            return rig.commands();
+            return commands;
           }
 
           @Override

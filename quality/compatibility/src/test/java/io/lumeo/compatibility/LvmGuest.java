@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.FileDevice;
 import io.lumeo.commands.Commands;
+import io.lumeo.doctor.Doctor;
+import io.lumeo.doctor.Examination;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.LvmSystem;
+import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.Progress;
@@ -145,6 +148,12 @@ final class LvmGuest implements AutoCloseable {
   @SuppressWarnings("AnnotateFormatMethod") // only tests give it scripts
   Tool.Result byHand(String script, Object... words) {
     return rig.shell(prelude + script.formatted(words));
+  }
+
+  /// What the doctor says of it now.
+  Examination examine() throws StorageFailure {
+    var checkup = system.checkup();
+    return Doctor.examine(checkup, new Advisor(checkup.inventory(), system::preview, List.of()));
   }
 
   Outcome apply(Change change) throws StorageFailure {

@@ -179,6 +179,7 @@ class LvmOfDebian13IT {
 
     guest.shell("vgcreate -q other %s", guest.rig.disk(2));
     var group = guest.output("vgs --noheadings -o vg_uuid other");
+    make(new Change.Maintain(group, Change.Maintenance.METADATA));
     make(new Change.CreateVolume(group, "lost", 40 * MIB, none()));
     guest.shell(
         """

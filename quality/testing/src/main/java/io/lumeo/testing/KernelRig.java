@@ -171,8 +171,13 @@ public final class KernelRig implements AutoCloseable {
 
   /// Loads what cached volumes need: lvmcache(7).
   public void loadCaches() {
-    var modules = Stream.of("dm-cache", "dm-cache-smq", "dm-writecache");
-    shell(loads(kernelFolder, modules.map(name -> "kernel/drivers/md/" + name))).expectSuccess();
+    loadDrivers("md/dm-cache", "md/dm-cache-smq", "md/dm-writecache");
+  }
+
+  /// Loads more of the kernel's drivers, in this order: `block/loop`.
+  public void loadDrivers(String... names) {
+    shell(loads(kernelFolder, Stream.of(names).map(name -> "kernel/drivers/" + name)))
+        .expectSuccess();
   }
 
   /// Loads the driver of loop devices.

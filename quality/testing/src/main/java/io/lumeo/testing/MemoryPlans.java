@@ -82,6 +82,7 @@ final class MemoryPlans {
       case Change.RestoreFromTrash c -> restore(c);
       case Change.Purge c -> purge(c);
       case Change.SetSelfExtension c -> setSelfExtension(c);
+      case Change.Maintain c -> throw unsupported(c);
       case Change.RestoreGroupMetadata c -> throw unsupported(c);
     };
   }

@@ -69,6 +69,14 @@ record Found(Inventory inventory) {
     return pool(name, "thin pool", pool -> pool.kind() == Pool.Kind.THIN_POOL);
   }
 
+  /// The uuid of the thin pool, volume or snapshot of that name.
+  String poolOrVolume(String name) throws StorageFailure {
+    boolean isPool =
+        inventory.pools().stream()
+            .anyMatch(pool -> pool.uuid().equals(name) || fullName(pool).equals(bare(name)));
+    return isPool ? thinPool(name).uuid() : volume(name).uuid();
+  }
+
   /// What a new volume can be made in: a volume group or a thin pool.
   Pool home(String name) throws StorageFailure {
     return pool(name, "volume group or thin pool", _ -> true);

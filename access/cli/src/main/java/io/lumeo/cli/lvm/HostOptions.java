@@ -2,6 +2,8 @@ package io.lumeo.cli.lvm;
 
 import io.lumeo.cli.Output;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -56,6 +58,25 @@ public class HostOptions {
   /// The state folder, or null for the usual one.
   public @Nullable Path state() {
     return state;
+  }
+
+  /// The options as they were given, but for how to print: by them another command finds the same
+  /// host.
+  public List<String> words() {
+    var words = new ArrayList<String>();
+    if (host != null) {
+      words.addAll(List.of("--host", host));
+    }
+    if (sudo) {
+      words.add("--sudo");
+    }
+    if (configuration != null) {
+      words.addAll(List.of("--config", configuration.toString()));
+    }
+    if (state != null) {
+      words.addAll(List.of("--state", state.toString()));
+    }
+    return List.copyOf(words);
   }
 
   /// How to print.

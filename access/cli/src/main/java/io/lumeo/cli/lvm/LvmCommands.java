@@ -31,6 +31,7 @@ public final class LvmCommands {
     lvm.addSubcommand("pool", described(new PoolVerbs(session)));
     lvm.addSubcommand("group", described(new GroupVerbs(session)));
     lvm.addSubcommand("trash", described(new TrashVerbs(session)));
+    lvm.addSubcommand("maintain", described(new MaintenanceVerbs(session)));
     return lvm;
   }
 

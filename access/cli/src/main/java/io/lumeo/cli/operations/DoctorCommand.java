@@ -8,17 +8,25 @@ import io.lumeo.cli.lvm.HostOptions;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.doctor.Doctor;
 import io.lumeo.doctor.Examination;
+import io.lumeo.doctor.Finding;
+import io.lumeo.doctor.Gauge;
 import io.lumeo.doctor.NagiosAnswer;
 import io.lumeo.doctor.Severity;
 import io.lumeo.doctor.TextReport;
+import io.lumeo.doctor.Trouble;
 import io.lumeo.lvm.LvmSystem;
 import io.lumeo.policies.GrowthRule;
+import io.lumeo.storage.Advice;
+import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -53,18 +61,20 @@ final class DoctorCommand implements Callable<Integer> {
     var examination = examine();
     var printer = options.output().to(session.console());
     printer.document(
-        examination, () -> TextReport.lines(examination).forEach(line -> printer.line(line)));
+        ExaminationView.of(examination),
+        () -> TextReport.lines(examination).forEach(line -> printer.line(line)));
     return bites(examination) ? ExitCode.DAMAGED.code() : ExitCode.OK.code();
   }
 
   private Examination examine() throws StorageFailure, IOException {
-    var system = new ConfiguredHosts(session.surroundings()).setup(options).system();
-    if (system instanceof LvmSystem lvm) {
+    var host = new ConfiguredHosts(session.surroundings()).setup(options);
+    if (host.system() instanceof LvmSystem lvm) {
       var checkup = lvm.checkup();
-      return knowing(checkup.inventory(), Doctor.examine(checkup));
+      var advisor = host.advisor(checkup.inventory(), options.words());
+      return knowing(checkup.inventory(), Doctor.examine(checkup, advisor));
     }
-    var inventory = system.inventory();
-    return knowing(inventory, Doctor.examine(inventory));
+    var inventory = host.system().inventory();
+    return knowing(inventory, Doctor.examine(host.advisor(inventory, options.words())));
   }
 
   /// What a configuration lets grow, if there is one.
@@ -119,5 +129,49 @@ final class DoctorCommand implements Callable<Integer> {
     answer.lines().forEach(session.console().out()::println);
     session.console().out().flush();
     return answer.exit();
+  }
+
+  /// An [Examination] as programs read it.
+  public record ExaminationView(
+      String system, Instant takenAt, List<FindingView> findings, List<Gauge> gauges) {
+
+    static ExaminationView of(Examination examination) {
+      return new ExaminationView(
+          examination.system(),
+          examination.takenAt(),
+          examination.findings().stream().map(FindingView::of).toList(),
+          examination.gauges());
+    }
+
+    /// A [Finding].
+    public record FindingView(
+        Severity severity,
+        Trouble trouble,
+        String subject,
+        String problem,
+        String consequence,
+        List<AdviceView> advice) {
+      static FindingView of(Finding finding) {
+        return new FindingView(
+            finding.severity(),
+            finding.trouble(),
+            finding.subject(),
+            finding.problem(),
+            finding.consequence(),
+            finding.advice().stream().map(AdviceView::of).toList());
+      }
+    }
+
+    /// An [Advice].
+    ///
+    /// @param change which change it is, such as `extend-volume`; null where it is none
+    public record AdviceView(
+        Advice.Kind kind, String text, @Nullable String change, @Nullable Change parameters) {
+      static AdviceView of(Advice advice) {
+        var change = advice.change();
+        return new AdviceView(
+            advice.kind(), advice.text(), change == null ? null : change.kind(), change);
+      }
+    }
   }
 }

@@ -543,13 +543,15 @@ class OperationsCommandsTest {
   void theDoctorKnowsWhatLumeoExtends() throws IOException {
     host.thin("much", "pool", 4000);
     assertThat(lumeo.run("doctor", "--config", "none").out())
-        .contains("lumeo lvm pool autoextend vg/pool");
+        .contains("lumeo lvm pool autoextend vg/pool --threshold 70 --step 20 --config none");
+    assertThat(lumeo.run("doctor", "--config", "none", "--output", "json").out())
+        .contains("\"set-self-extension\"", "\"thresholdPercent\"");
     assertThat(lumeo.run("doctor").out())
         .doesNotContain("autoextend vg/pool")
-        .contains("systemctl start lumeo-agent");
+        .contains("Start the service lumeo-agent");
     lumeo.ok("config apply");
     try (var _ = Database.open(state())) {
-      assertThat(lumeo.run("doctor").out()).doesNotContain("has promised", "start lumeo-agent");
+      assertThat(lumeo.run("doctor").out()).doesNotContain("has promised", "lumeo-agent");
     }
     var file = folder.resolve("lumeo.yaml");
     var elsewhere = "database: postgresql://lumeo@127.0.0.1:1/gone\n";

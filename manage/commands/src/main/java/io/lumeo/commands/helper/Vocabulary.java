@@ -96,6 +96,7 @@ public final class Vocabulary {
     types.put("HALF_BUILT", "(?=.*-real$)" + NAME);
     types.put("BACKUPS", BACKUPS);
     types.put("ARCHIVE", "/etc/lvm/(?:archive|backup)");
+    types.put("DEVICE_STATE", "/sys/block/\\w++/(?:md/degraded|loop/backing_file)");
     types.put("TAB", "\t");
     types.put("STAT", Pattern.quote("%t:%T %n"));
     types.put("SEQUENCE", Pattern.quote("^[[:space:]]*seqno = "));
@@ -121,6 +122,10 @@ public final class Vocabulary {
       lvm vgextend --config {CONFIG} {NAME} {DEVICE}+
       lvm vgreduce --config {CONFIG} {NAME} {DEVICE}+
       lvm vgcfgbackup --config {CONFIG} -f {BACKUP} {NAME}
+      lvm vgcfgbackup --config {CONFIG} {NAME}
+      lvm vgck --config {CONFIG} --updatemetadata {NAME}
+      lvm pvresize --config {CONFIG} {DEVICE}
+      lvm lvchange --config {CONFIG} -kn {VOLUME}
       lvm vgcfgrestore --config {CONFIG} -f {BACKUP} {NAME}
       dmsetup status --noflush
       dmsetup info -c --noheadings --separator {TAB} -o name,uuid
@@ -161,6 +166,9 @@ public final class Vocabulary {
       stat -L -c {STAT} -- {DEVICE}+
       test -b {DEVICE}
       blockdev --getsize64 {DEVICE}
+      lsblk --json --inverse --paths --output NAME,KNAME,TYPE,RO,STATE -- {DEVICE}+
+      grep -H -s . -- {DEVICE_STATE}+
+      dmsetup status --target multipath
       pgrep -x dmeventd
       pidof dmeventd
       cat /proc/diskstats

@@ -5,9 +5,12 @@ import io.lumeo.commands.helper.HelperCommands;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.LvmSystem;
+import io.lumeo.storage.Advisor;
+import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.random.RandomGenerator;
 
 /// Storage that is looked after, and the means to do so.
@@ -61,5 +64,18 @@ public record HostSetup(
   /// What the configuration calls it.
   public String name() {
     return settings.name();
+  }
+
+  /// Recommends changes by the system's last inventory.
+  ///
+  /// @param options by which a command finds this host; a pool of Lumeo's own is found by its
+  ///   folder
+  public Advisor advisor(Inventory inventory, List<String> options) {
+    return new Advisor(
+        inventory,
+        system::preview,
+        settings.location() instanceof HostSettings.LumeoPool pool
+            ? List.of("--dir", pool.folder().toString())
+            : options);
   }
 }

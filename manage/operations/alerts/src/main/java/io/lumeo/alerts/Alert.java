@@ -1,5 +1,6 @@
 package io.lumeo.alerts;
 
+import io.lumeo.storage.Advice;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// @param changedAt when `level` last changed
 /// @param firings when it began to fire, of late; many of them are flapping
 /// @param announced what people were last told and have not been told is over, or null
+/// @param advice what would mend it, as planned when it was last seen
 public record Alert(
     String rule,
     SortedMap<String, String> labels,
@@ -33,7 +35,8 @@ public record Alert(
     @Nullable Instant fallingSince,
     Instant changedAt,
     List<Instant> firings,
-    @Nullable Announcement announced) {
+    @Nullable Announcement announced,
+    List<Advice> advice) {
 
   /// What people were told.
   ///
@@ -53,6 +56,7 @@ public record Alert(
   public Alert {
     labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
     firings = List.copyOf(firings);
+    advice = List.copyOf(advice);
   }
 
   /// An alert of which nobody knows the reason.
@@ -66,7 +70,18 @@ public record Alert(
       Instant changedAt,
       List<Instant> firings,
       @Nullable Announcement announced) {
-    this(rule, labels, value, "", level, risingSince, fallingSince, changedAt, firings, announced);
+    this(
+        rule,
+        labels,
+        value,
+        "",
+        level,
+        risingSince,
+        fallingSince,
+        changedAt,
+        firings,
+        announced,
+        List.of());
   }
 
   static Alert unseen(String rule, SortedMap<String, String> labels, Instant now) {
@@ -125,11 +140,37 @@ public record Alert(
         fallingSince,
         changedAt,
         firings,
-        announced);
+        announced,
+        advice);
+  }
+
+  Alert advised(List<Advice> newAdvice) {
+    return new Alert(
+        rule,
+        labels,
+        value,
+        because,
+        level,
+        risingSince,
+        fallingSince,
+        changedAt,
+        firings,
+        announced,
+        newAdvice);
   }
 
   Alert told(@Nullable Announcement what) {
     return new Alert(
-        rule, labels, value, because, level, risingSince, fallingSince, changedAt, firings, what);
+        rule,
+        labels,
+        value,
+        because,
+        level,
+        risingSince,
+        fallingSince,
+        changedAt,
+        firings,
+        what,
+        advice);
   }
 }

@@ -1,6 +1,8 @@
 package io.lumeo.alerts;
 
 import io.lumeo.alerts.Alert.Announcement;
+import io.lumeo.storage.Advice;
+import io.lumeo.storage.ChangeCodec;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -107,6 +109,8 @@ final class AlertJson {
     putInstant(json, "risingSince", alert.risingSince());
     putInstant(json, "fallingSince", alert.fallingSince());
     putInstant(json, "changedAt", alert.changedAt());
+    var advice = json.putArray("advice");
+    alert.advice().forEach(step -> advice.add(of(step)));
     var firings = json.putArray("firings");
     alert.firings().forEach(at -> firings.add(at.toString()));
     var told = alert.announced();
@@ -117,6 +121,12 @@ final class AlertJson {
           .put("at", told.at().toString());
     }
     return json;
+  }
+
+  private static ObjectNode of(Advice advice) {
+    var json = object().put("kind", advice.kind().name()).put("text", advice.text());
+    var change = advice.change();
+    return change == null ? json : json.set("change", ChangeCodec.encode(change));
   }
 
   static Alert alert(JsonNode json) {
@@ -138,7 +148,15 @@ final class AlertJson {
             : new Announcement(
                 told.required("level").intValue(),
                 severity(told.required("severity")),
-                instant(told.required("at"))));
+                instant(told.required("at"))),
+        json.path("advice").valueStream().map(AlertJson::advice).toList());
+  }
+
+  private static Advice advice(JsonNode json) {
+    return new Advice(
+        Advice.Kind.valueOf(json.required("kind").stringValue()),
+        json.required("text").stringValue(),
+        json.has("change") ? ChangeCodec.decode(json.required("change")) : null);
   }
 
   static void putLabels(ObjectNode json, SortedMap<String, String> labels) {

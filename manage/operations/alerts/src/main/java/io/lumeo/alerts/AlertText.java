@@ -1,7 +1,9 @@
 package io.lumeo.alerts;
 
+import static io.lumeo.storage.Words.quoted;
 import static java.time.temporal.ChronoUnit.MINUTES;
 
+import io.lumeo.storage.Advice;
 import java.time.Instant;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -13,9 +15,9 @@ import java.util.stream.Stream;
 /// @param title what and where
 /// @param meaning what it means, with the date of what is to come, and why it is so where that is
 ///   known
-/// @param next what to do, most often commands to be copied
+/// @param next what to do: the planned change first, then what its rule says
 public record AlertText(String title, String meaning, List<String> next) {
-  private static final String EXTEND = "lumeo pool extend ";
+
   private static final Pattern TO_COME = Pattern.compile(" (is|may be) full in \\{value}.*");
   private static final String STOPPED = " was filling, and has stopped";
 
@@ -24,10 +26,8 @@ public record AlertText(String title, String meaning, List<String> next) {
     return new AlertText(
         Words.oneLine(Words.fill(title(rule, alert), name -> place(rule, alert, name))),
         Words.oneLine(rule.meaning() + date(rule, alert, now) + because(alert)),
-        steps(rule, alert)
-            .map(step ->
-                Words.oneLine(
-                    Words.fill(step, name -> Words.quoted(alert.labels().getOrDefault(name, "")))))
+        Stream.concat(alert.advice().stream().map(Advice::line), steps(rule, alert))
+            .map(Words::oneLine)
             .toList());
   }
 
@@ -55,15 +55,9 @@ public record AlertText(String title, String meaning, List<String> next) {
   }
 
   private static Stream<String> steps(Rule rule, Alert alert) {
-    return isOfOwnPool(alert)
-        ? rule.next().stream().map(AlertText::forOwnPool).filter(step -> !step.contains("{vg}"))
-        : rule.next().stream();
-  }
-
-  private static String forOwnPool(String step) {
-    return step.replace("-l +100%FREE", "-L +10G")
-        .replace("lvextend --poolmetadatasize +256M {vg}/{pool}", EXTEND + "--meta-size +256M")
-        .replace("lvextend -L +10G {vg}/{pool}", EXTEND + "--data-size +10G");
+    return rule.next().stream()
+        .filter(step -> !isOfOwnPool(alert) || !step.contains("{vg}"))
+        .map(step -> Words.fill(step, name -> quoted(alert.labels().getOrDefault(name, ""))));
   }
 
   /// When it will be, of a rule on the time that is left: whoever reads a message later needs the

@@ -4,6 +4,7 @@ import io.lumeo.alerts.AlertStore.Entry;
 import io.lumeo.alerts.AlertStore.Post;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
+import io.lumeo.storage.Advisor;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -20,6 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Watches and tells: looks at observations, remembers alerts in the state file, and sees to it
@@ -110,13 +112,21 @@ public final class Alerting {
 
   /// Looks once: finds what is wrong and what is to be told, and keeps both.
   public Evaluation look(List<Observation> observations) {
+    return look(observations, _ -> Optional.empty());
+  }
+
+  /// The same, with what would mend each alert.
+  ///
+  /// @param advisors by the name of a host; none for one that does not answer
+  public Evaluation look(
+      List<Observation> observations, Function<String, Optional<Advisor>> advisors) {
     looking.lock();
     try {
       var now = clock.instant();
       var current = setup;
       var before = store.state();
       var evaluation =
-          Evaluator.evaluate(before, observations, withSilences(current.settings()), now);
+          Evaluator.evaluate(before, observations, advisors, withSilences(current.settings()), now);
       var posts = posts(evaluation, current, now);
       if (!posts.isEmpty() || !evaluation.state().equals(before) || store.isBehind()) {
         store.save(evaluation.state(), posts, now);

@@ -2,6 +2,7 @@ package io.lumeo.alerts;
 
 import io.lumeo.alerts.Alert.Announcement;
 import io.lumeo.alerts.Measure.Reading;
+import io.lumeo.storage.Advisor;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -59,7 +60,19 @@ public final class Evaluator {
   /// @param observations all that is known now, each value the newest there is, however old
   public static Evaluation evaluate(
       AlertState previous, List<Observation> observations, AlertSettings settings, Instant now) {
-    return new Evaluator(settings, now).evaluate(previous, observations);
+    return evaluate(previous, observations, _ -> Optional.empty(), settings, now);
+  }
+
+  /// The same, with what would mend each alert.
+  ///
+  /// @param advisors by the name of a host; none for one that does not answer
+  public static Evaluation evaluate(
+      AlertState previous,
+      List<Observation> observations,
+      Function<String, Optional<Advisor>> advisors,
+      AlertSettings settings,
+      Instant now) {
+    return new Evaluator(settings, now).evaluate(previous, observations, new Remedies(advisors));
   }
 
   /// Every alert that fires and is not silenced, gravest first.
@@ -94,7 +107,7 @@ public final class Evaluator {
         silence(alert, notice.severity()));
   }
 
-  private Evaluation evaluate(AlertState previous, List<Observation> all) {
+  private Evaluation evaluate(AlertState previous, List<Observation> all, Remedies remedies) {
     var observations = all.stream().collect(Collectors.groupingBy(Observation::metric));
     var seen = read(observations);
     var unknown = unknown(observations);
@@ -102,7 +115,9 @@ public final class Evaluator {
     for (var alert : known(previous, seen)) {
       var isUnknowable = all.isEmpty() || isOfAny(alert, unknown);
       if (!isUnknowable || seen.containsKey(Key.of(alert)) || !rules.containsKey(alert.rule())) {
-        alerts.add(step(alert, seen.get(Key.of(alert))));
+        var what = seen.get(Key.of(alert));
+        var next = step(alert, what);
+        alerts.add(next.advised(isStillSo(next, what) ? remedies.of(next) : List.of()));
       } else {
         alerts.add(alert);
       }
@@ -113,6 +128,11 @@ public final class Evaluator {
         alerts.stream().map(alert -> told(alert, told)).filter(this::isWorthRemembering).toList();
     var state = new AlertState(remembered, message.isPresent() ? now : previous.messagedAt());
     return new Evaluation(state, message, standing(remembered));
+  }
+
+  /// An alert stands for a while after it was mended, and nobody is to mend it twice.
+  private static boolean isStillSo(Alert alert, @Nullable Seen seen) {
+    return seen != null && seen.rule().reached(alert.labels(), alert.value(), alert.level()) >= 0;
   }
 
   /// What each rule sees. Of several values for one thing, the worst counts.
@@ -212,7 +232,8 @@ public final class Evaluator {
           null,
           alert.changedAt(),
           firings,
-          alert.announced());
+          alert.announced(),
+          alert.advice());
     }
     var begun = new ArrayList<>(firings);
     if (alert.level() < 0) {
@@ -235,7 +256,8 @@ public final class Evaluator {
           since,
           alert.changedAt(),
           firings,
-          alert.announced());
+          alert.announced(),
+          alert.advice());
     }
     return at(alert, asked, now, firings);
   }
@@ -259,7 +281,8 @@ public final class Evaluator {
         null,
         changedAt,
         firings,
-        alert.announced());
+        alert.announced(),
+        alert.advice());
   }
 
   /// A time that was noted, or now: also when the clock has been set back since.

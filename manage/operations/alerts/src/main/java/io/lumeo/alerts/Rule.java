@@ -18,8 +18,8 @@ import java.util.SortedMap;
 ///   alert came back within a day
 /// @param title what and where, with `{label}` and `{value}` to be filled in
 /// @param meaning what it means for whoever uses the storage
-/// @param next what to do, commands first where there are any: `{label}` is filled in quoted for a
-///   shell
+/// @param next sentences, and commands that only look: `{label}` is filled in quoted for a shell. A
+///   command that changes something is never written here but planned, see [Alert#advice]
 /// @param exceptions the steps of single things, by all of their labels, in place of `steps`
 public record Rule(
     String name,

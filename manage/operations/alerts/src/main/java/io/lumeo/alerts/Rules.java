@@ -10,6 +10,7 @@ import io.lumeo.alerts.Measure.Age;
 import io.lumeo.alerts.Measure.Gauge;
 import io.lumeo.alerts.Measure.Ratio;
 import io.lumeo.alerts.Rule.Step;
+import io.lumeo.storage.Advice;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,9 @@ public final class Rules {
   private static final double DAY = 86_400;
   private static final List<Step> IT_IS_CRITICAL = List.of(new Step(CRITICAL, 1));
   private static final List<Step> IT_IS_A_WARNING = List.of(new Step(WARNING, 1));
+
+  /// For whoever hears of an alert from Prometheus, which cannot plan a change, or hours later.
+  private static final String DOCTOR = look("lumeo doctor --host {host}");
 
   private Rules() {}
 
@@ -45,15 +49,7 @@ public final class Rules {
             "needs its metadata checked",
             "The kernel found an error in the pool's metadata and takes no changes of it until it"
                 + " has been checked; volumes may be read-only now or after the next activation.",
-            List.of(
-                "Stop what writes to the pool and unmount its volumes.",
-                "lvchange -an {vg}/{pool}",
-                "lvchange -ay --config"
-                    + " 'global/thin_check_options=[\"-q\",\"--clear-needs-check-flag\"]'"
-                    + " {vg}/{pool}",
-                "That has it checked and takes the mark away. Only if it says that the check has"
-                    + " failed: lvconvert --repair {vg}/{pool}, once, and keep the {pool}_meta0"
-                    + " that it leaves behind.")),
+            List.of(look("dmesg | grep -i thin"), DOCTOR)),
         poolState(
             "PoolReadOnly",
             "ro",
@@ -61,27 +57,24 @@ public final class Rules {
             "Writes to every volume of the pool fail; most often its metadata is full or could not"
                 + " be written.",
             List.of(
-                "dmesg | grep -i thin",
-                "lvs -o+lv_health_status,metadata_percent {vg}/{pool}",
-                "lvextend --poolmetadatasize +256M {vg}/{pool}")),
+                look("dmesg | grep -i thin"),
+                look("lvs -o+lv_health_status,metadata_percent {vg}/{pool}"),
+                DOCTOR)),
         poolState(
             "PoolOutOfData",
             "out_of_data",
             "has no free data space",
             "Writes that need new space wait, and fail after a minute unless the pool is extended;"
                 + " file systems on it may then turn read-only.",
-            List.of(
-                "lvextend -l +100%FREE {vg}/{pool}",
-                "If the group is full: vgextend {vg} DEVICE, or remove snapshots you can spare.")),
+            List.of("Extend the pool, or remove snapshots you can spare.", DOCTOR)),
         poolState(
             "PoolFailed",
             "failed",
             "has failed",
             "No volume of the pool can be read or written.",
             List.of(
-                "dmesg | grep -i thin",
-                "lvchange -an {vg}/{pool}",
-                "lvconvert --repair {vg}/{pool}",
+                look("dmesg | grep -i thin"),
+                DOCTOR,
                 "Before a repair, copy the metadata: it is small, and a second repair may lose"
                     + " what the first kept.")),
         extensionFailed(),
@@ -120,7 +113,7 @@ public final class Rules {
         List.of(new Step(WARNING, 0.70), new Step(WARNING, 0.80), new Step(CRITICAL, 0.90)),
         "Snapshot {vg}/{lv} on {host} has used {value} of its store",
         "At 100 % the snapshot becomes invalid and its content is lost; the origin is not harmed.",
-        List.of("lvextend -L +1G {vg}/{lv}", "Or remove it if it is no longer needed."));
+        List.of("Extend it, or remove it if it is no longer needed.", DOCTOR));
   }
 
   /// Such snapshots are for hours: a week ahead would tell of each that is gone tomorrow.
@@ -131,7 +124,7 @@ public final class Rules {
         DAY,
         "The store of snapshot {vg}/{lv} on {host} may be full in {value}",
         " The snapshot is lost then; its origin is not harmed.",
-        List.of("lvextend -L +1G {vg}/{lv}", "Or remove it if it is no longer needed."));
+        List.of("Extend it, or remove it if it is no longer needed.", DOCTOR));
   }
 
   private static Rule snapshotStoreFillingFast() {
@@ -141,7 +134,7 @@ public final class Rules {
         "The store of snapshot {vg}/{lv} on {host} is full in {value} at the rate of the last"
             + " minutes",
         "when the store is full, the snapshot is lost.",
-        List.of("Extend it at once: lvextend -L +1G {vg}/{lv}"));
+        List.of("Extend it at once.", DOCTOR));
   }
 
   private static Rule snapshotInvalid() {
@@ -153,8 +146,7 @@ public final class Rules {
         "Its store overflowed: what it held is lost and cannot be brought back. The origin is not"
             + " harmed, but there is no way back to that moment.",
         List.of(
-            "lvs -o+lv_snapshot_invalid,origin {vg}/{lv}",
-            "lvremove {vg}/{lv}",
+            look("lvs -o+lv_snapshot_invalid,origin {vg}/{lv}"),
             "Take a new snapshot with a larger store."));
   }
 
@@ -166,7 +158,7 @@ public final class Rules {
         "Policy {policy} could not remove its expired snapshots on {host}",
         "Old snapshots go on holding space, and the pool fills sooner than foreseen.",
         List.of(
-            "lvs -o+lv_active,lv_device_open,lv_tags",
+            look("lvs -o+lv_active,lv_device_open,lv_tags"),
             "A snapshot that is mounted or exported cannot be removed: unmount it, and the next run"
                 + " removes it."));
   }
@@ -180,9 +172,7 @@ public final class Rules {
         "When it is full, writes to every volume of the pool wait and then fail, although the"
             + " volumes look as if they had room.",
         List.of(
-            "lvextend -L +10G {vg}/{pool}",
-            "fstrim -av",
-            "If the group is full: vgextend {vg} DEVICE, or remove snapshots you can spare."));
+            "Extend the pool, trim its file systems, or remove snapshots you can spare.", DOCTOR));
   }
 
   private static Rule poolMetadataFull() {
@@ -194,7 +184,7 @@ public final class Rules {
         "When it is full, the whole pool turns read-only and needs a repair, however much data"
             + " space is free.",
         List.of(
-            "lvextend --poolmetadatasize +256M {vg}/{pool}",
+            DOCTOR,
             "Each snapshot takes metadata as it departs from its origin: remove what you can"
                 + " spare."));
   }
@@ -213,7 +203,7 @@ public final class Rules {
         "Metadata of pool {vg}/{pool} on {host} suffice for only {value} of its data",
         "They are full before the data are, and then the whole pool turns read-only, however much"
             + " data space is free.",
-        List.of("lvextend --poolmetadatasize +256M {vg}/{pool}"));
+        List.of("Extend the metadata.", DOCTOR));
   }
 
   private static Rule poolState(
@@ -235,9 +225,9 @@ public final class Rules {
         "{target} on {host} could not be extended",
         "It was to grow and did not, so that it goes on filling towards its end.",
         List.of(
-            "vgs -o+vg_free",
-            "lvs -a -o+lv_health_status,devices",
-            "Give the group space (vgextend GROUP DEVICE) or extend by hand; the next attempt is"
+            look("vgs -o+vg_free"),
+            look("lvs -a -o+lv_health_status,devices"),
+            "Give the group another device or extend by hand; the next attempt is"
                 + " made after the cool-down."));
   }
 
@@ -254,7 +244,7 @@ public final class Rules {
         "Volume group {vg} on {host} has free only {value} of what its next extension needs",
         "The next automatic extension in this group, which leaves the reserve alone, will be"
             + " smaller than its step or fail, and its pool or snapshot will then fill.",
-        List.of("vgs {vg}", "vgextend {vg} DEVICE"));
+        List.of(look("vgs {vg}"), DOCTOR));
   }
 
   private static Rule autoextendMisconfigured() {
@@ -266,9 +256,9 @@ public final class Rules {
         "LVM extends a pool only if its profile tells it to and dmeventd monitors it: this one will"
             + " fill to the end.",
         List.of(
-            "lvs -o+lv_profile,seg_monitor {vg}/{pool}",
-            "systemctl start lvm2-monitor",
-            "lvchange --monitor y {vg}/{pool}"));
+            look("lvs -o+lv_profile,seg_monitor {vg}/{pool}"),
+            look("systemctl status lvm2-monitor"),
+            DOCTOR));
   }
 
   private static Rule selfExtensionBeyondLimit() {
@@ -280,9 +270,8 @@ public final class Rules {
         "LVM knows neither a maximum nor a reserve: its next step makes the pool larger than its"
             + " maximum, takes of the group's reserve, or finds no room in the group.",
         List.of(
-            "lumeo grow explain --host {host}",
-            "vgextend {vg} DEVICE",
-            "Or raise the maximum, or let Lumeo extend it within its limits with 'mode:"
+            look("lumeo grow explain --host {host}"),
+            "Give the group another device, raise the maximum, or let Lumeo extend it within its limits with 'mode:"
                 + " managed'."));
   }
 
@@ -294,7 +283,7 @@ public final class Rules {
         "Pool {vg}/{pool} on {host} may be full in {value} ({resource})",
         "",
         List.of(
-            "lumeo forecast {vg}/{pool}",
+            look("lumeo forecast {vg}/{pool}"),
             "Plan an extension, or remove what is no longer needed."));
   }
 
@@ -304,9 +293,7 @@ public final class Rules {
         "lumeo_thin_pool_burn_time_to_full_seconds",
         "Pool {vg}/{pool} on {host} is full in {value} at the rate of the last minutes",
         "when the pool is full, writes to all of its volumes fail.",
-        List.of(
-            "iostat -x 5 3",
-            "Find and stop the writer, or extend at once: lvextend -L +10G {vg}/{pool}"));
+        List.of(look("iostat -x 5 3"), "Find and stop the writer, or extend at once."));
   }
 
   /// A matter for working hours: by the growth of days.
@@ -360,7 +347,7 @@ public final class Rules {
         FIVE_MINUTES,
         "File system {mountpoint} on {host} has only {value} left",
         "Programs that write there will fail, even if the volume group below has room.",
-        List.of("df -h {mountpoint}", "lvextend --resizefs -L +10G {vg}/{lv}"));
+        List.of(look("df -h {mountpoint}"), DOCTOR));
   }
 
   private static Rule fileSystemFullSoon() {
@@ -371,9 +358,7 @@ public final class Rules {
         "File system {mountpoint} on {host} may be full in {value}",
         "",
         List.of(
-            "df -h {mountpoint}",
-            "Plan an extension (lvextend --resizefs -L +10G {vg}/{lv}), or remove what is no longer"
-                + " needed."));
+            look("df -h {mountpoint}"), "Plan an extension, or remove what is no longer needed."));
   }
 
   private static Rule fileSystemFillingFast() {
@@ -382,9 +367,7 @@ public final class Rules {
         "lumeo_filesystem_burn_time_to_full_seconds",
         "File system {mountpoint} on {host} is full in {value} at the rate of the last minutes",
         "when it is full, programs that write there fail.",
-        List.of(
-            "lsof -w +D {mountpoint}",
-            "Find and stop the writer, or extend at once: lvextend --resizefs -L +10G {vg}/{lv}"));
+        List.of(look("lsof -w +D {mountpoint}"), "Find and stop the writer, or extend at once."));
   }
 
   private static Rule policyMatchesNothing() {
@@ -401,8 +384,8 @@ public final class Rules {
         "It protects nothing: a name in it is wrong, or what it was for is gone or is called"
             + " otherwise now.",
         List.of(
-            "lumeo policy show {policy}",
-            "lvs -o+lv_tags",
+            look("lumeo policy show {policy}"),
+            look("lvs -o+lv_tags"),
             "Correct the policy's volumes, or turn it off with 'enabled: false'."));
   }
 
@@ -419,7 +402,7 @@ public final class Rules {
         "Growth rule {rule} lets nothing grow on any host",
         "What it was for fills to its end: a name in it is wrong, its file system is not mounted or is"
             + " locked, or an earlier rule holds for it.",
-        List.of("lumeo grow explain", "lumeo host show"));
+        List.of(look("lumeo grow explain"), look("lumeo host show")));
   }
 
   private static Rule snapshotsLeftBehind() {
@@ -436,9 +419,10 @@ public final class Rules {
         "Their policy is no longer in the configuration: they hold their space until somebody"
             + " removes them.",
         List.of(
-            "lumeo retention explain --host {host}",
+            look("lumeo retention explain --host {host}"),
             "If the policy goes on under another id, give it the old one: snapshots belong to it.",
-            "If they are not needed: lumeo snapshot prune {policy} --host {host}"));
+            "If they are not needed, prune them; a dry run shows what would go.",
+            look("lumeo snapshot prune {policy} --host {host} --dry-run")));
   }
 
   private static Rule snapshotRunFailed() {
@@ -450,8 +434,9 @@ public final class Rules {
         "What changed since the run before is in no snapshot; the next run comes by the policy's"
             + " schedule.",
         List.of(
-            "lumeo audit list --actor policy:{policy}",
-            "Mend what it names, then take them now: lumeo policy run {policy}"));
+            look("lumeo audit list --actor policy:{policy}"),
+            "Mend what it names, then run the policy; a dry run shows whether it would work.",
+            look("lumeo policy run {policy} --dry-run")));
   }
 
   private static Rule policyOverdue() {
@@ -463,7 +448,7 @@ public final class Rules {
         "The newest snapshot is older than was promised: a mishap now loses more work than it"
             + " should.",
         List.of(
-            "lvs -o+lv_time,lv_tags",
+            look("lvs -o+lv_time,lv_tags"),
             "Look into the audit record for the reason of the last run."));
   }
 
@@ -476,9 +461,8 @@ public final class Rules {
         "The newest of them may be worthless, and the volume they were taken of may be damaged as"
             + " well: do not count on them before one is proven again.",
         List.of(
-            "lumeo audit list --actor policy:{policy} --verb snapshot.verify",
-            "Keep the older snapshots (lumeo snapshot hold), and look into them by hand with:"
-                + " lumeo snapshot verify"));
+            look("lumeo audit list --actor policy:{policy} --verb snapshot.verify"),
+            "Put a hold on the older snapshots, and verify them by hand."));
   }
 
   private static Rule verificationOld() {
@@ -513,8 +497,8 @@ public final class Rules {
         "What is newer than the last copy is lost if its host is. Copying is tried again at least"
             + " every hour, and goes on from where it was.",
         List.of(
-            "lumeo audit list --actor policy:{policy} --verb snapshot.copy",
-            "Mend what it names; to try it at once: lumeo snapshot copy SNAPSHOT --to {target}"));
+            look("lumeo audit list --actor policy:{policy} --verb snapshot.copy"),
+            "Mend what it names; to try it at once, copy a snapshot by hand."));
   }
 
   private static Rule copyOld() {
@@ -530,9 +514,10 @@ public final class Rules {
         "The newest copies on {target} of policy {policy}'s snapshots on {host} are {value} old",
         "If that host is lost, so is all that was written since.",
         List.of(
-            "lumeo policy show {policy}",
+            look("lumeo policy show {policy}"),
             "If no snapshots were made, mend that first; else see why copying fails or takes so"
-                + " long: lumeo audit list --verb snapshot.copy"));
+                + " long.",
+            look("lumeo audit list --verb snapshot.copy")));
   }
 
   private static Rule deviceMissing() {
@@ -548,10 +533,10 @@ public final class Rules {
         "Volume group {vg} on {host} misses {value} of its devices",
         "Volumes on them are lost or without redundancy, and the group can hardly be changed.",
         List.of(
-            "pvs -o+pv_missing,pv_uuid",
-            "Bring the device back (cable, multipath, power), then: vgextend --restoremissing {vg}"
-                + " DEVICE",
-            "Do not run vgreduce --removemissing before you know what lies there."));
+            look("pvs -o+pv_missing,pv_uuid"),
+            "Bring the device back (cable, multipath, power).",
+            DOCTOR,
+            "Do not take it out of the group before you know what lies there."));
   }
 
   private static Rule hostDown() {
@@ -566,7 +551,7 @@ public final class Rules {
         Duration.ofMinutes(1),
         "Host {host} does not answer",
         "Nothing on it is watched, snapshotted or extended; its other alerts stand as they were.",
-        List.of("lumeo host show --host {host}"));
+        List.of(look("lumeo host show --host {host}")));
   }
 
   private static Rule inventoryOld() {
@@ -582,9 +567,9 @@ public final class Rules {
         "What is known of host {host} is {value} old",
         "Alerts and forecasts of it speak of the past.",
         List.of(
-            "lumeo host show --host {host}",
-            "A command that hangs there often waits for a dead device: ps -eo state,pid,args |"
-                + " grep ^D"));
+            look("lumeo host show --host {host}"),
+            "A command that hangs there often waits for a dead device.",
+            look("ps -eo state,pid,args | grep ^D")));
   }
 
   private static Rule metricAbsent() {
@@ -599,7 +584,7 @@ public final class Rules {
         AT_ONCE,
         "No host is being watched",
         "Nothing is measured, so that no other alert can come.",
-        List.of("systemctl status lumeo-agent", "journalctl -u lumeo-agent -n 50"));
+        List.of(look("systemctl status lumeo-agent"), look("journalctl -u lumeo-agent -n 50")));
   }
 
   private static Rule iopsDropped() {
@@ -615,7 +600,7 @@ public final class Rules {
         "Volume {vg}/{lv} on {host} does {value} fewer operations than usual at this time",
         "It is asked for work and gets less done than its baseline: a slow device, a rebuild, or"
             + " too many snapshots.",
-        List.of("iostat -x 5 3", "lvs -a -o+sync_percent,snap_percent,devices {vg}"));
+        List.of(look("iostat -x 5 3"), look("lvs -a -o+sync_percent,snap_percent,devices {vg}")));
   }
 
   private static Rule latencyHigh() {
@@ -630,7 +615,7 @@ public final class Rules {
         FIVE_MINUTES,
         "Operations on volume {vg}/{lv} on {host} take {value}",
         "Whatever waits for this volume is slow.",
-        List.of("iostat -x 5 3", "dmesg | tail -n 50"));
+        List.of(look("iostat -x 5 3"), look("dmesg | tail -n 50")));
   }
 
   private static Rule planUnfinished() {
@@ -659,7 +644,7 @@ public final class Rules {
         "The record of what was done is broken, or cannot be written",
         "Where it was changed, cut or put together anew, nobody can rely on it; while it cannot be"
             + " written, nothing is changed on any host.",
-        List.of("lumeo audit verify", "df -h /var/log/lumeo"));
+        List.of(look("lumeo audit verify"), look("df -h /var/log/lumeo")));
   }
 
   private static Rule channelFailing() {
@@ -674,7 +659,11 @@ public final class Rules {
         AT_ONCE,
         "Channel {channel} takes no messages",
         "Whoever listens there hears of no trouble.",
-        List.of("journalctl -u lumeo-agent -n 50", "Test the channel once it is mended."));
+        List.of(look("journalctl -u lumeo-agent -n 50"), "Test the channel once it is mended."));
+  }
+
+  private static String look(String command) {
+    return Advice.look(command).line();
   }
 
   private static Rule share(

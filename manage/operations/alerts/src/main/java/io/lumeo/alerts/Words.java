@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 /// Sentences with places to be filled in: `{name}`.
 final class Words {
   private static final Pattern PLACE = Pattern.compile("\\{([a-z_]+)\\}");
-  private static final Pattern HARMLESS = Pattern.compile("[\\w@%+=:,./-]+");
+
   private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Cf}\\u2028\\u2029]");
 
   private Words() {}
@@ -21,10 +21,5 @@ final class Words {
   /// On one line and without anything that a terminal or a header would obey.
   static String oneLine(String text) {
     return CONTROL.matcher(text).replaceAll("?");
-  }
-
-  /// As one word for a shell.
-  static String quoted(String word) {
-    return HARMLESS.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'";
   }
 }

@@ -98,17 +98,28 @@ class RulesTest {
   }
 
   @Test
-  void ofAPoolOfItsOwnLumeoSaysWhatItsOwnCommandsDo() {
+  void ofAPoolOfLumeosOwnLvmIsNotAsked() {
     var labels = new TreeMap<>(Map.of("host", "local", "vg", "", "pool", "pool"));
     var alert = new Alert("PoolDataFull", labels, 0.914, 2, null, null, NOW, List.of(NOW), null);
     var text = AlertText.of(rule("PoolDataFull"), alert, NOW);
     assertThat(text.title()).isEqualTo("Data of the pool on local is 91.4 % full");
-    assertThat(text.next()).containsExactly("lumeo pool extend --data-size +10G", "fstrim -av");
-    assertThat(AlertText.of(rule("PoolOutOfData"), alert, NOW).next())
-        .containsExactly("lumeo pool extend --data-size +10G");
-    assertThat(AlertText.of(rule("PoolMetadataFull"), alert, NOW).next())
-        .contains("lumeo pool extend --meta-size +256M")
-        .noneMatch(step -> step.contains("lvextend"));
+    assertThat(AlertText.of(rule("PoolReadOnly"), alert, NOW).next())
+        .isNotEmpty()
+        .noneMatch(step -> step.contains("lvs"));
+  }
+
+  /// A rule knows no host, so a command of its own would go around the planner.
+  @Test
+  void aRuleHasOnlySentencesAndCommandsThatLook() {
+    var looks =
+        "(dmesg|lvs|vgs|pvs|iostat|df|lsof|ps|journalctl|systemctl status|lumeo (doctor|forecast|audit verify|\\w+ (list|show|explain)|.* --dry-run))\\b.* # only looks";
+    assertThat(Rules.defaults())
+        .flatExtracting(Rule::next)
+        .filteredOn(step -> !step.matches(looks))
+        .allSatisfy(step ->
+            assertThat(step)
+                .matches("[A-Z].*\\.")
+                .doesNotContainPattern("\\b((lv|vg|pv)[a-z]+|lumeo) "));
   }
 
   @Test
@@ -119,7 +130,8 @@ class RulesTest {
     var text = AlertText.of(rule("PoolDataFull"), alert.seen(0.914, "it is\nso"), NOW);
     assertThat(text.title()).isEqualTo("Data of pool vg0/p; rm -rf '/' on db?1 is 91.4 % full");
     assertThat(text.meaning()).endsWith("look as if they had room. Why: it is?so.");
-    assertThat(text.next()).contains("lvextend -L +10G vg0/'p; rm -rf '\\''/'\\'''");
+    assertThat(AlertText.of(rule("PoolFullSoon"), alert, NOW).next())
+        .contains("lumeo forecast vg0/'p; rm -rf '\\''/'\\''' # only looks");
   }
 
   @Test

@@ -1,5 +1,7 @@
 package io.lumeo.alerts;
 
+import io.lumeo.storage.Advice;
+import io.lumeo.storage.Change;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,12 +39,17 @@ final class Samples {
             AT,
             List.of(AT.minusSeconds(90)),
             null);
+    var extension =
+        new Advice(
+            Advice.Kind.CHANGE,
+            "lumeo lvm snapshot extend vg0/%s 2G".formatted(lv),
+            new Change.ExtendSnapshotStore(lv, 2L << 30));
     var rule = Rules.defaults().getFirst();
     return new Notice(
         kind,
         alert,
         Severity.CRITICAL,
-        AlertText.of(rule, alert, AT),
+        AlertText.of(rule, alert.advised(List.of(extension)), AT),
         AT.minusSeconds(90),
         kind == Notice.Kind.RESOLVED ? AT : null);
   }

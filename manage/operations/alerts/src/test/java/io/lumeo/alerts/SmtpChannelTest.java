@@ -97,7 +97,9 @@ class SmtpChannelTest {
     assertThat(letter.getSentDate().toInstant()).isEqualTo(Samples.AT);
     assertThat(letter.getHeader("Auto-Submitted")).containsExactly("auto-generated");
     var text = part(letter, 0);
-    assertThat(text).contains("the origin is not harmed").contains("lvextend -L +1G vg0/'snäp<b>'");
+    assertThat(text)
+        .contains("the origin is not harmed")
+        .contains("snapshot extend vg0/snäp<b> 2G");
     assertThat(part(letter, 1)).contains("snäp&lt;b&gt;").doesNotContain("<b>");
   }
 

@@ -1,7 +1,7 @@
 package io.lumeo.doctor;
 
 import io.lumeo.lvm.Checkup;
-import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
 import java.util.ArrayList;
@@ -14,13 +14,15 @@ public final class Doctor {
   private Doctor() {}
 
   /// Examines a host's LVM.
-  public static Examination examine(Checkup checkup) {
-    return examine(Host.of(checkup.inventory(), Optional.of(checkup)));
+  ///
+  /// @param advisor of the same look
+  public static Examination examine(Checkup checkup, Advisor advisor) {
+    return examine(Host.of(advisor, Optional.of(checkup)));
   }
 
   /// Examines any storage by what all storage says of itself.
-  public static Examination examine(Inventory inventory) {
-    return examine(Host.of(inventory, Optional.empty()));
+  public static Examination examine(Advisor advisor) {
+    return examine(Host.of(advisor, Optional.empty()));
   }
 
   private static Examination examine(Host host) {
@@ -30,6 +32,7 @@ public final class Doctor {
     new VolumeChecks(host, findings).run();
     new GroupChecks(host, findings).run();
     host.lvm().ifPresent(checkup -> new LvmChecks(host, checkup, findings).run());
+    host.lvm().ifPresent(checkup -> new DeviceChecks(host, checkup, findings).run());
     return new Examination(host.inventory().system(), host.now(), findings.all(), gauges(host));
   }
 

@@ -1,5 +1,8 @@
 package io.lumeo.doctor;
 
+import static io.lumeo.storage.Advice.look;
+import static io.lumeo.storage.Advice.manual;
+
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +44,9 @@ public record Examination(
                 finding.subject(),
                 finding.problem(),
                 "A growth rule of Lumeo's is to extend it, and no agent is seen to run here.",
-                List.of("systemctl start lumeo-agent")));
+                List.of(
+                    manual("Start the service lumeo-agent."),
+                    look("systemctl status lumeo-agent"))));
       }
     }
     return new Examination(system, takenAt, others, gauges);

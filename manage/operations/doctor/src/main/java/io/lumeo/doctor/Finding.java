@@ -1,5 +1,6 @@
 package io.lumeo.doctor;
 
+import io.lumeo.storage.Advice;
 import java.util.Comparator;
 import java.util.List;
 
@@ -8,15 +9,14 @@ import java.util.List;
 /// @param subject what it was found on: `group/volume`, a group, a device, a host
 /// @param problem what is the matter, one sentence with its figures
 /// @param consequence what comes of it, one sentence
-/// @param commands what mends it, in this order, each as one types it; words in capitals are to be
-///   filled in. Empty when no command does
+/// @param advice what to do, in this order
 public record Finding(
     Severity severity,
     Trouble trouble,
     String subject,
     String problem,
     String consequence,
-    List<String> commands) {
+    List<Advice> advice) {
 
   static final Comparator<Finding> WORST_FIRST =
       Comparator.comparing(Finding::severity)
@@ -24,6 +24,6 @@ public record Finding(
           .thenComparing(Finding::subject);
 
   public Finding {
-    commands = List.copyOf(commands);
+    advice = List.copyOf(advice);
   }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.doctor;
 
+import io.lumeo.storage.Advice;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -8,18 +9,18 @@ final class Findings {
   private final List<Finding> found = new ArrayList<>();
 
   void critical(
-      Trouble trouble, String subject, String problem, String consequence, List<String> commands) {
-    add(Severity.CRITICAL, trouble, subject, problem, consequence, commands);
+      Trouble trouble, String subject, String problem, String consequence, List<Advice> advice) {
+    add(Severity.CRITICAL, trouble, subject, problem, consequence, advice);
   }
 
   void warning(
-      Trouble trouble, String subject, String problem, String consequence, List<String> commands) {
-    add(Severity.WARNING, trouble, subject, problem, consequence, commands);
+      Trouble trouble, String subject, String problem, String consequence, List<Advice> advice) {
+    add(Severity.WARNING, trouble, subject, problem, consequence, advice);
   }
 
   void note(
-      Trouble trouble, String subject, String problem, String consequence, List<String> commands) {
-    add(Severity.NOTE, trouble, subject, problem, consequence, commands);
+      Trouble trouble, String subject, String problem, String consequence, List<Advice> advice) {
+    add(Severity.NOTE, trouble, subject, problem, consequence, advice);
   }
 
   void add(
@@ -28,8 +29,8 @@ final class Findings {
       String subject,
       String problem,
       String consequence,
-      List<String> commands) {
-    found.add(new Finding(severity, trouble, subject, problem, consequence, commands));
+      List<Advice> advice) {
+    found.add(new Finding(severity, trouble, subject, problem, consequence, advice));
   }
 
   List<Finding> all() {

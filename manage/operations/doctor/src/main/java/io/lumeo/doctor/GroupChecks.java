@@ -1,5 +1,9 @@
 package io.lumeo.doctor;
 
+import static io.lumeo.storage.Advice.look;
+import static io.lumeo.storage.Advice.manual;
+import static io.lumeo.storage.Words.quoted;
+
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
@@ -19,7 +23,7 @@ record GroupChecks(Host host, Findings findings) {
   }
 
   private void health(Pool group) {
-    var reason = group.health().reason();
+    var reason = Words.problem(group.health());
     switch (group.health().state()) {
       case OK -> {}
       case UNKNOWN ->
@@ -28,7 +32,10 @@ record GroupChecks(Host host, Findings findings) {
               group.name(),
               reason,
               "Nothing in it is used or looked after here.",
-              Words.commandsIn(reason));
+              List.of(
+                  look("vgs --foreign -o+vg_exported,vg_systemid"),
+                  manual(
+                      "If it is to be used here, its owner exports it and you import it; see vgimport(8).")));
       case DEGRADED, OUT_OF_SPACE, READ_ONLY, INVALID, FAILED ->
           findings.critical(
               Trouble.DEVICE_MISSING,
@@ -39,8 +46,9 @@ record GroupChecks(Host host, Findings findings) {
                       Words.count(lost(group), "volume"),
                       Words.count(Math.max(1, missing(group)), "missing device")),
               List.of(
-                  "pvs -o+pv_uuid,pv_missing",
-                  "vgextend --restoremissing %s DEVICE".formatted(Words.word(group.name()))));
+                  look("pvs -o+pv_uuid,pv_missing"),
+                  manual(
+                      "Bring the devices back (cable, path, devices file), and do not take them out of the group. If a label was overwritten, see \"A group's metadata is lost\" in the handbook.")));
     }
   }
 
@@ -72,7 +80,7 @@ record GroupChecks(Host host, Findings findings) {
         growing
             ? "Its thin pools and snapshots cannot be extended when they fill."
             : "Nothing in it can be extended, and no snapshot made.",
-        List.of(new Remedy(host).addDevice(group)));
+        host.advisor().addDevice(group));
   }
 
   private void metadata(Pool group) {
@@ -85,9 +93,9 @@ record GroupChecks(Host host, Findings findings) {
               .formatted(group.name(), Words.percent(metadata.ratio())),
           "Each volume and snapshot takes some of it; when it is full, every change is refused.",
           List.of(
-              "vgs -o+vg_mda_free,vg_mda_size " + Words.word(group.name()),
-              "pvcreate --metadatasize 16M DEVICE",
-              "vgextend %s DEVICE".formatted(Words.word(group.name()))));
+              look("vgs -o+vg_mda_free,vg_mda_size " + quoted(group.name())),
+              manual(
+                  "Remove volumes you can spare, or move the record to a device with a larger metadata area; see --metadatasize in pvcreate(8) and --metadataignore in pvchange(8).")));
     }
   }
 }

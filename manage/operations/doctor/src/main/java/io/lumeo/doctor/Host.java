@@ -1,9 +1,11 @@
 package io.lumeo.doctor;
 
 import io.lumeo.lvm.Checkup;
+import io.lumeo.storage.Advice;
+import io.lumeo.storage.Advisor;
+import io.lumeo.storage.Change;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Inventory.Device;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
 import java.time.Instant;
@@ -12,21 +14,23 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// What is examined, with the questions that every check asks of it.
 ///
 /// @param lvm what LVM says besides; empty for other storage
 record Host(
-    Inventory inventory,
+    Advisor advisor,
     Optional<Checkup> lvm,
     Map<String, Pool> poolsByUuid,
     Map<String, Volume> volumesByUuid,
     Map<String, List<Volume>> volumesByPool,
     Map<String, List<Volume>> snapshotsByOrigin) {
 
-  static Host of(Inventory inventory, Optional<Checkup> lvm) {
+  static Host of(Advisor advisor, Optional<Checkup> lvm) {
+    var inventory = advisor.inventory();
     return new Host(
-        inventory,
+        advisor,
         lvm,
         inventory.pools().stream()
             .collect(Collectors.toMap(Pool::uuid, Function.identity(), (one, _) -> one)),
@@ -38,8 +42,12 @@ record Host(
             .collect(Collectors.groupingBy(volume -> String.valueOf(volume.origin()))));
   }
 
+  Inventory inventory() {
+    return advisor.inventory();
+  }
+
   Instant now() {
-    return inventory.takenAt();
+    return inventory().takenAt();
   }
 
   /// The group that a thin pool lies in, or the pool itself when it lies in none.
@@ -102,11 +110,13 @@ record Host(
         || volume.health().state() == Health.State.FAILED;
   }
 
-  /// Devices that belong to no pool: what a group could be given.
-  List<String> freeDevices() {
-    return inventory.devices().stream()
-        .filter(device -> device.pool().isEmpty() && !device.missing())
-        .map(Device::path)
-        .toList();
+  /// The advice to do a task for the group, pool or volume of that uuid.
+  List<Advice> maintain(String uuid, Change.Maintenance task) {
+    return advisor.propose(new Change.Maintain(uuid, task));
+  }
+
+  /// The advice to remove each of these.
+  List<Advice> remove(Stream<Volume> volumes) {
+    return volumes.flatMap(volume -> advisor.remove(volume).stream()).toList();
   }
 }

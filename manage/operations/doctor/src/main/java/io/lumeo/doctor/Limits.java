@@ -35,9 +35,6 @@ final class Limits {
   /// Clocks of machines differ by less.
   static final Duration CLOCK_DIFFERENCE = Duration.ofHours(1);
 
-  /// The step of an extension that is proposed, as a share of what is there.
-  static final double EXTENSION_STEP = 0.20;
-
   /// How much larger than its physical volume a device may be: room for its label and alignment.
   static final long DEVICE_SLACK_BYTES = 64 << 20;
 

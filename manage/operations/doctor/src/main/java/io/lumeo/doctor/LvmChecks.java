@@ -1,15 +1,16 @@
 package io.lumeo.doctor;
 
+import static io.lumeo.storage.Advice.look;
+import static io.lumeo.storage.Advice.manual;
+import static io.lumeo.storage.Words.quoted;
+
 import io.lumeo.lvm.Checkup;
-import io.lumeo.lvm.Checkup.PhysicalVolume;
+import io.lumeo.storage.Change.Maintenance;
 import io.lumeo.storage.Pool;
 import java.util.List;
 
-/// What can be wrong with LVM on a host: its daemon, its backups, its devices, and what its tools
-/// complain of.
+/// What can be wrong with LVM on a host: its daemon, its backups, and moves that have not ended.
 record LvmChecks(Host host, Checkup checkup, Findings findings) {
-  /// The tools repeat themselves; more of them say nothing more.
-  private static final int MOST_WARNINGS = 10;
 
   void run() {
     daemon();
@@ -20,8 +21,6 @@ record LvmChecks(Host host, Checkup checkup, Findings findings) {
       }
     }
     backups();
-    checkup.devices().forEach(this::device);
-    warnings();
   }
 
   // --- the daemon
@@ -44,8 +43,10 @@ record LvmChecks(Host host, Checkup checkup, Findings findings) {
             ? "What is activated from now on is watched by nobody."
             : "Nothing is extended, whatever the thresholds say.",
         watching.daemonRuns()
-            ? List.of("lvmconfig activation/monitoring", "vgchange --monitor y")
-            : List.of("systemctl enable --now lvm2-monitor", "vgchange --monitor y"));
+            ? List.of(manual("Set activation/monitoring to 1 in lvm.conf."))
+            : List.of(
+                manual("Enable and restart the service lvm2-monitor."),
+                look("systemctl status lvm2-monitor")));
   }
 
   // --- backups of LVM's metadata
@@ -62,7 +63,7 @@ record LvmChecks(Host host, Checkup checkup, Findings findings) {
           "LVM keeps no backups of its metadata: backup/backup is 0",
           "When the labels of a group's devices are overwritten, nothing says where its volumes"
               + " were.",
-          List.of("lvmconfig backup/backup", "vgcfgbackup"));
+          List.of(manual("Set backup/backup to 1 in lvm.conf.")));
     }
     if (backups.archivedFiles() > Limits.ARCHIVED_FILES) {
       findings.note(
@@ -71,9 +72,7 @@ record LvmChecks(Host host, Checkup checkup, Findings findings) {
           "%d files lie in %s".formatted(backups.archivedFiles(), backups.archiveFolder()),
           "LVM adds two with each change and reads all their names; its retain_min and retain_days"
               + " keep at least so many, never at most.",
-          List.of(
-              "find %s -name '*.vg' -mtime +30 -delete"
-                  .formatted(Words.word(backups.archiveFolder()))));
+          List.of(manual("Lower backup/retain_days in lvm.conf, or delete the older files.")));
     }
   }
 
@@ -95,8 +94,9 @@ record LvmChecks(Host host, Checkup checkup, Findings findings) {
                 .formatted(group.name(), backups.folder())
             : "the backup of the metadata of group %s is at sequence %d and the group at %d"
                 .formatted(group.name(), sequence.getAsLong(), group.sequence()),
-        "What was made since cannot be found again if the labels of its devices are overwritten.",
-        List.of("vgcfgbackup " + Words.word(group.name())));
+        "What was made since cannot be found again if the labels of its devices are overwritten."
+            + " LVM renews it by itself, unless that folder is full or cannot be written.",
+        host.maintain(group.uuid(), Maintenance.BACKUP));
   }
 
   private void moves(Pool group) {
@@ -106,64 +106,9 @@ record LvmChecks(Host host, Checkup checkup, Findings findings) {
           group.name(),
           "data are being moved in group %s (%s)".formatted(group.name(), move),
           "If no pvmove runs now, one was cut short, and the volumes that it moves are locked.",
-          List.of("lvs -a -o+copy_percent " + Words.word(group.name()), "pvmove"));
-    }
-  }
-
-  // --- devices
-
-  private void device(PhysicalVolume device) {
-    if (device.duplicate()) {
-      findings.critical(
-          Trouble.DEVICE_DUPLICATE,
-          device.path(),
-          "%s says that it is the same physical volume as another device".formatted(device.path()),
-          "LVM uses one of the two and may choose the other next time: it is a copy, or a path that"
-              + " multipath should own.",
           List.of(
-              "pvs -a -o+pv_uuid,pv_duplicate",
-              "vgimportclone --basevgname NEWNAME " + Words.word(device.path())));
+              look("lvs -a -o+copy_percent " + quoted(group.name())),
+              manual("A move that was cut short is resumed or aborted; see pvmove(8).")));
     }
-    long grown = device.deviceBytes() - device.sizeBytes();
-    if (!device.missing()
-        && grown > Limits.DEVICE_SLACK_BYTES
-        && grown > device.sizeBytes() / 100) {
-      findings.note(
-          Trouble.DEVICE_GROWN,
-          device.path(),
-          "%s has %s and LVM uses %s of it"
-              .formatted(
-                  device.path(),
-                  Words.bytes(device.deviceBytes()),
-                  Words.bytes(device.sizeBytes())),
-          "The device was made larger, and its group does not know.",
-          List.of("pvresize " + Words.word(device.path())));
-    }
-    if (!device.missing()
-        && !device.duplicate()
-        && !device.allocatable()
-        && !device.group().isEmpty()
-        && device.freeBytes() > 0) {
-      findings.note(
-          Trouble.DEVICE_NOT_ALLOCATABLE,
-          device.path(),
-          "%s of group %s are free on %s, and nothing may be put there"
-              .formatted(Words.bytes(device.freeBytes()), device.group(), device.path()),
-          "The group has less to give than it says.",
-          List.of("pvchange -x y " + Words.word(device.path())));
-    }
-  }
-
-  private void warnings() {
-    checkup.inventory().warnings().stream()
-        .distinct()
-        .limit(MOST_WARNINGS)
-        .forEach(warning ->
-            findings.note(
-                Trouble.TOOL_WARNING,
-                host.inventory().system(),
-                Words.printable(warning),
-                "One of the host's own tools says so.",
-                List.of()));
   }
 }

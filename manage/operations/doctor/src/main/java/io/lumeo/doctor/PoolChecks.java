@@ -1,22 +1,24 @@
 package io.lumeo.doctor;
 
-import static java.util.stream.Collectors.joining;
+import static io.lumeo.storage.Advice.look;
+import static io.lumeo.storage.Advice.manual;
+import static io.lumeo.storage.Words.quoted;
 
 import io.lumeo.lvm.Checkup;
 import io.lumeo.policies.Admission;
 import io.lumeo.policies.MetadataNeed;
 import io.lumeo.policies.SnapshotAdmission;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Change.Maintenance;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// What can be wrong with thin pools and with Lumeo's own.
 record PoolChecks(Host host, Findings findings) {
-  private static final String CLEARING_THE_MARK =
-      " --config 'global/thin_check_options=[\"-q\",\"--clear-needs-check-flag\"]'";
 
   void run() {
     for (var pool : host.inventory().pools()) {
@@ -39,7 +41,7 @@ record PoolChecks(Host host, Findings findings) {
 
   private void health(Pool pool) {
     var name = host.name(pool);
-    var reason = pool.health().reason();
+    var reason = Words.problem(pool.health());
     switch (pool.health().state()) {
       case OK -> {}
       case UNKNOWN ->
@@ -48,7 +50,9 @@ record PoolChecks(Host host, Findings findings) {
               name,
               reason,
               "How full it is cannot be seen, and whether it would start neither.",
-              Words.commandsIn(reason));
+              List.of(
+                  manual(
+                      "It starts when one of its volumes is activated. If that fails, see \"A pool's metadata is damaged\" in the handbook.")));
       case DEGRADED -> degraded(pool, name, reason);
       case OUT_OF_SPACE ->
           findings.critical(
@@ -58,86 +62,49 @@ record PoolChecks(Host host, Findings findings) {
               "Whatever writes to a new place in any of its %s gets errors, and file systems turn"
                       .formatted(volumes(pool))
                   + " read-only.",
-              new Remedy(host).extendData(pool));
+              host.advisor().extendWhatIsFull(pool));
       case READ_ONLY ->
           findings.critical(
-              Trouble.POOL_READ_ONLY,
+              isMarked(pool) ? Trouble.POOL_NEEDS_CHECK : Trouble.POOL_READ_ONLY,
               name,
               reason,
               "Nothing can be written to any of its %s.".formatted(volumes(pool)),
-              readOnlyRemedy(pool));
+              isMarked(pool) ? host.advisor().check(pool) : host.advisor().extendWhatIsFull(pool));
       case INVALID, FAILED ->
           findings.critical(
               Trouble.POOL_FAILED,
               name,
               reason,
               "None of its %s can be read or written.".formatted(volumes(pool)),
-              Words.commandsIn(reason));
+              host.advisor().repair(pool));
     }
   }
 
   private void degraded(Pool pool, String name, String reason) {
-    if (needsCheck(pool)) {
+    if (isMarked(pool) || pool.kind() == Pool.Kind.LUMEO_POOL) {
       findings.critical(
           Trouble.POOL_NEEDS_CHECK,
           name,
           reason,
-          "At the next trouble with its metadata the pool turns read-only. When its start says that"
-              + " the check has failed, run lvconvert --repair, once.",
-          recheck(pool));
+          "At the next trouble with its metadata the pool turns read-only. ",
+          host.advisor().check(pool));
     } else {
       findings.warning(
           Trouble.VOLUME_DEGRADED,
           name,
           reason,
           "The next failure takes all that is on it.",
-          Words.commandsIn(reason));
+          VolumeChecks.redundancy(name));
     }
   }
 
-  private boolean needsCheck(Pool pool) {
-    return host.thinPool(pool).map(Checkup.ThinPool::needsCheck).orElse(true);
+  /// The kernel makes a pool read-only when it marks it for a check.
+  private boolean isMarked(Pool pool) {
+    return host.thinPool(pool).map(Checkup.ThinPool::needsCheck).orElse(false);
   }
 
   private String volumes(Pool pool) {
     return Words.count(host.volumesIn(pool).size(), "volume");
-  }
-
-  /// Metadata that need a check are repaired; metadata that are full are extended.
-  private List<String> readOnlyRemedy(Pool pool) {
-    return needsCheck(pool) ? recheck(pool) : new Remedy(host).extendMetadata(pool);
-  }
-
-  /// LVM has a pool's metadata checked when it starts the pool; Debian 12's clears the mark of
-  /// metadata that are well only when it is told to.
-  private List<String> recheck(Pool pool) {
-    return pool.kind() == Pool.Kind.LUMEO_POOL
-        ? List.of("lumeo pool check --dir DIR --clear-needs-check")
-        : restart(pool, List.of(), "lvchange -ay" + CLEARING_THE_MARK);
-  }
-
-  /// Stops a pool with all that is on it, does what can only be done then, and starts it again.
-  private List<String> restart(Pool pool, List<String> meanwhile) {
-    return restart(pool, meanwhile, "lvchange -ay");
-  }
-
-  private List<String> restart(Pool pool, List<String> meanwhile, String start) {
-    var active = host.volumesIn(pool).stream().filter(Volume::active).toList();
-    var commands = new ArrayList<String>();
-    for (var volume : active) {
-      var fileSystem = volume.fileSystem();
-      var mountPoint = fileSystem == null ? null : fileSystem.mountPoint();
-      if (mountPoint != null) {
-        commands.add("umount " + Words.word(mountPoint));
-      }
-    }
-    var names =
-        active.stream().map(volume -> " " + Words.word(host.name(volume))).collect(joining());
-    var poolName = " " + Words.word(host.name(pool));
-    commands.add("lvchange -an" + names + poolName);
-    commands.addAll(meanwhile);
-    commands.add(start + poolName + names);
-    return commands;
   }
 
   // --- how full it is
@@ -162,7 +129,7 @@ record PoolChecks(Host host, Findings findings) {
                   host.name(pool), Words.percent(ratio), Words.bytes(pool.data().freeBytes())),
           "When it is full, writes to every volume of it wait and then fail, although the volumes"
               + " look as if they had room.",
-          new Remedy(host).extendData(pool));
+          host.advisor().extendData(pool));
     }
   }
 
@@ -183,7 +150,7 @@ record PoolChecks(Host host, Findings findings) {
                   Words.bytes(metadata.freeBytes())),
           "When it is full, the whole pool turns read-only and needs a repair, however much data"
               + " space is free.",
-          new Remedy(host).extendMetadata(pool));
+          host.advisor().extendMetadata(pool));
     }
   }
 
@@ -199,7 +166,7 @@ record PoolChecks(Host host, Findings findings) {
               .formatted(host.name(pool), Words.bytes(metadata.sizeBytes()), Words.bytes(needed)),
           "They are full when the data are at %s, and then nothing can be written any more."
               .formatted(Words.percent((double) metadata.sizeBytes() / needed)),
-          new Remedy(host).extendMetadata(pool));
+          host.advisor().extendMetadata(pool));
     }
   }
 
@@ -239,8 +206,10 @@ record PoolChecks(Host host, Findings findings) {
             .formatted(
                 host.name(pool), Words.bytes(pool.data().sizeBytes()), Words.bytes(promised)),
         "Unless somebody extends it in time, it is full before its volumes are.",
-        List.of(
-            "lumeo lvm pool autoextend %s --threshold 70".formatted(Words.word(host.name(pool)))));
+        host.advisor()
+            .propose(
+                new Change.SetSelfExtension(
+                    pool.uuid(), new Pool.SelfExtension(70, 20, true, null))));
   }
 
   /// Where nothing at all is watched, that is told once, of the host.
@@ -254,7 +223,7 @@ record PoolChecks(Host host, Findings findings) {
         "LVM is to extend pool %s at %d %%, and dmeventd was not told to watch it"
             .formatted(host.name(pool), self.thresholdPercent()),
         "It will not be extended and fills to the end.",
-        List.of("lvchange --monitor y " + Words.word(host.name(pool))));
+        host.maintain(pool.uuid(), Maintenance.MONITOR));
   }
 
   private void overdue(Pool pool, Pool.SelfExtension self) {
@@ -265,8 +234,9 @@ record PoolChecks(Host host, Findings findings) {
             .formatted(
                 host.name(pool), Words.percent(pool.data().ratio()), self.thresholdPercent()),
         "The extension has failed or dmeventd does not see the pool; it will fill.",
-        List.of(
-            "lvextend --use-policies " + Words.word(host.name(pool)), "journalctl -u dm-event"));
+        Stream.concat(
+                host.advisor().extendData(pool).stream(), Stream.of(look("journalctl -u dm-event")))
+            .toList());
   }
 
   private void groupHasRoom(Pool pool, Pool.SelfExtension self) {
@@ -283,7 +253,7 @@ record PoolChecks(Host host, Findings findings) {
                   host.name(pool),
                   Words.bytes(step)),
           "The extension will fail and the pool will then fill.",
-          List.of(new Remedy(host).addDevice(group)));
+          host.advisor().addDevice(group));
     }
   }
 
@@ -296,7 +266,7 @@ record PoolChecks(Host host, Findings findings) {
           "pool %s has promised %s to its volumes, and with all of its group it has %s"
               .formatted(host.name(pool), Words.bytes(promised), Words.bytes(reachable)),
           "That is what thin volumes are for, as long as somebody watches how full it gets.",
-          List.of(new Remedy(host).addDevice(host.groupOf(pool))));
+          host.advisor().addDevice(host.groupOf(pool)));
     }
   }
 
@@ -314,7 +284,7 @@ record PoolChecks(Host host, Findings findings) {
           "pool %s ignores discards".formatted(name),
           "What file systems on it free never comes back, so that it only ever fills; to change"
               + " that it must be inactive.",
-          restart(pool, List.of("lvchange --discards passdown " + Words.word(name))));
+          host.advisor().propose(new Change.SetDiscards(pool.uuid(), "passdown")));
     }
     if (facts.metadataSnapshotHeld()) {
       findings.note(
@@ -323,7 +293,10 @@ record PoolChecks(Host host, Findings findings) {
           "somebody has reserved a metadata snapshot of pool %s".formatted(name),
           "Metadata blocks that are replaced stay in use until it is released. If no thin_delta or"
               + " thin_ls runs now, one was cut short.",
-          List.of("dmsetup message %s 0 release_metadata_snap".formatted(Words.poolDevice(name))));
+          List.of(
+              look("pgrep -a thin_"),
+              manual(
+                  "If nothing reads it, send the pool the message release_metadata_snap; see dmsetup(8).")));
     }
   }
 
@@ -342,8 +315,8 @@ record PoolChecks(Host host, Findings findings) {
         "LVM will refuse every change of the pool and, once it is inactive, to start it again; most"
             + " often a vgcfgrestore did this. Keep it active and copy the data off first.",
         List.of(
-            "dmsetup status " + Words.poolDevice(name),
-            "lvs -o+transaction_id " + Words.word(name)));
+            look("dmsetup status --target thin-pool"),
+            look("lvs -o+transaction_id " + quoted(name))));
   }
 
   private void spare(Pool pool) {
@@ -366,8 +339,11 @@ record PoolChecks(Host host, Findings findings) {
                     Words.bytes(spare),
                     name,
                     Words.bytes(metadata.sizeBytes())),
-        "When the metadata must be repaired, there is nowhere to repair them into.",
-        List.of("lvconvert --poolmetadataspare y " + Words.word(name)));
+        "When the metadata must be repaired, a group that is full has nowhere to put them.",
+        List.of(
+            manual(
+                "Keep %s free in the group. LVM makes a spare with the next pool or repair."
+                    .formatted(Words.bytes(metadata.sizeBytes() - spare)))));
   }
 
   private void snapshotsRefused(Pool pool) {
@@ -380,8 +356,8 @@ record PoolChecks(Host host, Findings findings) {
           refused.reason(),
           "The next snapshot, by hand or by a policy, fails.",
           refused.reason().contains("metadata")
-              ? new Remedy(host).extendMetadata(pool)
-              : new Remedy(host).extendData(pool));
+              ? host.advisor().extendMetadata(pool)
+              : host.advisor().extendData(pool));
     }
   }
 }

@@ -1,11 +1,15 @@
 package io.lumeo.doctor;
 
+import static io.lumeo.storage.Advice.look;
+import static io.lumeo.storage.Words.quoted;
+
 import io.lumeo.lvm.Checkup;
 import io.lumeo.policies.SnapshotAdmission;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Change.Maintenance;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
@@ -15,7 +19,7 @@ record SnapshotChecks(Host host, Findings findings) {
 
   void run() {
     for (var volume : host.inventory().volumes()) {
-      if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT) {
+      if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT && !hasFailedToMerge(volume)) {
         classic(volume);
       }
       if (volume.isSnapshot()) {
@@ -29,16 +33,21 @@ record SnapshotChecks(Host host, Findings findings) {
 
   // --- classic snapshots
 
+  /// It holds what its origin still lacks: nobody is to remove it as lost.
+  private boolean hasFailedToMerge(Volume snapshot) {
+    return host.facts(snapshot).map(Checkup.LogicalVolume::mergeFailed).orElse(false);
+  }
+
   private void classic(Volume snapshot) {
     var name = host.name(snapshot);
     if (Host.isLost(snapshot)) {
       findings.critical(
           Trouble.SNAPSHOT_INVALID,
           name,
-          snapshot.health().reason(),
+          Words.problem(snapshot.health()),
           "There is no way back to that moment. The origin is not harmed, but each write to it still"
               + " looks at the dead snapshot.",
-          List.of("lvremove " + Words.word(name)));
+          host.advisor().remove(snapshot));
       return;
     }
     var store = snapshot.data();
@@ -65,7 +74,7 @@ record SnapshotChecks(Host host, Findings findings) {
           "snapshot %s has used %s of its store of %s"
               .formatted(name, Words.percent(store.ratio()), Words.bytes(store.sizeBytes())),
           "When it is full, the snapshot becomes invalid and its content is lost.",
-          new Remedy(host).extendStore(snapshot, store.sizeBytes()));
+          host.advisor().extendStore(snapshot));
     } else {
       host.lvm().ifPresent(checkup -> notExtended(snapshot, store, largest, checkup));
     }
@@ -78,13 +87,10 @@ record SnapshotChecks(Host host, Findings findings) {
       return;
     }
     var name = host.name(snapshot);
-    var commands = new ArrayList<String>();
-    if (watching.extendsSnapshots()) {
-      commands.add("lvchange --monitor y " + Words.word(name));
-    }
-    if (largest > store.sizeBytes()) {
-      commands.add("lvextend -L %s %s".formatted(Words.option(largest), Words.word(name)));
-    }
+    var advice =
+        watching.extendsSnapshots()
+            ? host.maintain(snapshot.uuid(), Maintenance.MONITOR)
+            : host.advisor().extendStore(snapshot, largest - store.sizeBytes());
     findings.note(
         Trouble.SNAPSHOT_NOT_EXTENDED,
         name,
@@ -95,7 +101,7 @@ record SnapshotChecks(Host host, Findings findings) {
                 largest > 0
                     ? " With a store of %s it cannot overflow.".formatted(Words.bytes(largest))
                     : ""),
-        commands);
+        advice);
   }
 
   private static String whyNot(Checkup.Watching watching, boolean monitored) {
@@ -114,10 +120,8 @@ record SnapshotChecks(Host host, Findings findings) {
         name,
         "%s is a classic snapshot of the thin volume %s".formatted(name, host.name(origin)),
         "It copies what is overwritten and can overflow, where a thin one would do neither; a size"
-            + " given to `lvcreate -s` made it so.",
-        List.of(
-            "lvcreate -s -n NAME " + Words.word(host.name(origin)),
-            "lvremove " + Words.word(name)));
+            + " given to lvcreate made it so.",
+        host.advisor().remove(snapshot));
   }
 
   private void tooMany(Volume origin) {
@@ -129,11 +133,10 @@ record SnapshotChecks(Host host, Findings findings) {
           "%s has %d classic snapshots".formatted(host.name(origin), snapshots.size()),
           "Each write to a new place is copied for each of them: one write becomes %d."
               .formatted(snapshots.size() + 1),
-          snapshots.stream()
-              .sorted(Comparator.comparing(Volume::name))
-              .skip(SnapshotAdmission.CLASSIC_PER_ORIGIN)
-              .map(snapshot -> "lvremove " + Words.word(host.name(snapshot)))
-              .toList());
+          host.remove(
+              snapshots.stream()
+                  .sorted(Comparator.comparing(Volume::name))
+                  .skip(SnapshotAdmission.CLASSIC_PER_ORIGIN)));
     }
   }
 
@@ -152,7 +155,7 @@ record SnapshotChecks(Host host, Findings findings) {
           name,
           "snapshot %s was made at %s, which is to come".formatted(name, created),
           "The clock was wrong then or is now; retention leaves such a snapshot alone.",
-          List.of("timedatectl"));
+          List.of(look("timedatectl")));
       return;
     }
     boolean classic = snapshot.kind() == Volume.Kind.CLASSIC_SNAPSHOT;
@@ -166,7 +169,7 @@ record SnapshotChecks(Host host, Findings findings) {
           classic
               ? "Each write to its origin pays for it, and its store only fills."
               : "It keeps every block that its origin has changed since.",
-          List.of("lvremove " + Words.word(name)));
+          host.advisor().remove(snapshot));
     }
   }
 
@@ -184,9 +187,11 @@ record SnapshotChecks(Host host, Findings findings) {
       findings.critical(
           Trouble.MERGE_FAILED,
           name,
-          snapshot.health().reason(),
+          Words.problem(snapshot.health()),
           "The origin may be half of one moment and half of another: restore it from elsewhere.",
-          List.of("dmesg", "lvs -a -o+lv_merge_failed,origin " + Words.word(groupName(snapshot))));
+          List.of(
+              look("dmesg"),
+              look("lvs -a -o+lv_merge_failed,origin " + quoted(groupName(snapshot)))));
     } else if (facts.get().merging()) {
       mergeWaits(snapshot, name);
     }
@@ -194,15 +199,6 @@ record SnapshotChecks(Host host, Findings findings) {
 
   private void mergeWaits(Volume snapshot, String name) {
     var origin = host.originOf(snapshot);
-    var commands = new ArrayList<String>();
-    origin.ifPresent(volume -> {
-      var fileSystem = volume.fileSystem();
-      var mountPoint = fileSystem == null ? null : fileSystem.mountPoint();
-      if (mountPoint != null) {
-        commands.add("umount " + Words.word(mountPoint));
-      }
-      commands.add("lvchange --refresh " + Words.word(host.name(volume)));
-    });
     findings.warning(
         Trouble.MERGE_WAITING,
         name,
@@ -210,7 +206,9 @@ record SnapshotChecks(Host host, Findings findings) {
             .formatted(name, origin.map(host::name).orElse("its origin")),
         "Until it is, the origin goes on with what it has, and what is written to it now is thrown"
             + " away when the merge takes effect: at the next activation that finds it closed.",
-        commands);
+        origin
+            .map(volume -> host.advisor().propose(new Change.Activate(volume.uuid(), true)))
+            .orElse(List.of()));
   }
 
   private String groupName(Volume volume) {

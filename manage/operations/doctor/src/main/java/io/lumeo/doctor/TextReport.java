@@ -1,5 +1,6 @@
 package io.lumeo.doctor;
 
+import io.lumeo.storage.Advice;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -9,7 +10,7 @@ import java.util.stream.Stream;
 /// ```text
 /// CRITICAL  main/pool  the metadata of pool main/pool is 91 % full, 360 KiB free
 ///     When it is full, the whole pool turns read-only and needs a repair, …
-///     $ lvextend --poolmetadatasize +4M main/pool
+///     $ lumeo lvm pool extend main/pool --metadata 8M
 ///
 /// 1 critical, 0 warnings, 0 notes
 /// ```
@@ -25,7 +26,13 @@ public final class TextReport {
     for (var finding : examination.findings()) {
       lines.add("%-8s  %s  %s".formatted(finding.severity(), finding.subject(), finding.problem()));
       wrap(finding.consequence()).forEach(line -> lines.add(INDENT + line));
-      finding.commands().forEach(command -> lines.add(INDENT + "$ " + command));
+      for (var advice : finding.advice()) {
+        if (advice.kind() == Advice.Kind.MANUAL) {
+          wrap(advice.line()).forEach(line -> lines.add(INDENT + line));
+        } else {
+          lines.add(INDENT + "$ " + advice.line());
+        }
+      }
       lines.add("");
     }
     lines.add(summary(examination));

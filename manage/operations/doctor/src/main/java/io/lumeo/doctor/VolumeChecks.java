@@ -1,6 +1,13 @@
 package io.lumeo.doctor;
 
+import static io.lumeo.storage.Advice.look;
+import static io.lumeo.storage.Advice.manual;
+import static io.lumeo.storage.Words.quoted;
+
 import io.lumeo.lvm.Checkup;
+import io.lumeo.storage.Advice;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Change.Maintenance;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Pool;
@@ -31,7 +38,7 @@ record VolumeChecks(Host host, Findings findings) {
   }
 
   private void health(Volume volume) {
-    var reason = volume.health().reason();
+    var reason = Words.problem(volume.health());
     var facts = host.facts(volume);
     boolean merging =
         facts.map(lvm -> lvm.merging() || lvm.mergeFailed()).orElse(false) && volume.isSnapshot();
@@ -47,22 +54,30 @@ record VolumeChecks(Host host, Findings findings) {
               host.name(volume),
               reason,
               "The next failure takes what it holds.",
-              Words.commandsIn(reason));
+              redundancy(host.name(volume)));
       case OUT_OF_SPACE, READ_ONLY ->
           findings.critical(
               Trouble.VOLUME_FAILED,
               host.name(volume),
               reason,
               "Writes to it fail.",
-              Words.commandsIn(reason));
+              List.of(look("dmesg")));
       case INVALID, FAILED ->
           findings.critical(
               Trouble.VOLUME_FAILED,
               host.name(volume),
               reason,
               "What it holds cannot be read in full.",
-              Words.commandsIn(reason));
+              List.of(look("dmesg"), look("lvs -a -o+lv_health_status,devices")));
     }
+  }
+
+  /// Only a person can tell whether a device is gone for good.
+  static List<Advice> redundancy(String name) {
+    return List.of(
+        look("lvs -o+lv_health_status,raid_mismatch_count " + quoted(name)),
+        manual(
+            "Refresh it when its device is back, repair it when that is gone, or scrub it when its copies differ; see lvmraid(7)."));
   }
 
   // --- what Lumeo left
@@ -77,14 +92,18 @@ record VolumeChecks(Host host, Findings findings) {
                 name,
                 "%s has been in the trash past its time, which was %s".formatted(name, until),
                 "It holds its space until it is purged.",
-                List.of("lumeo lvm trash purge " + Words.word(name))));
+                purge(volume)));
     if (volume.tags().contains(INSPECTION_TAG)) {
       findings.note(
           Trouble.INSPECTION_LEFT,
           name,
           "%s is the clone of an inspection".formatted(name),
           "If none runs now, one was cut short: it holds blocks of its snapshot.",
-          List.of("lumeo plan list", "lumeo plan finish PLAN"));
+          List.of(
+              host.lvm().isPresent()
+                  ? host.advisor().look("lumeo plan list")
+                  : look("lumeo plan list --host " + quoted(host.inventory().system())),
+              manual("Finish the plan that is listed for it; an agent does so by itself.")));
     }
     if (volume.tags().contains(REPAIRED_TAG) || volume.name().matches(".*_meta[0-9]+")) {
       findings.note(
@@ -92,8 +111,14 @@ record VolumeChecks(Host host, Findings findings) {
           name,
           "%s is the metadata that a pool had before it was repaired".formatted(name),
           "It is the only way back. Keep it until everything on the pool has been checked.",
-          List.of("lvremove " + Words.word(name)));
+          List.of(manual("Then remove it; see lvremove(8).")));
     }
+  }
+
+  private List<Advice> purge(Volume volume) {
+    return host.lvm().isPresent()
+        ? host.advisor().propose(new Change.Purge(volume.uuid()))
+        : host.advisor().remove(volume);
   }
 
   private static Optional<Instant> trashedUntil(Volume volume) {
@@ -122,7 +147,7 @@ record VolumeChecks(Host host, Findings findings) {
                   Words.bytes(usage.freeBytes()),
                   roomBelow(volume)),
           "Programs that write there fail.",
-          new Remedy(host).extendVolume(volume));
+          host.advisor().extendVolume(volume));
     }
     if (usage.ratio() >= Limits.WANTS_TO_GROW) {
       blocked(volume, usage);
@@ -149,7 +174,7 @@ record VolumeChecks(Host host, Findings findings) {
         "%s is %s full and cannot be extended while it is active and has classic snapshots"
             .formatted(host.name(volume), Words.percent(usage.ratio())),
         "When it must grow, the snapshots have to go first, or what uses it has to stop.",
-        snapshots.stream().map(snapshot -> "lvremove " + Words.word(host.name(snapshot))).toList());
+        host.remove(snapshots.stream()));
   }
 
   // --- what only LVM says
@@ -161,18 +186,20 @@ record VolumeChecks(Host host, Findings findings) {
           Trouble.VOLUME_SUSPENDED,
           name,
           volume.health().state() == Health.State.DEGRADED
-              ? volume.health().reason()
+              ? Words.problem(volume.health())
               : "%s is suspended".formatted(name),
           "Every write to it waits, and LVM's commands behind it.",
-          List.of("dmsetup info -c", "dmsetup resume " + Words.device(name)));
+          List.of(
+              look("dmsetup info " + quoted(Words.device(name))),
+              manual("If what suspended it no longer runs, resume it; see dmsetup(8).")));
     }
     if (facts.skipsActivation() && !volume.isSnapshot() && !mayPassForAnother(volume)) {
       findings.warning(
           Trouble.ACTIVATION_SKIPPED,
           name,
           "%s is marked to be skipped when volumes are activated".formatted(name),
-          "It is not there after the next start, and `lvchange -ay` says success and does nothing.",
-          List.of("lvchange -kn -ay " + Words.word(name)));
+          "It is not there after the next start, and activating it by LVM says success and does nothing.",
+          host.maintain(volume.uuid(), Maintenance.AUTOACTIVATE));
     }
     if (facts.ambivalent()) {
       findings.warning(
@@ -180,7 +207,7 @@ record VolumeChecks(Host host, Findings findings) {
           name,
           "%s bears the signatures of several file systems".formatted(name),
           "What is mounted or grown there is a guess; neither mount nor Lumeo takes it.",
-          List.of("wipefs --no-act " + Words.word("/dev/" + name)));
+          List.of(look("wipefs --no-act " + quoted("/dev/" + name))));
     }
     readOnlyMount(volume, facts);
     behind(volume, facts);
@@ -220,7 +247,7 @@ record VolumeChecks(Host host, Findings findings) {
             .formatted(host.name(volume), fileSystem.mountPoint()),
         "If nobody wanted that, the file system met an error and turned itself off: see the"
             + " kernel's log, unmount and check it.",
-        List.of("dmesg", "findmnt " + Words.word(String.valueOf(fileSystem.mountPoint()))));
+        List.of(look("dmesg"), look("findmnt " + quoted(String.valueOf(fileSystem.mountPoint())))));
   }
 
   /// An extension that ended before its file system had grown.
@@ -234,6 +261,11 @@ record VolumeChecks(Host host, Findings findings) {
         || volume.sizeBytes() - spanned < Math.max(1, unit)) {
       return;
     }
+    var advice = host.advisor().propose(new Change.GrowFileSystem(volume.uuid()));
+    if (advice.isEmpty()) {
+      // The rest is too small for the file system to use.
+      return;
+    }
     findings.warning(
         Trouble.FILE_SYSTEM_BEHIND,
         host.name(volume),
@@ -244,26 +276,6 @@ record VolumeChecks(Host host, Findings findings) {
                 fileSystem.type(),
                 Words.bytes(spanned)),
         "The volume was extended and what lies on it was not: the difference is of no use.",
-        grow(volume, fileSystem));
-  }
-
-  private List<String> grow(Volume volume, FileSystem fileSystem) {
-    if (fileSystem.unlockedDevice() != null) {
-      // What shows it unlocked comes first, and that may take the key.
-      return List.of("lumeo lvm volume extend " + Words.word(host.name(volume)));
-    }
-    var device = Words.word(String.valueOf(volume.path()));
-    var mountPoint = fileSystem.mountPoint();
-    return switch (fileSystem.type()) {
-      case "xfs" ->
-          mountPoint == null
-              ? List.of("mount %s MOUNTPOINT".formatted(device), "xfs_growfs MOUNTPOINT")
-              : List.of("xfs_growfs " + Words.word(mountPoint));
-      case "ext2", "ext3", "ext4" ->
-          mountPoint == null
-              ? List.of("e2fsck -f " + device, "resize2fs " + device)
-              : List.of("resize2fs " + device);
-      default -> List.of();
-    };
+        advice);
   }
 }

@@ -1,15 +1,12 @@
 package io.lumeo.doctor;
 
+import io.lumeo.storage.Health;
 import java.time.Duration;
-import java.util.List;
 import java.util.Locale;
-import java.util.regex.Pattern;
 
 /// Figures and names as people read them and as commands take them.
 final class Words {
   private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
-  private static final Pattern QUOTED_COMMAND = Pattern.compile("`([^`]+)`");
-  private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9_./:=+@%,-]+");
 
   private Words() {}
 
@@ -44,27 +41,6 @@ final class Words {
     return count == 1 ? "1 " + what : count + " " + what + "s";
   }
 
-  /// A size as LVM's `-L` takes it, in the largest unit that gives a whole number.
-  static String option(long bytes) {
-    for (int unit = 3; unit > 0; unit--) {
-      long size = 1L << (10 * unit);
-      if (bytes % size == 0) {
-        return bytes / size + "KMG".substring(unit - 1, unit);
-      }
-    }
-    return bytes + "B";
-  }
-
-  /// A word as it must be typed to be one word.
-  static String word(String text) {
-    return PLAIN.matcher(text).matches() ? text : "'" + text.replace("'", "'\\''") + "'";
-  }
-
-  /// The device by which the kernel knows the thin pool `group/pool`.
-  static String poolDevice(String fullName) {
-    return device(fullName) + "-tpool";
-  }
-
   /// The device by which the kernel knows `group/volume`: dashes in names are doubled there.
   static String device(String fullName) {
     return fullName.replace("-", "--").replace('/', '-');
@@ -75,8 +51,9 @@ final class Words {
     return text.strip().replaceAll("\\p{Cntrl}", "?");
   }
 
-  /// The commands that a sentence names in backticks.
-  static List<String> commandsIn(String sentence) {
-    return QUOTED_COMMAND.matcher(sentence).results().map(found -> found.group(1)).toList();
+  /// What is wrong, without the general hint that follows it: a finding has advice that was
+  /// planned.
+  static String problem(Health health) {
+    return health.reason().split("; ", 2)[0];
   }
 }

@@ -37,7 +37,7 @@ class DoctorTest {
   }
 
   /// @param problem a part of what must be said
-  /// @param commands exactly what must be proposed
+  /// @param commands exactly the changes that must be proposed
   record Row(
       Trouble trouble,
       Severity severity,
@@ -63,7 +63,7 @@ class DoctorTest {
 
   @Test
   void aHostOnWhichNothingIsWrongIsWell() {
-    assertThat(Doctor.examine(new SampleHost().checkup()).findings()).isEmpty();
+    assertThat(new SampleHost().examine().findings()).isEmpty();
   }
 
   @ParameterizedTest
@@ -72,7 +72,7 @@ class DoctorTest {
     var host = new SampleHost();
     row.ill().make(host);
     var found =
-        Doctor.examine(host.checkup()).findings().stream()
+        host.examine().findings().stream()
             .filter(finding -> finding.trouble() == row.trouble())
             .toList();
     assertThat(found).hasSize(1);
@@ -81,7 +81,7 @@ class DoctorTest {
     assertThat(finding.subject()).isEqualTo(row.subject());
     assertThat(finding.problem()).contains(row.problem());
     assertThat(finding.consequence()).isNotBlank();
-    assertThat(finding.commands()).isEqualTo(row.commands());
+    assertThat(SampleHost.changes(finding)).isEqualTo(row.commands());
   }
 
   @Test
@@ -102,42 +102,34 @@ class DoctorTest {
             host ->
                 host.poolHealth(Health.State.FAILED, "given up; run `lvconvert --repair vg/pool`"),
             "given up",
-            "lvconvert --repair vg/pool"),
+            "lumeo lvm pool repair vg/pool"),
         row(
             Trouble.POOL_READ_ONLY,
             CRITICAL,
             "vg/pool",
-            host -> host.poolHealth(Health.State.READ_ONLY, "takes no writes"),
+            host -> host.poolMetadata(0.97).poolHealth(Health.State.READ_ONLY, "takes no writes"),
             "takes no writes",
-            "lvextend --poolmetadatasize +128M vg/pool"),
+            "lumeo lvm pool extend vg/pool --metadata 256M"),
         row(
-            Trouble.POOL_READ_ONLY,
+            Trouble.POOL_NEEDS_CHECK,
             CRITICAL,
             "vg/pool",
             host -> host.needsCheck().poolHealth(Health.State.READ_ONLY, "needs a check"),
-            "needs a check",
-            "umount /srv/data",
-            "lvchange -an vg/data vg/pool",
-            "lvchange -ay --config 'global/thin_check_options=[\"-q\",\"--clear-needs-check-flag\"]'"
-                + " vg/pool vg/data"),
+            "needs a check"),
         row(
             Trouble.POOL_OUT_OF_SPACE,
             CRITICAL,
             "vg/pool",
             host -> host.poolHealth(Health.State.OUT_OF_SPACE, "out of data space"),
             "out of data space",
-            "lvextend -L +8G vg/pool"),
+            "lumeo lvm pool extend vg/pool --data 48G"),
         row(
             Trouble.POOL_NEEDS_CHECK,
             CRITICAL,
             "vg/pool",
             host ->
                 host.needsCheck().poolHealth(Health.State.DEGRADED, "the metadata need a check"),
-            "need a check",
-            "umount /srv/data",
-            "lvchange -an vg/data vg/pool",
-            "lvchange -ay --config 'global/thin_check_options=[\"-q\",\"--clear-needs-check-flag\"]'"
-                + " vg/pool vg/data"),
+            "need a check"),
         row(
             Trouble.VOLUME_DEGRADED,
             WARNING,
@@ -145,122 +137,100 @@ class DoctorTest {
             host ->
                 host.poolHealth(
                     Health.State.DEGRADED, "a device is missing; run `lvconvert --repair vg/pool`"),
-            "a device is missing",
-            "lvconvert --repair vg/pool"),
+            "a device is missing"),
         row(
             Trouble.POOL_INACTIVE,
             NOTE,
             "vg/pool",
             host -> host.poolHealth(Health.State.UNKNOWN, "inactive; `lvchange -ay vg/pool` shows"),
-            "inactive",
-            "lvchange -ay vg/pool"),
+            "inactive"),
         row(
             Trouble.TRANSACTION_ID_MISMATCH,
             CRITICAL,
             "vg/pool",
             host -> host.transactions(3, 5),
-            "at transaction 5 and LVM's metadata at 3",
-            "dmsetup status vg-pool-tpool",
-            "lvs -o+transaction_id vg/pool"),
+            "at transaction 5 and LVM's metadata at 3"),
         row(
             Trouble.POOL_DATA_FULL,
             WARNING,
             "vg/pool",
             host -> host.poolData(0.80),
             "80 % full, 8 GiB free",
-            "lvextend -L +8G vg/pool"),
+            "lumeo lvm pool extend vg/pool --data 48G"),
         row(
             Trouble.POOL_DATA_FULL,
             CRITICAL,
             "vg/pool",
-            host -> host.poolData(0.95).groupFree(2 * GIB),
+            host -> host.poolData(0.95),
             "95 % full",
-            "lvextend -L +2G vg/pool"),
-        row(
-            Trouble.POOL_DATA_FULL,
-            CRITICAL,
-            "vg/pool",
-            host ->
-                host.poolData(0.95)
-                    .groupFree(0)
-                    .device("/dev/sdb", "", GIB, GIB, GIB, true, false, false),
-            "95 % full",
-            "vgextend vg /dev/sdb",
-            "lvextend -L +8G vg/pool"),
+            "lumeo lvm pool extend vg/pool --data 48G"),
         row(
             Trouble.POOL_METADATA_FULL,
             WARNING,
             "vg/pool",
             host -> host.poolMetadata(0.70),
             "metadata of pool vg/pool is 70 % full",
-            "lvextend --poolmetadatasize +128M vg/pool"),
+            "lumeo lvm pool extend vg/pool --metadata 256M"),
         row(
             Trouble.POOL_METADATA_FULL,
             CRITICAL,
             "vg/pool",
-            host -> host.poolMetadata(0.90).groupFree(0),
+            host -> host.poolMetadata(0.90),
             "metadata of pool vg/pool is 90 % full",
-            "vgextend vg DEVICE",
-            "lvextend --poolmetadatasize +128M vg/pool"),
+            "lumeo lvm pool extend vg/pool --metadata 256M"),
         row(
             Trouble.POOL_METADATA_FILLS_FIRST,
             WARNING,
             "vg/pool",
             host -> host.poolMetadata(0.50),
             "and take ",
-            "lvextend --poolmetadatasize +128M vg/pool"),
+            "lumeo lvm pool extend vg/pool --metadata 256M"),
         row(
             Trouble.SNAPSHOTS_REFUSED,
             WARNING,
             "vg/pool",
             host -> host.poolData(0.75),
             "over 70 %",
-            "lvextend -L +8G vg/pool"),
+            "lumeo lvm pool extend vg/pool --data 48G"),
         row(
             Trouble.SNAPSHOTS_REFUSED,
             WARNING,
             "vg/pool",
             host -> host.poolMetadata(0.75),
             "metadata is 75 % full",
-            "lvextend --poolmetadatasize +128M vg/pool"),
+            "lumeo lvm pool extend vg/pool --metadata 256M"),
         row(
             Trouble.POOL_NOT_EXTENDED,
             WARNING,
             "vg/pool",
             host -> host.poolData(0.75),
             "75 % full and LVM should have extended it at 70 %",
-            "lvextend --use-policies vg/pool",
-            "journalctl -u dm-event"),
+            "lumeo lvm pool extend vg/pool --data 48G"),
         row(
             Trouble.POOL_NOT_WATCHED,
             WARNING,
             "vg/pool",
             host -> host.poolExtendsItself(new Pool.SelfExtension(70, 20, false, null)),
             "dmeventd was not told to watch it",
-            "lvchange --monitor y vg/pool"),
+            "lumeo lvm maintain monitor vg/pool"),
         row(
             Trouble.MONITOR_NOT_RUNNING,
             WARNING,
             "here",
             host -> host.watching(true, false, 100),
-            "dmeventd does not run",
-            "systemctl enable --now lvm2-monitor",
-            "vgchange --monitor y"),
+            "dmeventd does not run"),
         row(
             Trouble.MONITOR_NOT_RUNNING,
             WARNING,
             "here",
             host -> host.watching(false, true, 70),
-            "activation/monitoring is 0",
-            "lvmconfig activation/monitoring",
-            "vgchange --monitor y"),
+            "activation/monitoring is 0"),
         row(
             Trouble.GROUP_CANNOT_EXTEND,
             WARNING,
             "vg",
             host -> host.groupFree(2 * GIB),
-            "2 GiB free, and the next extension of pool vg/pool needs 8 GiB",
-            "vgextend vg DEVICE"),
+            "2 GiB free, and the next extension of pool vg/pool needs 8 GiB"),
         row(
             Trouble.POOL_OVER_PROVISIONED,
             WARNING,
@@ -269,45 +239,38 @@ class DoctorTest {
                 host.poolExtendsItself(null)
                     .volume(SampleHost.volume("more", Volume.Kind.THIN, "P", 30 * GIB)),
             "has 40 GiB and has promised 60 GiB",
-            "lumeo lvm pool autoextend vg/pool --threshold 70"),
+            "lumeo lvm pool autoextend vg/pool --threshold 70 --step 20"),
         row(
             Trouble.POOL_OVER_PROVISIONED,
             NOTE,
             "vg/pool",
             host -> host.volume(SampleHost.volume("more", Volume.Kind.THIN, "P", 90 * GIB)),
-            "has promised 120 GiB to its volumes, and with all of its group it has 80 GiB",
-            "vgextend vg DEVICE"),
+            "has promised 120 GiB to its volumes, and with all of its group it has 80 GiB"),
         row(
             Trouble.NO_METADATA_SPARE,
             WARNING,
             "vg/pool",
             host -> host.groupFacts(0),
-            "has no spare",
-            "lvconvert --poolmetadataspare y vg/pool"),
+            "has no spare"),
         row(
             Trouble.NO_METADATA_SPARE,
             WARNING,
             "vg/pool",
             host -> host.groupFacts(64 * MIB),
-            "the spare of group vg has 64 MiB and the metadata of pool vg/pool 128 MiB",
-            "lvconvert --poolmetadataspare y vg/pool"),
+            "the spare of group vg has 64 MiB and the metadata of pool vg/pool 128 MiB"),
         row(
             Trouble.DISCARDS_IGNORED,
             NOTE,
             "vg/pool",
             host -> host.discards("ignore", false),
             "ignores discards",
-            "umount /srv/data",
-            "lvchange -an vg/data vg/pool",
-            "lvchange --discards passdown vg/pool",
-            "lvchange -ay vg/pool vg/data"),
+            "lumeo lvm pool discard vg/pool passdown"),
         row(
             Trouble.METADATA_SNAPSHOT_HELD,
             NOTE,
             "vg/pool",
             host -> host.discards("passdown", true),
-            "has reserved a metadata snapshot",
-            "dmsetup message vg-pool-tpool 0 release_metadata_snap"));
+            "has reserved a metadata snapshot"));
   }
 
   private static Stream<Row> snapshots() {
@@ -319,29 +282,28 @@ class DoctorTest {
             host ->
                 host.classic("old", 1)
                     .change("old", v -> with(v, new Health(Health.State.INVALID, "overflowed"))),
-            "overflowed",
-            "lvremove vg/old"),
+            "overflowed"),
         row(
             Trouble.SNAPSHOT_FULL,
             WARNING,
             "vg/old",
             host -> host.classic("old", 0.70),
             "used 70 % of its store of 1 GiB",
-            "lvextend -L +208M vg/old"),
+            "lumeo lvm snapshot extend vg/old 1232M"),
         row(
             Trouble.SNAPSHOT_FULL,
             CRITICAL,
             "vg/old",
-            host -> host.classic("old", 0.95).groupFree(0),
+            host -> host.classic("old", 0.95),
             "used 95 %",
-            "lvremove vg/old"),
+            "lumeo lvm snapshot extend vg/old 1232M"),
         row(
             Trouble.SNAPSHOT_NOT_EXTENDED,
             NOTE,
             "vg/old",
             host -> host.classic("old", 0.20).watching(true, true, 100),
             "snapshot_autoextend_threshold is 100",
-            "lvextend -L 10272M vg/old"),
+            "lumeo lvm snapshot extend vg/old 10272M"),
         row(
             Trouble.SNAPSHOT_NOT_EXTENDED,
             NOTE,
@@ -353,43 +315,40 @@ class DoctorTest {
                         new Checkup.LogicalVolume(
                             false, false, false, false, false, 0, null, false, false, null)),
             "dmeventd was not told to watch it",
-            "lvchange --monitor y vg/old"),
+            "lumeo lvm maintain monitor vg/old"),
         row(
             Trouble.CLASSIC_SNAPSHOT_OF_THIN,
             WARNING,
             "vg/thick",
             host -> host.volume(SampleHost.classicOf("data", "thick", 0.1, 1)),
-            "a classic snapshot of the thin volume vg/data",
-            "lvcreate -s -n NAME vg/data",
-            "lvremove vg/thick"),
+            "a classic snapshot of the thin volume vg/data"),
         row(
             Trouble.TOO_MANY_CLASSIC_SNAPSHOTS,
             WARNING,
             "vg/root",
             host -> host.classic("a", 0.1).classic("b", 0.1).classic("c", 0.1),
-            "has 3 classic snapshots",
-            "lvremove vg/c"),
+            "has 3 classic snapshots"),
         row(
             Trouble.SNAPSHOT_OLD,
             WARNING,
             "vg/old",
             host -> host.volume(SampleHost.classicOf("root", "old", 0.1, 20)),
-            "20 days old",
-            "lvremove vg/old"),
+            "20 days old"),
         row(
             Trouble.SNAPSHOT_OLD,
             NOTE,
             "vg/night",
-            host -> host.change("night", v -> made(v, NOW.minus(Duration.ofDays(401)))),
+            host ->
+                host.change(
+                    "night", v -> made(with(v, "lumeo.managed"), NOW.minus(Duration.ofDays(401)))),
             "401 days old",
-            "lvremove vg/night"),
+            "lumeo lvm volume remove vg/night --keep-for 7d"),
         row(
             Trouble.SNAPSHOT_FROM_THE_FUTURE,
             WARNING,
             "vg/night",
             host -> host.change("night", v -> made(v, NOW.plus(Duration.ofDays(1)))),
-            "which is to come",
-            "timedatectl"),
+            "which is to come"),
         row(
             Trouble.MERGE_WAITING,
             WARNING,
@@ -400,8 +359,7 @@ class DoctorTest {
                     new Checkup.LogicalVolume(
                         true, true, false, false, false, 0, null, false, false, null)),
             "is to be merged into vg/data, and is not yet",
-            "umount /srv/data",
-            "lvchange --refresh vg/data"),
+            "lumeo lvm volume activate vg/data"),
         row(
             Trouble.MERGE_FAILED,
             CRITICAL,
@@ -412,9 +370,7 @@ class DoctorTest {
                         new Checkup.LogicalVolume(
                             true, true, true, false, false, 0, null, false, false, null))
                     .change("night", v -> with(v, new Health(Health.State.FAILED, "merge failed"))),
-            "merge failed",
-            "dmesg",
-            "lvs -a -o+lv_merge_failed,origin vg"));
+            "merge failed"));
   }
 
   private static Stream<Row> volumes() {
@@ -446,8 +402,7 @@ class DoctorTest {
                             new Health(
                                 Health.State.DEGRADED,
                                 "a copy lags; `lvchange --refresh vg/root`"))),
-            "a copy lags",
-            "lvchange --refresh vg/root"),
+            "a copy lags"),
         row(
             Trouble.VOLUME_SUSPENDED,
             CRITICAL,
@@ -458,9 +413,7 @@ class DoctorTest {
                         "my-root",
                         new Checkup.LogicalVolume(
                             true, false, false, false, true, 0, null, false, false, null)),
-            "is suspended",
-            "dmsetup info -c",
-            "dmsetup resume vg-my--root"),
+            "is suspended"),
         row(
             Trouble.ACTIVATION_SKIPPED,
             WARNING,
@@ -471,7 +424,7 @@ class DoctorTest {
                     new Checkup.LogicalVolume(
                         true, false, false, true, false, 0, null, false, false, null)),
             "marked to be skipped",
-            "lvchange -kn -ay vg/data"),
+            "lumeo lvm maintain autoactivate vg/data"),
         row(
             Trouble.SIGNATURES_AMBIGUOUS,
             WARNING,
@@ -481,8 +434,7 @@ class DoctorTest {
                     "data",
                     new Checkup.LogicalVolume(
                         true, false, false, false, false, 0, null, false, true, null)),
-            "signatures of several",
-            "wipefs --no-act /dev/vg/data"),
+            "signatures of several"),
         row(
             Trouble.MOUNTED_READ_ONLY,
             NOTE,
@@ -492,59 +444,28 @@ class DoctorTest {
                     "data",
                     new Checkup.LogicalVolume(
                         true, false, false, false, false, 0, null, true, false, null)),
-            "mounted read-only at /srv/data",
-            "dmesg",
-            "findmnt /srv/data"),
+            "mounted read-only at /srv/data"),
         row(
             Trouble.FILE_SYSTEM_BEHIND,
             WARNING,
             "vg/data",
             host -> host.facts("data", reaching(20 * GIB)),
             "has 30 GiB and its ext4 file system only 20 GiB",
-            "resize2fs /dev/vg/data"),
-        row(
-            Trouble.FILE_SYSTEM_BEHIND,
-            WARNING,
-            "vg/data",
-            host ->
-                host.facts("data", reaching(20 * GIB))
-                    .change("data", v -> with(v, fileSystem("ext4", null, 0))),
-            "only 20 GiB",
-            "e2fsck -f /dev/vg/data",
-            "resize2fs /dev/vg/data"),
-        row(
-            Trouble.FILE_SYSTEM_BEHIND,
-            WARNING,
-            "vg/data",
-            host ->
-                host.facts("data", reaching(20 * GIB))
-                    .change("data", v -> with(v, fileSystem("xfs", "/srv/my data", 0.1))),
-            "its xfs file system",
-            "xfs_growfs '/srv/my data'"),
-        row(
-            Trouble.FILE_SYSTEM_BEHIND,
-            WARNING,
-            "vg/data",
-            host ->
-                host.facts("data", reaching(20 * GIB))
-                    .change("data", v -> with(v, fileSystem("xfs", null, 0))),
-            "its xfs file system",
-            "mount /dev/vg/data MOUNTPOINT",
-            "xfs_growfs MOUNTPOINT"),
+            "lumeo lvm volume extend vg/data"),
         row(
             Trouble.FILE_SYSTEM_FULL,
             WARNING,
             "vg/root",
             host -> host.change("root", v -> with(v, fileSystem("ext4", "/", 0.91))),
             "the file system at / is 91 % full, 829.4 MiB free, and its group vg has 40 GiB to give",
-            "lvextend -r -L +2G vg/root"),
+            "lumeo lvm volume extend vg/root 12G"),
         row(
             Trouble.FILE_SYSTEM_FULL,
             CRITICAL,
             "vg/data",
             host -> host.change("data", v -> with(v, fileSystem("xfs", "/srv/data", 0.99))),
             "99 % full",
-            "lvextend -r -L +6G vg/data"),
+            "lumeo lvm volume extend vg/data 36G"),
         row(
             Trouble.EXTENSION_BLOCKED,
             WARNING,
@@ -552,8 +473,7 @@ class DoctorTest {
             host ->
                 host.classic("old", 0.1)
                     .change("root", v -> with(v, fileSystem("ext4", "/", 0.75))),
-            "75 % full and cannot be extended while it is active and has classic snapshots",
-            "lvremove vg/old"),
+            "75 % full and cannot be extended while it is active and has classic snapshots"),
         row(
             Trouble.TRASH_EXPIRED,
             NOTE,
@@ -569,16 +489,13 @@ class DoctorTest {
             NOTE,
             "vg/night",
             host -> host.change("night", v -> with(v, "lumeo.verify")),
-            "the clone of an inspection",
-            "lumeo plan list",
-            "lumeo plan finish PLAN"),
+            "the clone of an inspection"),
         row(
             Trouble.REPAIR_COPY_KEPT,
             NOTE,
             "vg/pool_meta0",
             host -> host.volume(SampleHost.volume("pool_meta0", Volume.Kind.THICK, "G", MIB)),
-            "before it was repaired",
-            "lvremove vg/pool_meta0"));
+            "before it was repaired"));
   }
 
   private static Checkup.LogicalVolume reaching(long bytes) {
@@ -607,9 +524,7 @@ class DoctorTest {
                         g.tags(),
                         new Health(Health.State.DEGRADED, "1 of the devices is missing"),
                         g.capabilities())),
-            "1 of the devices is missing",
-            "pvs -o+pv_uuid,pv_missing",
-            "vgextend --restoremissing vg DEVICE"),
+            "1 of the devices is missing"),
         row(
             Trouble.GROUP_NOT_USABLE,
             NOTE,
@@ -629,15 +544,14 @@ class DoctorTest {
                         g.tags(),
                         new Health(Health.State.UNKNOWN, "exported; run `vgimport vg`"),
                         g.capabilities())),
-            "exported",
-            "vgimport vg"),
+            "exported"),
         row(
             Trouble.GROUP_FULL,
             WARNING,
             "vg",
-            host -> host.groupFree(0),
+            host -> host.groupFree(0).device("/dev/sdb", "", GIB, GIB, GIB, true, false),
             "no extent free",
-            "vgextend vg DEVICE"),
+            "lumeo lvm group extend vg /dev/sdb"),
         row(
             Trouble.GROUP_METADATA_FULL,
             WARNING,
@@ -657,47 +571,39 @@ class DoctorTest {
                         new TreeSet<>(),
                         g.health(),
                         g.capabilities())),
-            "90 %",
-            "vgs -o+vg_mda_free,vg_mda_size vg",
-            "pvcreate --metadatasize 16M DEVICE",
-            "vgextend vg DEVICE"),
+            "90 %"),
         row(
             Trouble.BACKUPS_OFF,
             WARNING,
             "here",
             host -> host.backups(false, 0, 0),
-            "backup/backup is 0",
-            "lvmconfig backup/backup",
-            "vgcfgbackup"),
+            "backup/backup is 0"),
         row(
             Trouble.BACKUP_OUTDATED,
             WARNING,
             "vg",
             host -> host.backups(true, 5, 0),
             "at sequence 5 and the group at 7",
-            "vgcfgbackup vg"),
+            "lumeo lvm maintain backup vg"),
         row(
             Trouble.BACKUP_OUTDATED,
             WARNING,
             "vg",
             host -> host.backups(true, 0, 0),
             "there is no backup of the metadata of group vg in /etc/lvm/backup",
-            "vgcfgbackup vg"),
+            "lumeo lvm maintain backup vg"),
         row(
             Trouble.ARCHIVE_CROWDED,
             NOTE,
             "/etc/lvm/archive",
             host -> host.backups(true, 7, 5001),
-            "5001 files",
-            "find /etc/lvm/archive -name '*.vg' -mtime +30 -delete"),
+            "5001 files"),
         row(
             Trouble.MOVE_UNFINISHED,
             WARNING,
             "vg",
             host -> host.groupFacts(128 * MIB, "pvmove0"),
-            "data are being moved in group vg (pvmove0)",
-            "lvs -a -o+copy_percent vg",
-            "pvmove"));
+            "data are being moved in group vg (pvmove0)"));
   }
 
   private static Stream<Row> devices() {
@@ -706,27 +612,111 @@ class DoctorTest {
             Trouble.DEVICE_DUPLICATE,
             CRITICAL,
             "/dev/sdc",
-            host -> host.device("/dev/sdc", "vg", GIB, 0, GIB, false, true, false),
-            "the same physical volume as another",
-            "pvs -a -o+pv_uuid,pv_duplicate",
-            "vgimportclone --basevgname NEWNAME /dev/sdc"),
+            host -> host.warning("WARNING: Not using device /dev/sdc for PV a-b."),
+            "the same physical volume as another"),
         row(
             Trouble.DEVICE_GROWN,
             NOTE,
             "/dev/sdc",
-            host -> host.device("/dev/sdc", "vg", GIB, 0, 2 * GIB, true, false, false),
+            host -> host.device("/dev/sdc", "vg", GIB, 0, 2 * GIB, true, false),
             "has 2 GiB and LVM uses 1 GiB",
-            "pvresize /dev/sdc"),
+            "lumeo lvm maintain resize vg"),
         row(
             Trouble.DEVICE_NOT_ALLOCATABLE,
             NOTE,
             "/dev/sdc",
-            host -> host.device("/dev/sdc", "vg", GIB, GIB, GIB, false, false, false),
-            "1 GiB of group vg are free on /dev/sdc",
-            "pvchange -x y /dev/sdc"),
+            host -> host.device("/dev/sdc", "vg", GIB, GIB, GIB, false, false),
+            "1 GiB of group vg are free on /dev/sdc"),
+        row(
+            Trouble.DEVICE_OFFLINE,
+            CRITICAL,
+            "/dev/lower",
+            host -> host.fault(Checkup.DeviceFault.Kind.OFFLINE),
+            "below physical volume /dev/sda"),
+        row(
+            Trouble.DEVICE_READ_ONLY,
+            CRITICAL,
+            "/dev/lower",
+            host -> host.fault(Checkup.DeviceFault.Kind.READ_ONLY),
+            "below physical volume /dev/sda"),
+        row(
+            Trouble.DEVICE_FILE_DELETED,
+            CRITICAL,
+            "/dev/lower",
+            host -> host.fault(Checkup.DeviceFault.Kind.FILE_DELETED),
+            "below physical volume /dev/sda"),
+        row(
+            Trouble.ARRAY_DEGRADED,
+            WARNING,
+            "/dev/lower",
+            host -> host.fault(Checkup.DeviceFault.Kind.ARRAY_DEGRADED),
+            "below physical volume /dev/sda"),
+        row(
+            Trouble.PATH_FAILED,
+            WARNING,
+            "/dev/lower",
+            host -> host.fault(Checkup.DeviceFault.Kind.PATH_FAILED),
+            "below physical volume /dev/sda"),
+        row(
+            Trouble.DEVICE_SHRUNK,
+            CRITICAL,
+            "/dev/sda",
+            host -> host.warning("Device /dev/sda has size of 8 sectors which is smaller than"),
+            "has shrunk to"),
+        row(
+            Trouble.DEVICE_MISMATCH,
+            CRITICAL,
+            "vg/root",
+            host ->
+                host.warning(
+                    "Device mismatch detected for vg/root which is accessing /dev/sdb instead of /dev/sda."),
+            "runs on /dev/sdb"),
+        row(
+            Trouble.DEVICE_ORPHANED,
+            CRITICAL,
+            "/dev/sdb",
+            host -> host.warning("PV /dev/sdb is marked in use but no VG was found using it."),
+            "not found"),
+        row(
+            Trouble.GROUP_METADATA_DAMAGED,
+            CRITICAL,
+            "/dev/sdb",
+            host -> host.warning("Checksum error on /dev/sdb at offset 4608."),
+            "damaged"),
+        row(
+            Trouble.GROUP_METADATA_STALE,
+            WARNING,
+            "/dev/sda",
+            host -> host.warning("PV /dev/sda in VG vg is using an old PV header"),
+            "not up to date",
+            "lumeo lvm maintain metadata vg"),
+        row(
+            Trouble.DEVICE_RETURNED,
+            WARNING,
+            "/dev/sda",
+            host -> host.warning("VG vg was missing PV /dev/sda a-b."),
+            "is back"),
+        row(
+            Trouble.DEVICE_RETURNED,
+            WARNING,
+            "/dev/sdb",
+            host -> host.warning("outdated PV /dev/sdb seqno 2 has been removed"),
+            "taken out"),
+        row(
+            Trouble.GROUP_NAME_DUPLICATE,
+            WARNING,
+            "vg",
+            host -> host.warning("VG name vg is used by VGs a and b."),
+            "several"),
+        row(
+            Trouble.DEVICES_FILE_STALE,
+            WARNING,
+            "/dev/sdb",
+            host -> host.warning("Devices file PVID a last seen on /dev/sdb not found."),
+            "devices file"),
         row(
             Trouble.TOOL_WARNING,
-            NOTE,
+            WARNING,
             "here",
             host -> host.warning("WARNING: something\u001b[31m odd"),
             "WARNING: something?[31m odd"));
@@ -738,7 +728,7 @@ class DoctorTest {
         new SampleHost()
             .poolExtendsItself(new Pool.SelfExtension(70, 20, false, null))
             .watching(true, false, 100);
-    assertThat(Doctor.examine(host.checkup()).findings())
+    assertThat(host.examine().findings())
         .extracting(Finding::trouble)
         .contains(Trouble.MONITOR_NOT_RUNNING)
         .doesNotContain(Trouble.POOL_NOT_WATCHED);
@@ -753,7 +743,7 @@ class DoctorTest {
             .poolData(0.99)
             .poolMetadata(0.99)
             .discards("ignore", false);
-    assertThat(Doctor.examine(host.checkup()).findings())
+    assertThat(host.examine().findings())
         .extracting(Finding::trouble)
         .startsWith(Trouble.POOL_METADATA_FULL, Trouble.POOL_DATA_FULL, Trouble.SNAPSHOT_FULL)
         .endsWith(Trouble.DISCARDS_IGNORED, Trouble.TOOL_WARNING);
@@ -780,7 +770,7 @@ class DoctorTest {
                     g.tags(),
                     exported,
                     g.capabilities()));
-    assertThat(Doctor.examine(host.checkup()).findings())
+    assertThat(host.examine().findings())
         .extracting(Finding::trouble)
         .containsExactly(Trouble.GROUP_NOT_USABLE);
   }
@@ -794,7 +784,7 @@ class DoctorTest {
                 "old",
                 new Checkup.LogicalVolume(
                     false, false, false, false, false, GIB, null, false, false, null));
-    assertThat(Doctor.examine(host.checkup()).findings()).isEmpty();
+    assertThat(host.examine().findings()).isEmpty();
   }
 
   @Test
@@ -803,14 +793,14 @@ class DoctorTest {
         new SampleHost()
             .change(
                 "night", v -> with(made(v, NOW.minus(Duration.ofDays(900))), "lumeo.hold=audit"));
-    assertThat(Doctor.examine(host.checkup()).findings()).isEmpty();
+    assertThat(host.examine().findings()).isEmpty();
   }
 
   @Test
   void whatIsInTheTrashForItsTimeIsWell() {
     var until = "lumeo.trash-until=" + NOW.plusSeconds(60).getEpochSecond();
     var host = new SampleHost().change("night", v -> with(v, until));
-    assertThat(Doctor.examine(host.checkup()).findings()).isEmpty();
+    assertThat(host.examine().findings()).isEmpty();
   }
 
   @Test
@@ -824,7 +814,7 @@ class DoctorTest {
             inventory.volumes().stream().filter(v -> v.pool().equals("G")).toList(),
             inventory.devices(),
             List.of());
-    assertThat(Doctor.examine(withoutPool).findings())
+    assertThat(SampleHost.examine(withoutPool).findings())
         .extracting(Finding::trouble, Finding::severity)
         .containsExactly(tuple(Trouble.GROUP_FULL, NOTE));
   }

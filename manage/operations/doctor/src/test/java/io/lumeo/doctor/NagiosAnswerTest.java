@@ -21,7 +21,7 @@ class NagiosAnswerTest {
 
   @Test
   void aHostThatIsWellIsOk() {
-    var answer = NagiosAnswer.of(Doctor.examine(new SampleHost().checkup()));
+    var answer = NagiosAnswer.of(new SampleHost().examine());
     assertThat(answer.exit()).isZero();
     assertThat(answer.lines())
         .containsExactly(
@@ -32,7 +32,7 @@ class NagiosAnswerTest {
 
   @Test
   void notesAloneAreOkToo() {
-    var answer = NagiosAnswer.of(Doctor.examine(new SampleHost().warning("odd").checkup()));
+    var answer = NagiosAnswer.of(new SampleHost().warning("odd").examine());
     assertThat(answer.exit()).isZero();
     assertThat(answer.lines().getFirst())
         .startsWith("LUMEO OK: 0 critical, 0 warnings, 1 note |")
@@ -41,14 +41,13 @@ class NagiosAnswerTest {
 
   @Test
   void aWarningIsOneAndACriticalIsTwo() {
-    var warning = NagiosAnswer.of(Doctor.examine(new SampleHost().groupFacts(0).checkup()));
+    var warning = NagiosAnswer.of(new SampleHost().groupFacts(0).examine());
     assertThat(warning.exit()).isEqualTo(1);
     assertThat(warning.lines().getFirst())
         .startsWith(
             "LUMEO WARNING: group vg has no spare for the metadata of pool vg/pool (0 crit");
 
-    var critical =
-        NagiosAnswer.of(Doctor.examine(new SampleHost().groupFacts(0).poolData(0.95).checkup()));
+    var critical = NagiosAnswer.of(new SampleHost().groupFacts(0).poolData(0.95).examine());
     assertThat(critical.exit()).isEqualTo(2);
     assertThat(critical.lines().getFirst())
         .startsWith(
@@ -67,7 +66,7 @@ class NagiosAnswerTest {
   @Test
   void oneBarStandsBeforeFiguresOfTheGuidelinesForm() {
     var host = new SampleHost().classic("it's", 0.5).warning("a | b").poolData(0.9);
-    var lines = NagiosAnswer.of(Doctor.examine(host.checkup())).lines();
+    var lines = NagiosAnswer.of(host.examine()).lines();
     var halves = lines.getFirst().split(" \\| ", -1);
     assertThat(halves).hasSize(2);
     assertThat(halves[1]).matches(FIGURES).contains("'vg/it''s store'=50.00%;70;90;0;100");
@@ -77,7 +76,7 @@ class NagiosAnswerTest {
   @Test
   void whatHasNoPoolHasFiguresToo() {
     var nothing = new Inventory("x", SampleHost.NOW, List.of(), List.of(), List.of(), List.of());
-    var answer = NagiosAnswer.of(Doctor.examine(nothing));
+    var answer = NagiosAnswer.of(SampleHost.examine(nothing));
     assertThat(answer.lines())
         .containsExactly(
             "LUMEO OK: nothing found that would bite |"
@@ -103,16 +102,14 @@ class NagiosAnswerTest {
             p.health(),
             p.capabilities());
     var examined =
-        Doctor.examine(
+        SampleHost.examine(
             new Inventory("own", SampleHost.NOW, List.of(own), List.of(), List.of(), List.of()));
     assertThat(examined.findings())
         .extracting(Finding::trouble)
         .containsExactly(Trouble.POOL_METADATA_FULL, Trouble.POOL_DATA_FULL);
     assertThat(examined.findings())
-        .flatExtracting(Finding::commands)
-        .containsExactly(
-            "lumeo pool extend --dir DIR --meta-size +128M",
-            "lumeo pool extend --dir DIR --data-size +8G");
+        .flatExtracting(SampleHost::changes)
+        .containsExactly("lumeo pool extend --meta-size 256M", "lumeo pool extend --data-size 48G");
     assertThat(examined.gauges())
         .extracting(Gauge::label)
         .containsExactly("mine data", "mine metadata");

@@ -8,6 +8,7 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.LvmSystem;
+import io.lumeo.storage.Advisor;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.ManyVolumes;
 import io.lumeo.testing.ScriptedCommands;
@@ -15,6 +16,7 @@ import io.lumeo.testing.Transcript;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,7 +37,7 @@ class RecordedHostTest {
     var host =
         ScriptedCommands.answering(
             command -> recorded.answer(command).orElseGet(() -> backups(command)));
-    var examined = Doctor.examine(system(host).checkup());
+    var examined = examine(system(host));
     assertThat(examined.findings())
         .extracting(Finding::severity, Finding::trouble, Finding::subject)
         .contains(
@@ -48,8 +50,8 @@ class RecordedHostTest {
             tuple(Severity.NOTE, Trouble.SNAPSHOT_NOT_EXTENDED, "main/before-upgrade"));
     assertThat(examined.findings())
         .filteredOn(finding -> finding.trouble() == Trouble.FILE_SYSTEM_BEHIND)
-        .flatExtracting(Finding::commands)
-        .containsExactly("e2fsck -f /dev/main/grown", "resize2fs /dev/main/grown");
+        .flatExtracting(SampleHost::changes)
+        .containsExactly("lumeo lvm volume extend main/grown");
     assertThat(NagiosAnswer.of(examined).exit()).isEqualTo(2);
     assertThat(folder).as("nothing is written").isEmptyDirectory();
   }
@@ -60,6 +62,7 @@ class RecordedHostTest {
       case "lvm" ->
           ScriptedCommands.success(
               "backup=1\nbackup_dir=\"/etc/lvm/backup\"\narchive_dir=\"/etc/lvm/archive\"\n");
+      case "lsblk" -> ScriptedCommands.success("{}");
       case "grep" -> ScriptedCommands.success("/etc/lvm/backup/main\0\tseqno = 99999\n");
       case "find" -> ScriptedCommands.success("/etc/lvm/archive/main_00001-1.vg\n");
       default -> throw new AssertionError("not recorded: " + command);
@@ -68,13 +71,18 @@ class RecordedHostTest {
 
   @Test
   void twoHundredVolumesAreWell() throws StorageFailure {
-    var examined = Doctor.examine(system(new ManyVolumes(200)).checkup());
+    var examined = examine(system(new ManyVolumes(200)));
     assertThat(examined.findings())
         .extracting(Finding::trouble)
         .as("but for a spare and a backup, of which that host says nothing")
         .containsExactly(
             Trouble.NO_METADATA_SPARE, Trouble.NO_METADATA_SPARE, Trouble.BACKUP_OUTDATED);
     assertThat(examined.gauges()).hasSize(4);
+  }
+
+  private static Examination examine(LvmSystem system) throws StorageFailure {
+    var checkup = system.checkup();
+    return Doctor.examine(checkup, new Advisor(checkup.inventory(), system::preview, List.of()));
   }
 
   private LvmSystem system(Commands commands) {

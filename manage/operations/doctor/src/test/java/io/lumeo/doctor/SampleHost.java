@@ -1,9 +1,13 @@
 package io.lumeo.doctor;
 
 import io.lumeo.lvm.Checkup;
+import io.lumeo.lvm.LvmWarning;
+import io.lumeo.storage.Advice;
+import io.lumeo.storage.Advisor;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Plan;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
@@ -29,6 +33,7 @@ final class SampleHost {
   private final Map<String, Volume> volumes = new HashMap<>();
   private final List<Inventory.Device> devices = new ArrayList<>();
   private final List<Checkup.PhysicalVolume> physical = new ArrayList<>();
+  private final List<Checkup.DeviceFault> faults = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
   private final Map<String, Checkup.LogicalVolume> facts = new HashMap<>();
   private Checkup.Watching watching = new Checkup.Watching(true, true, 70);
@@ -51,7 +56,7 @@ final class SampleHost {
     add(volume("data", Volume.Kind.THIN, "P", 30 * GIB), "/srv/data", new Usage(28 * GIB, GIB));
     volumes.put("night", night());
     facts.put("night", plain());
-    device("/dev/sda", "vg", 100 * GIB, 40 * GIB, 100 * GIB + 4 * MIB, true, false, false);
+    device("/dev/sda", "vg", 100 * GIB, 40 * GIB, 100 * GIB + 4 * MIB, true, false);
   }
 
   private static Volume night() {
@@ -296,6 +301,11 @@ final class SampleHost {
     return this;
   }
 
+  SampleHost fault(Checkup.DeviceFault.Kind kind) {
+    faults.add(new Checkup.DeviceFault(kind, "/dev/lower", "/dev/sda"));
+    return this;
+  }
+
   SampleHost warning(String line) {
     warnings.add(line);
     return this;
@@ -308,11 +318,9 @@ final class SampleHost {
       long free,
       long device,
       boolean allocatable,
-      boolean duplicate,
       boolean missing) {
     physical.add(
-        new Checkup.PhysicalVolume(
-            path, groupName, size, free, device, allocatable, duplicate, missing));
+        new Checkup.PhysicalVolume(path, groupName, size, free, device, allocatable, missing));
     devices.add(
         new Inventory.Device(
             path, path, groupName.isEmpty() ? "" : "G", new Usage(size, size - free), missing));
@@ -423,6 +431,33 @@ final class SampleHost {
         Map.of("G", group),
         Map.of("P", thinPool),
         facts,
-        physical);
+        physical,
+        faults,
+        LvmWarning.in(warnings));
+  }
+
+  Examination examine() {
+    return Doctor.examine(checkup(), accepting(inventory()));
+  }
+
+  static Examination examine(Inventory inventory) {
+    return Doctor.examine(accepting(inventory));
+  }
+
+  /// Shows which change is asked for. What a real planner makes of it is in `DoctorOnLvmIT`.
+  private static Advisor accepting(Inventory inventory) {
+    var steps = List.of(new Plan.Step("do it", List.of(), List.of()));
+    return new Advisor(
+        inventory,
+        change -> new Plan("", "", change, "", 0, List.of(), steps, List.of(), List.of()),
+        List.of());
+  }
+
+  /// The commands of a finding that change something.
+  static List<String> changes(Finding finding) {
+    return finding.advice().stream()
+        .filter(advice -> advice.kind() == Advice.Kind.CHANGE)
+        .map(Advice::text)
+        .toList();
   }
 }

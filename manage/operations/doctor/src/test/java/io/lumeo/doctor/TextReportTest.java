@@ -8,15 +8,14 @@ class TextReportTest {
 
   @Test
   void aFindingIsProblemConsequenceAndCommands() {
-    var examined =
-        Doctor.examine(new SampleHost().poolMetadata(0.90).poolExtendsItself(null).checkup());
+    var examined = new SampleHost().poolMetadata(0.90).poolExtendsItself(null).examine();
     assertThat(String.join("\n", TextReport.lines(examined)))
         .isEqualTo(
             """
             CRITICAL  vg/pool  the metadata of pool vg/pool is 90 % full, 12.8 MiB free
                 When it is full, the whole pool turns read-only and needs a repair, however much data space is
                 free.
-                $ lvextend --poolmetadatasize +128M vg/pool
+                $ lumeo lvm pool extend vg/pool --metadata 256M
 
             1 critical, 0 warnings, 0 notes\
             """);
@@ -24,7 +23,7 @@ class TextReportTest {
 
   @Test
   void nothingIsSaidInOneLine() {
-    assertThat(TextReport.lines(Doctor.examine(new SampleHost().checkup())))
+    assertThat(TextReport.lines(new SampleHost().examine()))
         .containsExactly("nothing found that would bite");
   }
 
@@ -34,7 +33,7 @@ class TextReportTest {
         .forEach(row -> {
           var host = new SampleHost();
           row.ill().make(host);
-          assertThat(TextReport.lines(Doctor.examine(host.checkup())))
+          assertThat(TextReport.lines(host.examine()))
               .filteredOn(line -> line.startsWith("    ") && !line.startsWith("    $"))
               .allMatch(line -> line.length() <= 100);
         });

@@ -1,9 +1,11 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.agent.Duty;
+import io.lumeo.agent.Look;
 import io.lumeo.agent.RunBook;
 import io.lumeo.agent.Trouble;
 import io.lumeo.agent.Troubles;
+import io.lumeo.agent.runs.Fresher;
 import io.lumeo.alerts.Alerting;
 import io.lumeo.alerts.MetricsPage;
 import io.lumeo.alerts.Observation;
@@ -11,6 +13,7 @@ import io.lumeo.alerts.Observations;
 import io.lumeo.audit.Reserve;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
+import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Inventory;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -18,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /// Looks for what is wrong as often as hosts are polled, by the configuration that is in force
@@ -78,10 +82,20 @@ final class AlertRound implements Duty {
     alerting.use(setup(current));
     var observations = observations(current, now);
     page.update(observations, now);
-    alerting.look(observations);
+    alerting.look(observations, this::advisor);
     pings.signal(current, now);
     var next = now.plus(current.monitors().pollInterval());
     return alerting.deliver().filter(due -> due.isBefore(next)).orElse(next);
+  }
+
+  /// It plans by what was seen of the host, so that no alert waits for one.
+  private Optional<Advisor> advisor(String host) {
+    if (!(sight.monitors().watched(host).map(Watched::look).orElse(null)
+        instanceof Look.Seen seen)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        seen.host().advisor(Fresher.of(seen.inventory(), seen.usage()), List.of("--host", host)));
   }
 
   private Alerting.Setup setup(Configuration current) {

@@ -248,6 +248,13 @@ final class Fleet {
       return spaces;
     }
 
+    /// Asks nobody.
+    @Override
+    public Plan preview(Change change) {
+      var steps = List.of(new Plan.Step("do it", List.of(), List.of()));
+      return new Plan("", name, change, "", 0, List.of(), steps, List.of(), List.of());
+    }
+
     private static AssertionError asked() {
       return new AssertionError("whoever watches does not ask storage");
     }

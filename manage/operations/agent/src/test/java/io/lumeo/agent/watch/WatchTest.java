@@ -66,6 +66,7 @@ class WatchTest {
       assertThat(polls).isLessThan(20);
       assertThat(station.told().getFirst())
           .contains("Pool vg0/thin on db1 is full in")
+          .contains("lumeo lvm pool extend vg0/thin --data 120G --host db1")
           .contains("at the rate of the last minutes")
           .contains("critical");
     }

@@ -1,0 +1,71 @@
+package io.lumeo.cli.lvm;
+
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Change.Maintenance;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/// `lumeo lvm maintain …`
+@Command(
+    name = "maintain",
+    description = "Do the routine maintenance that 'lumeo doctor' recommends.",
+    synopsisSubcommandLabel = "COMMAND")
+final class MaintenanceVerbs {
+  private final HostSession session;
+
+  MaintenanceVerbs(HostSession session) {
+    this.session = session;
+  }
+
+  @Command(name = "backup", description = "Renews LVM's own backup of a group's metadata.")
+  int backup(
+      @Mixin HostChange options,
+      @Parameters(paramLabel = "GROUP", description = "The volume group.") String name)
+      throws StorageFailure, IOException {
+    return session.change(
+        options, found -> new Change.Maintain(found.group(name).uuid(), Maintenance.BACKUP));
+  }
+
+  @Command(
+      name = "metadata",
+      description = "Writes a group's newest metadata over copies that are old or damaged.")
+  int metadata(
+      @Mixin HostChange options,
+      @Parameters(paramLabel = "GROUP", description = "The volume group.") String name)
+      throws StorageFailure, IOException {
+    return session.change(
+        options, found -> new Change.Maintain(found.group(name).uuid(), Maintenance.METADATA));
+  }
+
+  @Command(name = "resize", description = "Lets a group use all of its devices that have grown.")
+  int resize(
+      @Mixin HostChange options,
+      @Parameters(paramLabel = "GROUP", description = "The volume group.") String name)
+      throws StorageFailure, IOException {
+    return session.change(
+        options, found -> new Change.Maintain(found.group(name).uuid(), Maintenance.RESIZE));
+  }
+
+  @Command(name = "monitor", description = "Has dmeventd watch a thin pool or a classic snapshot.")
+  int monitor(
+      @Mixin HostChange options,
+      @Parameters(paramLabel = "NAME", description = "GROUP/NAME.") String name)
+      throws StorageFailure, IOException {
+    return session.change(
+        options, found -> new Change.Maintain(found.poolOrVolume(name), Maintenance.MONITOR));
+  }
+
+  @Command(
+      name = "autoactivate",
+      description = "Lets a volume that LVM skips be activated with its group.")
+  int autoactivate(
+      @Mixin HostChange options,
+      @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") String name)
+      throws StorageFailure, IOException {
+    return session.change(
+        options, found -> new Change.Maintain(found.volume(name).uuid(), Maintenance.AUTOACTIVATE));
+  }
+}

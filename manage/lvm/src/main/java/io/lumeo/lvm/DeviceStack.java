@@ -1,0 +1,134 @@
+package io.lumeo.lvm;
+
+import io.lumeo.commands.Command;
+import io.lumeo.lvm.Checkup.DeviceFault;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.StorageFailure;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+
+/// Looks at what lies below physical volumes, of which LVM knows nothing as long as they answer.
+/// `lsblk` tells the stack; arrays, loop devices and paths are asked only where there are any.
+record DeviceStack(HostCommands host) {
+  private static final Duration DEADLINE = Duration.ofSeconds(20);
+
+  /// The states of SCSI, NVMe and device mapper devices in which they do no I/O.
+  private static final Set<String> STOPPED =
+      Set.of("offline", "transport-offline", "blocked", "dead", "connecting", "suspended");
+
+  /// In the status of a multipath device: a path's number, `F`, and how often it has failed.
+  private static final Pattern FAILED_PATH = Pattern.compile(" \\d+:\\d+ F \\d+");
+
+  /// A physical volume's own device, or one below it.
+  private record Layer(String physicalVolume, JsonNode device) {
+    String field(String name) {
+      return device.path(name).asString("");
+    }
+
+    /// The file in which the kernel tells more of it, or empty.
+    String stateFile() {
+      var folder = field("kname").replaceFirst("^/dev/", "/sys/block/");
+      if (field("type").startsWith("raid")) {
+        return folder + "/md/degraded";
+      }
+      return field("type").equals("loop") ? folder + "/loop/backing_file" : "";
+    }
+  }
+
+  /// What is wrong there.
+  ///
+  /// @param warnings is told when the host cannot say
+  List<DeviceFault> faults(LvmReport report, List<String> warnings) throws StorageFailure {
+    var paths =
+        report.groups().stream()
+            .flatMap(group -> group.devices().stream())
+            .filter(device -> !device.missing())
+            .map(DeviceRow::path)
+            .toList();
+    try {
+      return paths.isEmpty() ? List.of() : faultsOf(layers(paths));
+    } catch (StorageFailure.CommandFailed | JacksonException unknown) {
+      warnings.add("what lies below the physical volumes is not known: " + unknown.getMessage());
+      return List.of();
+    }
+  }
+
+  private List<Layer> layers(List<String> paths) throws StorageFailure {
+    var listed =
+        host.expectSuccess(
+            command("lsblk --json --inverse --paths --output NAME,KNAME,TYPE,RO,STATE --", paths));
+    return Json.MAPPER
+        .readTree(listed)
+        .path("blockdevices")
+        .valueStream()
+        .flatMap(top -> downFrom(new Layer(top.path("name").asString(""), top)))
+        .toList();
+  }
+
+  private static Stream<Layer> downFrom(Layer layer) {
+    return Stream.concat(
+        Stream.of(layer),
+        layer
+            .device()
+            .path("children")
+            .valueStream()
+            .flatMap(lower -> downFrom(new Layer(layer.physicalVolume(), lower))));
+  }
+
+  private List<DeviceFault> faultsOf(List<Layer> layers) throws StorageFailure {
+    var states = new HashMap<String, String>();
+    var files = layers.stream().map(Layer::stateFile).filter(file -> !file.isEmpty()).toList();
+    if (!files.isEmpty()) {
+      // An array without redundancy has no such file.
+      note(host.run(command("grep -H -s . --", files)).stdout(), "", states);
+    }
+    if (layers.stream().anyMatch(layer -> layer.field("type").equals("mpath"))) {
+      note(
+          host.expectSuccess(command("dmsetup status --target multipath", List.of())),
+          "/dev/mapper/",
+          states);
+    }
+    var faults = new ArrayList<DeviceFault>();
+    for (var layer : layers) {
+      for (var kind : DeviceFault.Kind.values()) {
+        if (has(layer, kind, states)) {
+          faults.add(new DeviceFault(kind, layer.field("name"), layer.physicalVolume()));
+        }
+      }
+    }
+    return faults.stream().distinct().toList();
+  }
+
+  private static boolean has(Layer layer, DeviceFault.Kind kind, Map<String, String> states) {
+    var state = states.getOrDefault(layer.stateFile(), "");
+    return switch (kind) {
+      case READ_ONLY -> layer.field("ro").matches("true|1");
+      case OFFLINE -> STOPPED.contains(layer.field("state"));
+      case ARRAY_DEGRADED -> state.matches("[1-9]\\d*");
+      case FILE_DELETED -> state.endsWith(" (deleted)");
+      case PATH_FAILED -> FAILED_PATH.matcher(states.getOrDefault(layer.field("name"), "")).find();
+    };
+  }
+
+  /// Keeps lines of the form `NAME:STATE`, with `prefix` before each name.
+  private static void note(String lines, String prefix, Map<String, String> states) {
+    lines
+        .lines()
+        .map(line -> line.split(":", 2))
+        .filter(parts -> parts.length == 2)
+        .forEach(parts -> states.put(prefix + parts[0], parts[1]));
+  }
+
+  private static Command command(String words, List<String> more) {
+    return Command.of(Stream.concat(Stream.of(words.split(" ", -1)), more.stream()).toList())
+        .within(DEADLINE);
+  }
+}

@@ -1,0 +1,72 @@
+package io.lumeo.alerts;
+
+import io.lumeo.storage.Advice;
+import io.lumeo.storage.Advisor;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.Volume;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/// Which change mends which alert. For one look: a host's advisor is asked for once, and only if
+/// something is wrong there.
+final class Remedies {
+  private final Function<String, Optional<Advisor>> advisors;
+  private final Map<String, Optional<Advisor>> byHost = new HashMap<>();
+
+  Remedies(Function<String, Optional<Advisor>> advisors) {
+    this.advisors = advisors;
+  }
+
+  /// Nothing where no change of storage mends it.
+  List<Advice> of(Alert alert) {
+    if (alert.object().isEmpty()) {
+      return List.of();
+    }
+    return byHost
+        .computeIfAbsent(alert.labels().getOrDefault("host", ""), advisors)
+        .flatMap(advisor -> of(alert, advisor))
+        .orElse(List.of());
+  }
+
+  private static Optional<List<Advice>> of(Alert alert, Advisor advisor) {
+    var inventory = advisor.inventory();
+    var name = alert.object();
+    return inventory.pools().stream()
+        .filter(pool -> inventory.nameOf(pool).equals(name))
+        .findFirst()
+        .map(pool -> ofPool(alert, pool, advisor))
+        .or(() -> inventory.volume(name).map(volume -> ofVolume(alert, volume, advisor)));
+  }
+
+  private static List<Advice> ofPool(Alert alert, Pool pool, Advisor advisor) {
+    return switch (alert.rule()) {
+      case "PoolDataFull", "PoolFullSoon", "PoolFillingFast" ->
+          "metadata".equals(alert.labels().get("resource"))
+              ? advisor.extendMetadata(pool)
+              : advisor.extendData(pool);
+      case "PoolMetadataFull", "PoolMetadataTooSmall" -> advisor.extendMetadata(pool);
+      case "PoolOutOfData", "PoolReadOnly" -> advisor.extendWhatIsFull(pool);
+      case "PoolNeedsCheck" -> advisor.check(pool);
+      case "PoolFailed" -> advisor.repair(pool);
+      case "GroupCannotExtend" -> advisor.addDevice(pool);
+      case "AutoextendMisconfigured" ->
+          advisor.propose(new Change.Maintain(pool.uuid(), Change.Maintenance.MONITOR));
+      default -> List.of();
+    };
+  }
+
+  private static List<Advice> ofVolume(Alert alert, Volume volume, Advisor advisor) {
+    return switch (alert.rule()) {
+      case "SnapshotStoreFull", "SnapshotStoreFullSoon", "SnapshotStoreFillingFast" ->
+          advisor.extendStore(volume);
+      case "SnapshotInvalid" -> advisor.remove(volume);
+      case "FileSystemFull", "FileSystemFullSoon", "FileSystemFillingFast" ->
+          advisor.extendVolume(volume);
+      default -> List.of();
+    };
+  }
+}

@@ -1,0 +1,92 @@
+package io.lumeo.alerts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.storage.Advice;
+import io.lumeo.storage.Advisor;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Health;
+import io.lumeo.storage.Plan;
+import io.lumeo.storage.Usage;
+import io.lumeo.storage.UsageSample;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class RemediesTest {
+  private static final Instant NOW = Inventories.TAKEN;
+  private static final List<Plan.Step> STEPS =
+      List.of(new Plan.Step("do it", List.of(), List.of()));
+
+  private static Optional<Advisor> advisor(String host) {
+    return Optional.of(
+        new Advisor(
+            Inventories.db1(),
+            change -> new Plan("", "", change, "", 0, List.of(), STEPS, List.of(), List.of()),
+            List.of("--host", host)));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "PoolFullSoon, pool, pool0, data, --data 60G",
+    "PoolFullSoon, pool, pool0, metadata, --metadata 2G",
+    "PoolFillingFast, pool, pool0, data, --data 60G",
+    "PoolMetadataTooSmall, pool, pool0, '', --metadata 2G",
+    "PoolNeedsCheck, pool, pool0, '', with a check",
+    "PoolReadOnly, pool, pool0, '', with a check",
+    "PoolFailed, pool, pool0, '', pool repair",
+    "AutoextendMisconfigured, pool, pool0, '', maintain monitor",
+    "GroupCannotExtend, pool, '', '', blank disk",
+    "SnapshotStoreFullSoon, lv, root-snap, '', snapshot extend",
+    "SnapshotStoreFillingFast, lv, root-snap, '', snapshot extend",
+    "SnapshotInvalid, lv, root-snap, '', remove it",
+    "FileSystemFullSoon, lv, root, '', vg0/root 24G",
+    "FileSystemFillingFast, lv, root, '', vg0/root 24G",
+  })
+  void aRuleHasItsRemedy(String rule, String label, String name, String resource, String advice) {
+    var labels =
+        new TreeMap<>(Map.of("host", "db1", "vg", "vg0", label, name, "resource", resource));
+    assertThat(Rules.defaults()).extracting(Rule::name).contains(rule);
+    assertThat(
+            new Remedies(RemediesTest::advisor)
+                .of(Alert.unseen(rule, labels, NOW))
+                .getFirst()
+                .text())
+        .contains(advice);
+  }
+
+  @Test
+  void theChangeIsToldFirstAndRememberedUntilItIsMended() {
+    var full = look(AlertState.empty(), List.of());
+    assertThat(poolDataFull(full).text().next())
+        .startsWith("lumeo lvm pool extend vg0/pool0 --data 60G --host db1");
+    var alert = poolDataFull(full).alert();
+    assertThat(AlertJson.alert(AlertJson.parse(AlertJson.text(AlertJson.of(alert)))).advice())
+        .extracting(Advice::change)
+        .containsExactly(new Change.ExtendPoolData("pool-uuid", 60L << 30));
+
+    var extended = new UsageSample("pool-uuid", new Usage(60L << 30, 40L << 30), null, Health.ok());
+    assertThat(poolDataFull(look(full.state(), List.of(extended))).alert().advice()).isEmpty();
+  }
+
+  private static Evaluation look(AlertState before, List<UsageSample> fresher) {
+    return Evaluator.evaluate(
+        before,
+        Observations.of(Inventories.db1(), fresher, NOW),
+        RemediesTest::advisor,
+        AlertSettings.defaults(),
+        NOW);
+  }
+
+  private static Notice poolDataFull(Evaluation evaluation) {
+    return evaluation.standing().stream()
+        .filter(notice -> notice.alert().rule().equals("PoolDataFull"))
+        .findFirst()
+        .orElseThrow();
+  }
+}

@@ -1,0 +1,235 @@
+package io.lumeo.storage;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Recommends changes, for the doctor and for alerts. Each is planned first: what the planner
+/// accepts becomes a command, and what it refuses becomes a sentence with its reason. What is so
+/// already gives no advice.
+///
+/// Changes nothing. As safe for use by several threads as its planning is.
+public final class Advisor {
+  /// An extension adds this part of what is there: a fifth.
+  private static final int STEP_DIVISOR = 5;
+
+  /// Sizes are multiples of this where no group has extents.
+  private static final long OWN_UNIT_BYTES = 1 << 20;
+
+  private static final Duration IN_THE_TRASH = Duration.ofDays(7);
+
+  private final Inventory inventory;
+  private final Planning planning;
+  private final List<String> options;
+
+  /// Plans a change, as [StorageSystem#preview] does.
+  @FunctionalInterface
+  public interface Planning {
+    Plan plan(Change change) throws StorageFailure;
+  }
+
+  /// An advisor for one look at one system.
+  ///
+  /// @param options the words by which a command finds the system: `--host`, `db1`
+  public Advisor(Inventory inventory, Planning planning, List<String> options) {
+    this.inventory = inventory;
+    this.planning = planning;
+    this.options = List.copyOf(options);
+  }
+
+  /// What it advises on.
+  public Inventory inventory() {
+    return inventory;
+  }
+
+  /// The command for a change, or why it cannot be made now.
+  ///
+  /// @throws IllegalArgumentException if it is accepted, and of a kind that nothing recommends
+  public List<Advice> propose(Change change) {
+    try {
+      return planning.plan(change).isEmpty() ? List.of() : List.of(command(change));
+    } catch (StorageFailure refusal) {
+      return List.of(refused(refusal));
+    }
+  }
+
+  /// A fifth more data space for a pool, or as much as fits.
+  public List<Advice> extendData(Pool pool) {
+    long size = pool.data().sizeBytes();
+    return extend(
+        pool, size, size / STEP_DIVISOR, bytes -> new Change.ExtendPoolData(pool.uuid(), bytes));
+  }
+
+  /// Twice the metadata space for a pool, or as much as fits: it is small, and worst when full.
+  public List<Advice> extendMetadata(Pool pool) {
+    long size = sizeBytes(pool.metadata());
+    return extend(pool, size, size, bytes -> new Change.ExtendPoolMetadata(pool.uuid(), bytes));
+  }
+
+  /// More of what a pool that takes no writes has run out of. One that is read-only for another
+  /// reason than its metadata being full is to be checked.
+  public List<Advice> extendWhatIsFull(Pool pool) {
+    var metadata = pool.metadata();
+    if (pool.health().state() == Health.State.OUT_OF_SPACE
+        && (metadata == null || pool.data().ratio() >= metadata.ratio())) {
+      return extendData(pool);
+    }
+    // The kernel keeps some metadata blocks back, so those of LVM's pools never show as wholly
+    // used.
+    boolean isFull =
+        pool.health().state() == Health.State.OUT_OF_SPACE
+            || (pool.kind() == Pool.Kind.THIN_POOL && metadata != null && metadata.ratio() >= 0.5);
+    return isFull ? extendMetadata(pool) : check(pool);
+  }
+
+  /// A fifth more for a volume and its file system, or as much as fits.
+  public List<Advice> extendVolume(Volume volume) {
+    long size = volume.sizeBytes();
+    return extend(
+        poolOf(volume),
+        size,
+        size / STEP_DIVISOR,
+        bytes -> new Change.ExtendVolume(volume.uuid(), bytes, Change.WithFileSystem.GROW));
+  }
+
+  /// A fifth more for the store of a classic snapshot, or as much as fits.
+  public List<Advice> extendStore(Volume snapshot) {
+    return extendStore(snapshot, sizeBytes(snapshot.data()) / STEP_DIVISOR);
+  }
+
+  /// So many bytes more for the store, or as many as fit. A snapshot that is lost is to be removed.
+  public List<Advice> extendStore(Volume snapshot, long moreBytes) {
+    return snapshot.health().state() == Health.State.INVALID
+        ? remove(snapshot)
+        : extend(
+            poolOf(snapshot),
+            sizeBytes(snapshot.data()),
+            moreBytes,
+            bytes -> new Change.ExtendSnapshotStore(snapshot.uuid(), bytes));
+  }
+
+  /// Another device for a volume group: a physical volume that is free, if there is one.
+  public List<Advice> addDevice(Pool group) {
+    var advice =
+        inventory.devices().stream()
+            .filter(device -> device.pool().isEmpty() && !device.missing())
+            .map(device -> new Change.AddDevices(group.uuid(), List.of(device.path())))
+            .filter(this::isAccepted)
+            .findFirst()
+            .map(this::command);
+    return List.of(
+        advice.orElseGet(() ->
+            Advice.manual(
+                "Attach a blank disk and add it to group %s (see 'lumeo lvm group extend --help')."
+                    .formatted(group.name()))));
+  }
+
+  /// The next step towards the removal of a volume: into the trash, or out of it for good. A
+  /// classic snapshot is not kept there, as it would go on slowing its origin.
+  public List<Advice> remove(Volume volume) {
+    if (poolOf(volume).kind() == Pool.Kind.LUMEO_POOL) {
+      return List.of(
+          Advice.manual("Delete %s if it is no longer needed.".formatted(volume.name())));
+    }
+    if (!volume.tags().contains(OwnTags.MANAGED)) {
+      return List.of(
+          Advice.manual(
+              "Lumeo did not make %s; if it is no longer needed, remove it with the tool that did."
+                  .formatted(inventory.nameOf(volume))));
+    }
+    var purge = new Change.Purge(volume.uuid());
+    if (OwnTags.trashedUntilIn(volume.tags()).isPresent() && isAccepted(purge)) {
+      return List.of(command(purge));
+    }
+    boolean classic = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT;
+    return propose(new Change.Trash(volume.uuid(), classic ? Duration.ZERO : IN_THE_TRASH));
+  }
+
+  /// The repair of a pool that has failed.
+  public List<Advice> repair(Pool pool) {
+    return pool.kind() == Pool.Kind.LUMEO_POOL
+        ? check(pool)
+        : propose(new Change.RepairPoolMetadata(pool.uuid()));
+  }
+
+  /// The check of a pool's metadata. No plan does that: all that uses the pool has to stop first.
+  public List<Advice> check(Pool pool) {
+    return pool.kind() == Pool.Kind.LUMEO_POOL
+        ? List.of(
+            Advice.manual("Stop who has the pool open; its check says how to go on."),
+            look("lumeo pool check"))
+        : List.of(
+            Advice.manual(
+                "Stop all that uses %s, and start it with a check (\"A pool needs a check\" in the handbook)."
+                    .formatted(inventory.nameOf(pool))));
+  }
+
+  /// A command of Lumeo's that only looks, with the options by which it finds the system.
+  public Advice look(String command) {
+    return Advice.look(located(command));
+  }
+
+  /// The largest extension up to `moreBytes` that is accepted. Only the planner knows what reserve,
+  /// stripes, mirrors and the spare take, so the size is found by bisection.
+  private List<Advice> extend(Pool pool, long nowBytes, long moreBytes, LongFunction<Change> to) {
+    var group = Optional.ofNullable(pool.parent()).flatMap(inventory::pool).orElse(pool);
+    boolean isGroup = group.kind() == Pool.Kind.VOLUME_GROUP;
+    long unit = isGroup ? Math.max(1, group.unitBytes()) : OWN_UNIT_BYTES;
+    long fits = Math.ceilDiv(nowBytes, unit) + 1;
+    try {
+      planning.plan(to.apply(fits * unit));
+    } catch (StorageFailure refusal) {
+      var advice = new ArrayList<>(List.of(refused(refusal)));
+      if (isGroup && refusal instanceof StorageFailure.OutOfSpace) {
+        advice.addAll(addDevice(group));
+      }
+      return List.copyOf(advice);
+    }
+    long most = Math.ceilDiv(nowBytes + moreBytes, unit);
+    for (long tried = most; fits < most; tried = Math.ceilDiv(fits + most, 2)) {
+      if (isAccepted(to.apply(tried * unit))) {
+        fits = tried;
+      } else {
+        most = tried - 1;
+      }
+    }
+    return propose(to.apply(fits * unit));
+  }
+
+  private boolean isAccepted(Change change) {
+    try {
+      planning.plan(change);
+      return true;
+    } catch (StorageFailure refusal) {
+      // The caller tries something else, and tells why if that is refused too.
+      return false;
+    }
+  }
+
+  private Advice command(Change change) {
+    return new Advice(
+        Advice.Kind.CHANGE, located(new AdvisedCommand(inventory).of(change)), change);
+  }
+
+  private String located(String command) {
+    return Stream.concat(Stream.of(command), options.stream().map(Words::quoted))
+        .collect(Collectors.joining(" "));
+  }
+
+  private static Advice refused(StorageFailure refusal) {
+    return Advice.manual("It cannot be mended now: %s.".formatted(refusal.getMessage()));
+  }
+
+  private Pool poolOf(Volume volume) {
+    return inventory.pool(volume.pool()).orElseThrow();
+  }
+
+  private static long sizeBytes(@Nullable Usage usage) {
+    return usage == null ? 0 : usage.sizeBytes();
+  }
+}

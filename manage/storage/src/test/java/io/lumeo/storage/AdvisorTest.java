@@ -1,0 +1,170 @@
+package io.lumeo.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+class AdvisorTest {
+  private static final long MIB = 1 << 20;
+  private static final Pool GROUP = pool("vg", Pool.Kind.VOLUME_GROUP, Health.State.OK, 0);
+  private static final Pool THIN = pool("thin", Pool.Kind.THIN_POOL, Health.State.READ_ONLY, 15);
+  private static final Pool OWN = pool("own", Pool.Kind.LUMEO_POOL, Health.State.OUT_OF_SPACE, 1);
+  private static final Volume DATA = volume("data", Volume.Kind.THICK, Health.State.OK);
+  private static final Volume SNAPSHOT =
+      volume("snap", Volume.Kind.CLASSIC_SNAPSHOT, Health.State.OK);
+  private static final Volume LOST =
+      volume("lost", Volume.Kind.CLASSIC_SNAPSHOT, Health.State.INVALID, OwnTags.MANAGED);
+  private static final Volume TRASHED =
+      volume(
+          "old",
+          Volume.Kind.THICK,
+          Health.State.OK,
+          OwnTags.MANAGED,
+          OwnTags.trashUntil(Instant.EPOCH));
+
+  private final Advisor accepting = advisor(AdvisorTest::plan);
+
+  @Test
+  void anExtensionIsTheLargestThatFitsUpToAFifth() {
+    for (long mib = 1004; mib < 1300; mib++) {
+      assertThat(withRoomFor(mib).extendData(THIN))
+          .extracting(Advice::change)
+          .containsExactly(new Change.ExtendPoolData("thin", Math.min(1200, mib / 4 * 4) * MIB));
+    }
+  }
+
+  @Test
+  void withoutRoomTheGroupIsGivenADevice() {
+    says(
+        withRoomFor(1003).extendData(THIN),
+        "It cannot be mended now: no room.",
+        "lumeo lvm group extend vg '/dev/a b' --sudo");
+  }
+
+  @Test
+  void whatIsRefusedIsNoCommand() {
+    var refusing =
+        advisor(_ -> {
+          throw new StorageFailure.Busy("in use");
+        });
+    says(refusing.extendVolume(DATA), "It cannot be mended now: in use.");
+    says(refusing.repair(THIN), "It cannot be mended now: in use.");
+    assertThat(refusing.addDevice(GROUP))
+        .extracting(Advice::kind)
+        .containsExactly(Advice.Kind.MANUAL);
+    assertThatThrownBy(() -> new Advice(Advice.Kind.CHANGE, "lvextend", null))
+        .isInstanceOf(IllegalArgumentException.class);
+  }
+
+  @Test
+  void aSnapshotThatIsLostIsNotExtended() {
+    says(accepting.extendStore(SNAPSHOT), "lumeo lvm snapshot extend vg/snap 120M --sudo");
+    says(accepting.extendStore(LOST), "lumeo lvm volume remove vg/lost --keep-for 0s --sudo");
+  }
+
+  @Test
+  void onlyWhatLumeoMadeIsRemoved() {
+    says(accepting.remove(TRASHED), "lumeo lvm trash purge vg/old --sudo");
+    assertThat(accepting.remove(DATA)).extracting(Advice::kind).containsExactly(Advice.Kind.MANUAL);
+  }
+
+  @Test
+  void aPoolGetsWhatItLacksByTheCommandOfItsKind() {
+    says(accepting.extendWhatIsFull(THIN), "lumeo lvm pool extend vg/thin --metadata 32M --sudo");
+    says(accepting.extendWhatIsFull(OWN), "lumeo pool extend --data-size 1200M --sudo");
+    says(
+        accepting.extendWhatIsFull(pool("own", OWN.kind(), Health.State.OUT_OF_SPACE, 16)),
+        "lumeo pool extend --meta-size 32M --sudo");
+    assertThat(accepting.extendWhatIsFull(pool("thin", THIN.kind(), Health.State.READ_ONLY, 1)))
+        .isEqualTo(accepting.check(THIN));
+    says(accepting.repair(THIN), "lumeo lvm pool repair vg/thin --sudo");
+    assertThat(accepting.repair(OWN).getLast().line())
+        .isEqualTo("lumeo pool check --sudo # only looks");
+  }
+
+  @Test
+  void theCommandIsMadeFromTheChange() {
+    says(accepting.extendVolume(DATA), "lumeo lvm volume extend vg/data 6G --sudo");
+    says(
+        accepting.propose(new Change.GrowFileSystem("data")),
+        "lumeo lvm volume extend vg/data --sudo");
+    says(
+        accepting.propose(new Change.Maintain("vg", Change.Maintenance.RESIZE)),
+        "lumeo lvm maintain resize vg --sudo");
+    assertThatThrownBy(() -> accepting.propose(new Change.Activate("data", false)))
+        .hasMessageContaining("no advice");
+  }
+
+  private static void says(List<Advice> advice, String... lines) {
+    assertThat(advice).extracting(Advice::line).containsExactly(lines);
+  }
+
+  private static Advisor withRoomFor(long mib) {
+    return advisor(change -> {
+      if (change instanceof Change.ExtendPoolData data && data.sizeBytes() > mib * MIB) {
+        throw new StorageFailure.OutOfSpace("no room", 1);
+      }
+      return plan(change);
+    });
+  }
+
+  private static Plan plan(Change change) {
+    var steps = List.of(new Plan.Step("do it", List.of(), List.of()));
+    return new Plan("", "", change, "", 0, List.of(), steps, List.of(), List.of());
+  }
+
+  private static Advisor advisor(Advisor.Planning planning) {
+    var free = new Inventory.Device("d", "/dev/a b", "", new Usage(MIB, 0), false);
+    return new Advisor(
+        new Inventory(
+            "here",
+            Instant.EPOCH,
+            List.of(GROUP, THIN, OWN),
+            List.of(DATA, SNAPSHOT, LOST, TRASHED),
+            List.of(free),
+            List.of()),
+        planning,
+        List.of("--sudo"));
+  }
+
+  private static Pool pool(String name, Pool.Kind kind, Health.State state, long metadataMib) {
+    return new Pool(
+        name,
+        name,
+        kind,
+        kind == Pool.Kind.THIN_POOL ? "vg" : null,
+        new Usage(1000 * MIB, 900 * MIB),
+        new Usage(16 * MIB, metadataMib * MIB),
+        4 * MIB,
+        1,
+        null,
+        new TreeSet<>(),
+        new Health(state, ""),
+        Set.of());
+  }
+
+  private static Volume volume(String name, Volume.Kind kind, Health.State state, String... tags) {
+    return new Volume(
+        name,
+        name,
+        "vg",
+        kind,
+        5L << 30,
+        null,
+        new Usage(100 * MIB, 0),
+        null,
+        null,
+        new TreeSet<>(List.of(tags)),
+        true,
+        false,
+        false,
+        null,
+        new Health(state, ""),
+        Set.of());
+  }
+}
