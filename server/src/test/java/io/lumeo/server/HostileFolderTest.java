@@ -41,15 +41,16 @@ class HostileFolderTest {
   private static final String CHANGE = "volume resize vol0 +1M --dir DIR";
   private static final String CHECK = "pool check --dir DIR";
   private static final String DUMP = "pool dump --dir DIR";
+  private static final String REPAIR = "pool repair --into DIR/other --dry-run --dir DIR";
   private static final String MOUNT = "volume mount vol0 DIR --dry-run --dir DIR";
 
   /// What is read, and by which commands.
   private static final Map<String, List<String>> READ =
       Map.ofEntries(
-          entry("pool.meta", List.of(UP, UP + " --read-only", LIST, CHANGE, CHECK, DUMP)),
-          entry("pool.data", List.of(UP, LIST, CHANGE, "pool create --dir DIR")),
-          entry("pool.catalogue", List.of(UP, UP + " --read-only", LIST, CHANGE)),
-          entry("server.json", List.of(UP, LIST, CHANGE, CHECK, DUMP, MOUNT)),
+          entry("pool.meta", List.of(UP, UP + " --read-only", LIST, CHANGE, CHECK, DUMP, REPAIR)),
+          entry("pool.data", List.of(UP, LIST, CHANGE, REPAIR, "pool create --dir DIR")),
+          entry("pool.catalogue", List.of(UP, UP + " --read-only", LIST, CHANGE, REPAIR)),
+          entry("server.json", List.of(UP, LIST, CHANGE, CHECK, DUMP, REPAIR, MOUNT)),
           entry("token", List.of(UP)),
           entry("first-start", List.of(UP)),
           entry("nbd.sock", List.of(UP)),
@@ -133,6 +134,9 @@ class HostileFolderTest {
         .startsWith("lumeo: %s belongs to user %d".formatted(pool, STRANGER));
     assertThat(ok(LIST)).as("what cannot be recorded is not done").isEqualTo(before);
     assertThat(pool.resolve("state/audit.jsonl")).hasContent(record);
+    var dump = Files.writeString(scratch.resolve("dump.xml"), ok(DUMP));
+    assertThat(run("pool restore %s --yes --dir DIR".formatted(dump)).output())
+        .startsWith("lumeo: %s belongs to user %d".formatted(pool, STRANGER));
     var up = run(UP);
     assertThat(up.output()).startsWith("lumeo: %s belongs to user %d".formatted(pool, STRANGER));
     assertThat(up.exitCode()).isEqualTo(8);

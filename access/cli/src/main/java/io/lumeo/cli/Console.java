@@ -3,8 +3,11 @@ package io.lumeo.cli;
 import io.lumeo.block.StorageException;
 import io.lumeo.storage.UrlCredentials;
 import java.io.BufferedReader;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
 import java.util.function.BooleanSupplier;
@@ -12,17 +15,51 @@ import org.jspecify.annotations.Nullable;
 
 /// Where a command prints, and whom it can ask.
 ///
+/// @param bytes where `out` leads, for large ASCII documents; unlike `out` it throws when a write
+///   fails
 /// @param terminal whether a person sits there; asked only when it matters, for it takes time to
 ///   find out
 /// @param command how the user called the program, for commands that can be copied
 public record Console(
-    BufferedReader in, PrintWriter out, PrintWriter err, BooleanSupplier terminal, String command) {
+    BufferedReader in,
+    PrintWriter out,
+    OutputStream bytes,
+    PrintWriter err,
+    BooleanSupplier terminal,
+    String command) {
+
+  /// A console of writers alone.
+  public Console(
+      BufferedReader in,
+      PrintWriter out,
+      PrintWriter err,
+      BooleanSupplier terminal,
+      String command) {
+    this(in, out, asciiTo(out), err, terminal, command);
+  }
+
+  private static OutputStream asciiTo(PrintWriter out) {
+    return new OutputStream() {
+      @Override
+      public void write(int character) {
+        out.write(character);
+      }
+
+      @Override
+      public void flush() throws IOException {
+        if (out.checkError()) {
+          throw new IOException("the output could not be written");
+        }
+      }
+    };
+  }
 
   /// The console of the process.
   public static Console system() {
     return new Console(
         new BufferedReader(new InputStreamReader(System.in, Charset.defaultCharset())),
         new PrintWriter(System.out, false, System.out.charset()),
+        new FileOutputStream(FileDescriptor.out),
         new PrintWriter(System.err, true, System.err.charset()),
         Console::isTerminal,
         System.getProperty("lumeo.command", "lumeo"));

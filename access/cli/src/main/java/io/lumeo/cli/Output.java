@@ -19,6 +19,10 @@ public final class Output {
     return new Printer(console.out(), format);
   }
 
+  boolean isForPeople() {
+    return format.isForPeople();
+  }
+
   /// Whether a person watches, who can be shown how far long work is.
   public boolean isWatched(Console console) {
     return format.isForPeople() && console.interactive();

@@ -8,6 +8,8 @@ import io.lumeo.pools.PoolView;
 import io.lumeo.pools.Serving;
 import io.lumeo.rest.Records;
 import io.lumeo.rest.RunningServer;
+import io.lumeo.thin.CheckReport;
+import io.lumeo.thin.MetadataTools;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,6 +41,8 @@ final class PoolCommands {
           Column.text("METADATA", PoolView::metadata).ifWide(),
           Column.text("DATA", PoolView::data).ifWide(),
           Column.text("UUID", PoolView::uuid).ifWide());
+
+  private static final String BARE = "A metadata file or device by itself, in place of a pool.";
 
   private final Session session;
 
@@ -239,52 +243,99 @@ final class PoolCommands {
       name = "check",
       description = {
         "Checks the metadata of a pool that nobody has open: structure and reference counts.",
-        "Exit code 0 when it is sound, 14 when it is not."
+        "Exit code 0 when it is sound, 14 when it is damaged or marked needs-check."
       })
   int check(
       @Mixin Ask ask,
       @Option(
               names = "--clear-needs-check",
-              description = "If it is sound, let a pool be written again that a failure marked.")
-          boolean clearNeedsCheck)
+              description =
+                  "If no damage is found, let a pool be written again that a failure marked, and rebuild stale hints.")
+          boolean clearNeedsCheck,
+      @Parameters(paramLabel = "FILE", arity = "0..1", description = BARE) @Nullable Path file)
       throws IOException {
+    ask.takeMetadata(file);
     refuseServed(ask, "check");
-    var report =
-        session.watched(
-            ask,
-            "checking",
-            progress -> ServedElsewhere.orSaid(ask, () -> Volumes.check(ask.files(), progress)));
-    var sound = report.problems().isEmpty();
-    if (sound && clearNeedsCheck) {
-      Volumes.clearNeedsCheck(ask.files());
+    Session.Watched<CheckReport> check =
+        progress ->
+            clearNeedsCheck
+                ? MetadataTools.clearNeedsCheck(ask.filesOrMetadata(), progress)
+                : MetadataTools.check(ask.filesOrMetadata(), progress);
+    var report = ServedElsewhere.orSaid(ask, () -> session.watched(ask, "checking", check));
+    session.printer(ask).done(verdict(report), report);
+    return (report.isSound() ? ExitCode.OK : ExitCode.DAMAGED).code();
+  }
+
+  private static String verdict(CheckReport report) {
+    if (!report.problems().isEmpty()) {
+      return String.join("\n", report.problems())
+          + "\ndamaged: 'lumeo pool repair --dry-run' tells what a repair would keep";
     }
-    session
-        .printer(ask)
-        .done(
-            sound
-                ? "sound: %d devices, %d data blocks and %d metadata blocks in use"
-                    .formatted(
-                        report.deviceCount(), report.dataBlocksUsed(), report.metadataBlocksUsed())
-                : String.join("\n", report.problems()),
-            report);
-    return (sound ? ExitCode.OK : ExitCode.DAMAGED).code();
+    if (report.needsCheck()) {
+      return "marked needs-check: no damage was found, but the pool takes no writes until it is checked with --clear-needs-check";
+    }
+    return "sound: %s devices, %s data blocks and %s metadata blocks in use"
+        .formatted(report.deviceCount(), report.dataBlocksUsed(), report.metadataBlocksUsed());
   }
 
   @Command(
       name = "dump",
       description = "Prints the metadata of a pool that nobody has open, as thin_dump's XML.")
-  void dump(@Mixin Where where) throws IOException {
+  void dump(
+      @Mixin Where where,
+      @Parameters(paramLabel = "FILE", arity = "0..1", description = BARE) @Nullable Path file)
+      throws IOException {
+    where.takeMetadata(file);
     refuseServed(where, "dump");
     var console = session.console();
     try (var bar = new ProgressBar(console.err(), "dumping", StandardStreams.onlyErrorsAreSeen())) {
       ServedElsewhere.orSaid(
           where,
           () -> {
-            Volumes.dump(where.files(), console.out(), bar);
+            MetadataTools.dump(where.filesOrMetadata(), console.bytes(), bar);
             return where;
           });
     }
-    console.out().flush();
+  }
+
+  @Command(
+      name = "repair",
+      description = {
+        "Makes sound metadata of what can be read of the damaged, and names what is lost.",
+        "The damaged file is kept with .damaged added to its name; while it is there, no second repair is made."
+      })
+  int repair(
+      @Mixin RecoveryOptions options,
+      @Option(
+              names = "--root",
+              paramLabel = "BLOCK",
+              description = "The candidate for the root to take (default: the best).")
+          long root,
+      @Option(
+              names = "--block-size",
+              paramLabel = "SIZE",
+              converter = Size.Converter.class,
+              description = "Size of a data block, if neither superblock nor catalogue tells it.")
+          @Nullable Size blockSize)
+      throws IOException {
+    refuseServed(options, "repair");
+    return new RecoveryDialogue(session, options)
+        .repair(root, blockSize == null ? 0 : blockSize.bytes());
+  }
+
+  @Command(
+      name = "restore",
+      description = {
+        "Makes the metadata anew from a dump.",
+        "The old file is kept with .replaced added to its name."
+      })
+  int restore(
+      @Mixin RecoveryOptions options,
+      @Parameters(paramLabel = "DUMP", description = "The XML of 'lumeo pool dump' or thin_dump.")
+          Path dump)
+      throws IOException {
+    refuseServed(options, "restore");
+    return new RecoveryDialogue(session, options).restore(dump);
   }
 
   /// Says who serves the pool before the lock says only that somebody does.

@@ -3,6 +3,7 @@ package io.lumeo.cli;
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.PoolFiles;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -33,6 +34,22 @@ public class Where {
 
   PoolFiles files() throws StorageException {
     return isDirectory() ? PoolFiles.in(directory) : twoFiles.files();
+  }
+
+  /// For what needs only the metadata, which may then be named alone.
+  PoolFiles filesOrMetadata() throws StorageException {
+    return twoFiles.metadata == null ? files() : PoolFiles.ofMetadata(twoFiles.metadata);
+  }
+
+  /// Takes a `file` that was given as a parameter, if any, as if it stood behind `--meta`.
+  void takeMetadata(@Nullable Path file) throws StorageException {
+    if (file != null) {
+      if (twoFiles.metadata != null) {
+        throw new StorageException.InvalidArgument(
+            "the metadata is named twice; give FILE or --meta");
+      }
+      twoFiles.metadata = file;
+    }
   }
 
   /// As the user would write it to name the same pool again.

@@ -2,6 +2,7 @@ package io.lumeo.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.testing.MetadataFile;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
@@ -22,10 +23,12 @@ import org.junit.jupiter.api.io.TempDir;
 class ConsentTest {
   private static final int BLOCK_BYTES = 65536;
 
-  /// What each command would destroy of the pool below.
+  /// What each command would destroy of the pool below; `%s` is its directory.
   private static final Map<String, String> ASKING =
       Map.of(
           "pool message", "delete 0",
+          "pool repair", "--meta %1$s/damaged --data %1$s/pool.data",
+          "pool restore", "%s/dump.xml",
           "snapshot delete", "s",
           "snapshot rollback", "v --to s",
           "volume delete", "v",
@@ -38,6 +41,8 @@ class ConsentTest {
           Map.entry("pool create", "--data-size 64M"),
           Map.entry("pool extend", "--data-size +64M --meta-size 32M"),
           Map.entry("pool message", "delete 0"),
+          Map.entry("pool repair", "--meta %1$s/damaged --data %1$s/pool.data"),
+          Map.entry("pool restore", "%s/dump.xml"),
           Map.entry("pool set", "--low-water 1M --read-only"),
           Map.entry("snapshot create", "v t"),
           Map.entry("snapshot delete", "s"),
@@ -82,11 +87,14 @@ class ConsentTest {
     directory = scratch.resolve("pool");
     lumeo = new CommandLineFixture(directory);
     commands = new CommandTree(scratch);
-    ok("pool create --data-size 64M");
+    ok("pool create --data-size 64M --meta-size 2M");
     ok("volume create v 1G --tag kept");
     write(7);
     ok("snapshot create v s");
     write(0);
+    Files.writeString(directory.resolve("dump.xml"), lumeo.run("pool", "dump").out());
+    var damaged = Files.copy(directory.resolve("pool.meta"), directory.resolve("damaged"));
+    new MetadataFile(damaged).setInSuperblock(MetadataFile.FLAGS, 2);
   }
 
   private void ok(String line) {
@@ -145,7 +153,7 @@ class ConsentTest {
     var before = onDisk();
 
     ASKING.forEach((command, arguments) -> {
-      var outcome = lumeo.run((command + " " + arguments).split(" ", -1));
+      var outcome = lumeo.run((command + " " + arguments.formatted(directory)).split(" ", -1));
       assertThat(outcome.err())
           .as(command)
           .startsWith("lumeo: ")
@@ -163,7 +171,8 @@ class ConsentTest {
     var before = onDisk();
 
     ASKING.forEach((command, arguments) -> {
-      var outcome = lumeo.answering("n", (command + " " + arguments).split(" ", -1));
+      var outcome =
+          lumeo.answering("n", (command + " " + arguments.formatted(directory)).split(" ", -1));
       assertThat(outcome.err()).as(command).contains("Go on? [y/N]", "nothing was changed");
       assertThat(outcome.exitCode()).as(command).isEqualTo(1);
     });
@@ -176,7 +185,7 @@ class ConsentTest {
     var before = onDisk();
 
     DRY.forEach((command, arguments) -> {
-      var line = command + " " + arguments + " --dry-run";
+      var line = command + " " + arguments.formatted(directory) + " --dry-run";
       var outcome = lumeo.run(line.split(" ", -1));
       int expected = OBJECTING.getOrDefault(command, ExitCode.WOULD_CHANGE.code());
       assertThat(outcome.exitCode()).as(line + ": " + outcome).isEqualTo(expected);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `pool check` as a command: what it says, how it ends, and what it leaves as it was.
+/// Check, dump, repair and restore as commands: what they say, how they end, and what they leave.
 class PoolCheckTest {
   @TempDir Path directory;
 
@@ -52,8 +52,8 @@ class PoolCheckTest {
     assertThat(outcome.err()).isEmpty();
     assertThat(outcome.out())
         .startsWith("metadata block %d is damaged: its checksum is ".formatted(block))
-        .endsWith("; what lies below it was not looked at\n")
-        .hasLineCount(1);
+        .contains("; what lies below it was not looked at\ndamaged: 'lumeo pool repair --dry-run'")
+        .hasLineCount(2);
     assertThat(outcome.exitCode()).isEqualTo(14);
   }
 
@@ -73,7 +73,11 @@ class PoolCheckTest {
   void aMarkedPoolIsWrittenAgainOnceItIsCleared() throws Exception {
     metadata.setInSuperblock(MetadataFile.FLAGS, 1);
     refusedBecauseOfTheMark();
-    assertThat(ok("pool", "check", "--output", "json")).contains("\"needsCheck\" : true");
+    var marked = lumeo.run("pool", "check");
+    assertThat(marked.out()).doesNotContain("sound").contains("--clear-needs-check");
+    assertThat(marked.exitCode()).isEqualTo(14);
+    assertThat(lumeo.run("pool", "check", "--output", "json").out())
+        .contains("\"needsCheck\" : true");
     refusedBecauseOfTheMark();
 
     assertThat(ok("pool", "check", "--clear-needs-check"))
@@ -93,5 +97,64 @@ class PoolCheckTest {
     assertThat(lumeo.run("pool", "check", "--clear-needs-check").exitCode()).isEqualTo(14);
 
     assertThat(Files.readAllBytes(metadata.path())).isEqualTo(before);
+  }
+
+  @Test
+  void aBareMetadataFileIsCheckedAndDumped() throws IOException {
+    var dump = ok("pool", "dump");
+    var bare = Files.move(metadata.path(), directory.resolve("copy")).toString();
+
+    assertThat(ok("pool", "check", bare)).startsWith("sound: 1 devices, 3 data blocks");
+    assertThat(ok("pool", "check", "--meta", bare)).startsWith("sound: ");
+    assertThat(ok("pool", "dump", bare)).isEqualTo(dump);
+    assertThat(lumeo.run("pool", "dump", bare, "--meta", bare).err()).contains("named twice");
+  }
+
+  @Test
+  void aRepairShowsWhatIsLostAndAsksFirst() throws IOException {
+    assertThat(ok("pool", "repair")).isEqualTo("nothing to do: the metadata is sound\n");
+    metadata.damageFirstLeaf();
+    var before = Files.readAllBytes(metadata.path());
+
+    var dry = lumeo.run("pool", "repair", "--dry-run");
+    assertThat(dry.out()).containsPattern("v +0 +1073741824 +these bytes").contains("would repair");
+    assertThat(dry.exitCode()).isEqualTo(10);
+    assertThat(lumeo.run("pool", "repair", "-n", "-o", "json").out())
+        .startsWith("{")
+        .contains("\"volume\" : \"v\"", "\"kind\" : \"unmapped\"");
+    assertThat(lumeo.run("pool", "repair").err()).contains("losses in 1 volume", "--yes");
+    assertThat(lumeo.answering("n", "pool", "repair").exitCode()).isOne();
+    assertThat(Files.readAllBytes(metadata.path())).isEqualTo(before);
+    assertThat(directory).isDirectoryNotContaining("glob:**/pool.meta.*");
+
+    assertThat(ok("pool", "repair", "--yes")).endsWith("pool.meta.damaged\n");
+    ok("volume", "create", "w", "1G");
+
+    metadata.damageFirstLeaf();
+    assertThat(lumeo.run("pool", "repair", "--yes").exitCode()).isEqualTo(11);
+    assertThat(Files.readAllBytes(directory.resolve("pool.meta.damaged"))).isEqualTo(before);
+  }
+
+  @Test
+  void aRepairIntoAnotherFileListsTheCandidatesAndAsksNothing() throws IOException {
+    metadata.damage(0);
+    var other = directory.resolve("other").toString();
+
+    assertThat(ok("pool", "repair", "--into", other, "--meta-size", "1M"))
+        .containsPattern("ROOT .*\n +\\d+ +yes ")
+        .contains("3 data blocks in use, no known loss");
+
+    assertThat(ok("pool", "check", other)).startsWith("sound: ");
+  }
+
+  @Test
+  void aRestoreNamesTheVolumesThatTheDumpLacks() throws IOException {
+    var dump = ok("pool", "dump");
+    var file = Files.writeString(directory.resolve("dump.xml"), dump).toString();
+    ok("volume", "create", "later", "1G");
+
+    assertThat(ok("pool", "restore", file, "--yes")).containsPattern("later .* the whole volume");
+
+    assertThat(ok("pool", "dump")).isEqualTo(dump);
   }
 }

@@ -175,16 +175,6 @@ public final class BTree {
     new BTreeWalk(transaction, valueBytes, begin, end).forEachNode(root, visitor);
   }
 
-  /// One node, for those who walk by themselves. Its entries are checked for order, not for their
-  /// place in a tree.
-  public NodeView view(long block) throws IOException {
-    var node = transaction.node(block);
-    if (BTreeNode.isLeaf(node)) {
-      BTreeNode.requireValueSize(node, block, valueBytes);
-    }
-    return new NodeView(block, node);
-  }
-
   // Inserting
 
   /// Maps `key` to a value of eight bytes; as the other [#insert(long, long, MemorySegment)].

@@ -41,7 +41,7 @@ final class BTreeNode {
   private static final int ENTRY_COUNT = (int) HEADER.byteOffset(groupElement("nr_entries"));
   private static final int MAX_ENTRIES = (int) HEADER.byteOffset(groupElement("max_entries"));
   private static final int VALUE_BYTES = (int) HEADER.byteOffset(groupElement("value_size"));
-  private static final int KEYS = (int) HEADER.byteSize();
+  static final int KEYS = (int) HEADER.byteSize();
 
   private BTreeNode() {}
 
@@ -75,6 +75,11 @@ final class BTreeNode {
   /// Checks that a node that was read can be searched without harm: its header is possible and its
   /// keys ascend.
   static void verify(byte[] node, long block) throws StorageException.Damaged {
+    verifyHeader(node, block);
+    verifyOrder(LittleEndian.getLongs(node, KEYS, entryCount(node)), entryCount(node), block);
+  }
+
+  static void verifyHeader(byte[] node, long block) throws StorageException.Damaged {
     int flags = flags(node);
     int entries = entryCount(node);
     int max = maxEntries(node);
@@ -95,9 +100,12 @@ final class BTreeNode {
           block,
           "as an internal node it has %d children of %d bytes".formatted(entries, valueBytes));
     }
+  }
+
+  static void verifyOrder(long[] keys, int entries, long block) throws StorageException.Damaged {
     long previous = -1;
     for (int i = 0; i < entries; i++) {
-      long key = key(node, i);
+      long key = keys[i];
       if (key <= previous) {
         throw damaged(block, "key %d is %d after %d".formatted(i, key, previous));
       }

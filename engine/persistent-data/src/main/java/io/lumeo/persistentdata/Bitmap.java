@@ -32,13 +32,32 @@ final class Bitmap {
           MemoryLayout.sequenceLayout(WORDS, U64).withName("words"));
 
   private static final int WORDS_OFFSET = (int) LAYOUT.byteOffset(groupElement("words"));
-  private static final long LOW_BITS = 0x5555_5555_5555_5555L;
+  static final long LOW_BITS = 0x5555_5555_5555_5555L;
 
   private Bitmap() {}
 
   static int get(byte[] bitmap, int entry) {
     long word = swap(word(bitmap, entry / ENTRIES_PER_WORD));
     return (int) (word >>> shift(entry)) & 3;
+  }
+
+  /// The entry of `block` in the one of [#words] that has it.
+  static int get(long word, long block) {
+    return (int) (word >>> (2 * ((int) block & (ENTRIES_PER_WORD - 1)))) & 3;
+  }
+
+  /// All words, with each entry as a plain number of two bits.
+  static long[] words(byte[] bitmap) {
+    var words = LittleEndian.getLongs(bitmap, WORDS_OFFSET, WORDS);
+    for (int i = 0; i < words.length; i++) {
+      words[i] = swap(words[i]);
+    }
+    return words;
+  }
+
+  /// The low bit of each entry of a word that is [#OVERFLOW].
+  static long overflowing(long word) {
+    return word & (word >>> 1) & LOW_BITS;
   }
 
   static void set(byte[] bitmap, int entry, int value) {
@@ -78,8 +97,7 @@ final class Bitmap {
   /// How many of all entries are zero.
   static int zeroCount(byte[] bitmap) {
     int count = 0;
-    for (int index = 0; index < WORDS; index++) {
-      long word = word(bitmap, index);
+    for (long word : LittleEndian.getLongs(bitmap, WORDS_OFFSET, WORDS)) {
       count += Long.bitCount(~(word | (word >>> 1)) & LOW_BITS);
     }
     return count;

@@ -7,6 +7,7 @@ import static io.lumeo.persistentdata.LittleEndian.U64;
 
 import io.lumeo.block.StorageException;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -32,10 +33,17 @@ public final class BlockChecksum {
   /// @throws StorageException.Damaged if the checksum, the kind or the block number is another
   public static void verify(MemorySegment block, long blockNumber, BlockKind kind)
       throws StorageException.Damaged {
-    int stored = block.get(U32, CHECKSUM);
-    int expected = crc(block) ^ kind.salt();
+    verify(block.toArray(ValueLayout.JAVA_BYTE), blockNumber, kind);
+  }
+
+  static void verify(byte[] block, long blockNumber, BlockKind kind)
+      throws StorageException.Damaged {
+    var crc = new CRC32C();
+    crc.update(block, CHECKED, TransactionManager.BLOCK_BYTES - CHECKED);
+    int stored = LittleEndian.getInt(block, CHECKSUM);
+    int expected = ~(int) crc.getValue() ^ kind.salt();
     if (stored != expected) {
-      var found = kindOf(block);
+      var found = kindOf(MemorySegment.ofArray(block));
       throw new StorageException.Damaged(
           found == null
               ? "metadata block %d is damaged: its checksum is %08x and its bytes give %08x; check the metadata"
@@ -43,7 +51,7 @@ public final class BlockChecksum {
               : "metadata block %d holds %s where %s belongs; check the metadata"
                   .formatted(blockNumber, found, kind));
     }
-    long number = block.get(U64, BLOCK_NUMBER);
+    long number = BlockHeader.blockNumber(block);
     if (number != blockNumber) {
       throw new StorageException.Damaged(
           "metadata block %d holds what belongs in block %d, a misplaced write; check the metadata"

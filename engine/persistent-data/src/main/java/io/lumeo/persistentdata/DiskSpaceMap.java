@@ -114,6 +114,7 @@ public final class DiskSpaceMap {
           bitmaps[(int) bitmap] = entry.block();
           zeroes[(int) bitmap] = Math.clamp(entry.freeCount(), 0, ENTRIES);
           noneFreeBefore[(int) bitmap] = Math.clamp(entry.noneFreeBefore(), 0, ENTRIES);
+          changed.set((int) bitmap, entry.misleads(indexEntry((int) bitmap)));
           found[0]++;
           return true;
         });
@@ -126,6 +127,22 @@ public final class DiskSpaceMap {
       recount(bitmapCount - 1);
     }
     sumFree();
+    if (allocatedCount() != root.allocatedCount()) {
+      rebuildHints();
+    }
+  }
+
+  /// Reads every bitmap and corrects what the index says of its free entries; on the device with
+  /// the next [#commit].
+  public void rebuildHints() throws IOException {
+    for (int bitmap = 0; bitmap < zeroes.length; bitmap++) {
+      recount(bitmap);
+    }
+    sumFree();
+  }
+
+  private IndexEntry indexEntry(int bitmap) {
+    return new IndexEntry(bitmaps[bitmap], zeroes[bitmap], noneFreeBefore[bitmap]);
   }
 
   private static int bitmapCount(long blockCount) {
@@ -141,9 +158,12 @@ public final class DiskSpaceMap {
   /// Sets a bitmap's index entry to what the bitmap says.
   private void recount(int bitmap) throws IOException {
     var bytes = transaction.bytes(bitmaps[bitmap], BlockKind.BITMAP);
-    int firstZero = Bitmap.findZero(bytes, 0, ENTRIES, List.of());
-    zeroes[bitmap] = Bitmap.zeroCount(bytes);
-    noneFreeBefore[bitmap] = firstZero < 0 ? ENTRIES : firstZero;
+    var counted = IndexEntry.of(bitmaps[bitmap], bytes);
+    if (indexEntry(bitmap).misleads(counted)) {
+      changed.set(bitmap);
+    }
+    zeroes[bitmap] = counted.freeCount();
+    noneFreeBefore[bitmap] = counted.noneFreeBefore();
   }
 
   private void sumFree() {
@@ -379,10 +399,7 @@ public final class DiskSpaceMap {
     if (block < 0) {
       // Blocks are free but not found: index entries that somebody else wrote are wrong. Free
       // blocks can be fewer than was thought, but none may stay hidden.
-      for (int bitmap = 0; bitmap < zeroes.length; bitmap++) {
-        recount(bitmap);
-      }
-      sumFree();
+      rebuildHints();
       block = search();
     }
     if (block >= 0) {
@@ -509,7 +526,7 @@ public final class DiskSpaceMap {
   /// Writes the changed index entries to their tree. To be called before the transaction is sealed.
   public SpaceMapRoot commit() throws IOException {
     for (int i = changed.nextSetBit(0); i >= 0; i = changed.nextSetBit(i + 1)) {
-      new IndexEntry(bitmaps[i], zeroes[i], noneFreeBefore[i]).write(indexEntry, 0);
+      indexEntry(i).write(indexEntry, 0);
       indexRoot = indexTree.insert(indexRoot, i, indexEntry);
     }
     changed.clear();

@@ -7,6 +7,7 @@ import static java.lang.foreign.MemoryLayout.PathElement.groupElement;
 import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.StructLayout;
+import java.util.List;
 
 /// What a space map's index knows about one [bitmap][Bitmap].
 ///
@@ -40,6 +41,20 @@ record IndexEntry(long block, int freeCount, int noneFreeBefore) {
   /// Where entry `bitmap` is in the metadata space map's index block.
   static long offsetInBlock(int bitmap) {
     return ENTRIES + (long) bitmap * BYTES;
+  }
+
+  /// The entry of the bitmap in `block`, with its hints counted anew.
+  static IndexEntry of(long block, byte[] bitmap) {
+    int firstZero = Bitmap.findZero(bitmap, 0, Bitmap.ENTRIES, List.of());
+    return new IndexEntry(
+        block, Bitmap.zeroCount(bitmap), firstZero < 0 ? Bitmap.ENTRIES : firstZero);
+  }
+
+  /// Whether its hints contradict those that were `counted`. A search may begin earlier than it
+  /// needs to.
+  boolean misleads(IndexEntry counted) {
+    return freeCount != counted.freeCount
+        || Integer.compareUnsigned(noneFreeBefore, counted.noneFreeBefore) > 0;
   }
 
   static IndexEntry read(MemorySegment segment, long offset) {

@@ -3,6 +3,7 @@ package io.lumeo.persistentdata;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /// Numbers as the format writes them: little endian, aligned to nothing.
@@ -33,6 +34,17 @@ final class LittleEndian {
 
   static long getLong(byte[] bytes, int offset) {
     return (long) LONG.get(bytes, offset);
+  }
+
+  /// Many in one copy: a loop over them is quick even before it is compiled well.
+  static long[] getLongs(byte[] bytes, int offset, int count) {
+    var longs = new long[count];
+    ByteBuffer.wrap(bytes)
+        .position(offset)
+        .order(ByteOrder.LITTLE_ENDIAN)
+        .asLongBuffer()
+        .get(longs);
+    return longs;
   }
 
   static void setLong(byte[] bytes, int offset, long value) {

@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -40,6 +39,9 @@ final class MetadataSpaceMap {
 
   private long indexBlock;
   private IndexEntry[] index;
+
+  /// Whether the index on the device has hints that the next commit has to correct.
+  private boolean hasStaleHints;
 
   /// Blocks in each bitmap with a count of zero.
   private int[] zeroes;
@@ -108,8 +110,11 @@ final class MetadataSpaceMap {
     for (int bitmap = 0; bitmap < index.length; bitmap++) {
       index[bitmap] =
           IndexEntry.read(MemorySegment.ofArray(indexBytes), IndexEntry.offsetInBlock(bitmap));
-      Bitmap.unpack(
-          transaction.readOnce(index[bitmap].block(), BlockKind.BITMAP), counts, bitmap * ENTRIES);
+      var bytes = transaction.readOnce(index[bitmap].block(), BlockKind.BITMAP);
+      Bitmap.unpack(bytes, counts, bitmap * ENTRIES);
+      var counted = IndexEntry.of(index[bitmap].block(), bytes);
+      hasStaleHints |= index[bitmap].misleads(counted);
+      index[bitmap] = counted;
     }
     overflowTree.forEach(counts.length, overflow::put);
     for (int block = 0; block < counts.length; block++) {
@@ -304,7 +309,7 @@ final class MetadataSpaceMap {
   /// Moves every changed bitmap, and the index, to new blocks and fills them. Allocating for one
   /// bitmap may change another, which then moves as well, until none is left: each at most once.
   SpaceMapRoot seal() throws IOException {
-    if (isChanged()) {
+    if (isChanged() || hasStaleHints) {
       long newIndexBlock = moved(indexBlock);
       var moved = new BitSet();
       for (int bitmap; (bitmap = firstMissing(moved)) >= 0; ) {
@@ -314,6 +319,7 @@ final class MetadataSpaceMap {
       moved.stream().forEach(this::writeBitmap);
       writeIndex(newIndexBlock);
       changed.clear();
+      hasStaleHints = false;
     }
     sealedFreed = freed;
     sealedHeldCount = heldCount;
@@ -352,9 +358,7 @@ final class MetadataSpaceMap {
     long block = index[bitmap].block();
     var bytes = transaction.newFrame(block, BlockKind.BITMAP).bytes();
     Bitmap.pack(bytes, counts, bitmap * ENTRIES);
-    int firstZero = Bitmap.findZero(bytes, 0, ENTRIES, List.of());
-    index[bitmap] =
-        new IndexEntry(block, Bitmap.zeroCount(bytes), firstZero < 0 ? ENTRIES : firstZero);
+    index[bitmap] = IndexEntry.of(block, bytes);
   }
 
   private void writeIndex(long block) {

@@ -31,6 +31,11 @@ public final class NodeView {
     return BTreeNode.maxEntries(node);
   }
 
+  /// The size of one value, in bytes.
+  public int valueBytes() {
+    return BTreeNode.valueBytes(node);
+  }
+
   /// Whether the node has fewer entries than any but the root may have.
   public boolean isUnderfull() {
     return entryCount() < BTreeNode.minEntries(node);

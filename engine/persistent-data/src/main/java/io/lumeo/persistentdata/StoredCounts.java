@@ -2,21 +2,17 @@ package io.lumeo.persistentdata;
 
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.util.BitSet;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 
 /// The reference counts of a space map as they are on the device, read with suspicion: everything
 /// that is wrong with how they are kept is told, and what can be read is. For checkers; whoever
 /// only wants to use a space map opens it.
 ///
-/// Two habits of old tools are no problem: an index entry that counts the free entries of the last
-/// bitmap only as far as there are blocks, and a number of allocated metadata blocks that is one
-/// too high (both thin-provisioning-tools 0.9.0).
+/// What the index says of free entries is a hint: it follows from the bitmaps and is rebuilt from
+/// them, so one that is stale is counted and is no problem. Nor is a number of allocated metadata
+/// blocks that is one too high. thin-provisioning-tools 0.9.0 leaves both.
 public final class StoredCounts {
-  /// What [#count] answers where the bitmap or the overflow tree could not be read.
-  public static final int UNKNOWN = -1;
-
   /// How many blocks one metadata block can count.
   public static final int BLOCKS_PER_BITMAP = Bitmap.ENTRIES;
 
@@ -36,7 +32,9 @@ public final class StoredCounts {
   private final long blockCount;
   private final Listener listener;
   private final long[] bitmaps;
-  private final Map<Long, Integer> overflow = new TreeMap<>();
+  private final SparseCounts overflow;
+  private final BitSet bitmapsInOverflow = new BitSet();
+  private int staleHints;
   private boolean isOverflowWhole = true;
   private long allocated;
   private boolean isWhole = true;
@@ -47,6 +45,7 @@ public final class StoredCounts {
     this.name = name;
     this.blockCount = blockCount;
     this.listener = listener;
+    this.overflow = new SparseCounts(blockCount);
     this.bitmaps = new long[(int) Math.ceilDiv(blockCount, ENTRIES)];
   }
 
@@ -74,19 +73,59 @@ public final class StoredCounts {
     return counts;
   }
 
-  public long blockCount() {
-    return blockCount;
+  /// Tells a problem for each block that was `seen` more or less often than it is counted, as far
+  /// as the counts could be read.
+  ///
+  /// @param sawEverything if not, there may be more references than were seen
+  public void compare(ReferenceCounts seen, boolean sawEverything) throws IOException {
+    for (int bitmap = 0; bitmap < bitmaps.length; bitmap++) {
+      if (bitmaps[bitmap] != 0) {
+        compareBitmap(bitmap, seen, sawEverything);
+      }
+    }
   }
 
-  /// How many pointers to the block are counted, or [#UNKNOWN].
-  public int count(long block) throws IOException {
-    int bitmap = (int) (block / ENTRIES);
-    if (bitmaps[bitmap] == 0) {
-      return UNKNOWN;
+  private void compareBitmap(int bitmap, ReferenceCounts seen, boolean sawEverything)
+      throws IOException {
+    boolean inOverflow = bitmapsInOverflow.get(bitmap);
+    long first = (long) bitmap * ENTRIES;
+    for (long word : Bitmap.words(transaction.bytes(bitmaps[bitmap], BlockKind.BITMAP))) {
+      long end = Math.min(blockCount, first + Bitmap.ENTRIES_PER_WORD);
+      if (inOverflow || word != seen.word(first) || Bitmap.overflowing(word) != 0) {
+        for (long block = first; block < end; block++) {
+          compareBlock(block, Bitmap.get(word, block), seen.get(block), sawEverything);
+        }
+      }
+      first = end;
     }
-    int count =
-        Bitmap.get(transaction.bytes(bitmaps[bitmap], BlockKind.BITMAP), (int) (block % ENTRIES));
-    return count < Bitmap.OVERFLOW ? count : overflow.getOrDefault(block, UNKNOWN);
+  }
+
+  /// An entry of the bitmap sends the reader to the overflow tree exactly when there is one.
+  private void compareBlock(long block, int entry, int seen, boolean sawEverything) {
+    int large = overflow.get(block);
+    if (entry == Bitmap.OVERFLOW && large == 0) {
+      if (isOverflowWhole) {
+        listener.problem(
+            "the count of %s block %d is not in the overflow tree".formatted(name, block));
+      }
+      return;
+    }
+    if (entry != Bitmap.OVERFLOW && large != 0) {
+      listener.problem(
+          "%s block %d has a count of %d and another in the overflow tree"
+              .formatted(name, block, entry));
+    }
+    int counted = entry == Bitmap.OVERFLOW ? large : entry;
+    if (sawEverything ? counted != seen : counted < seen) {
+      listener.problem(
+          "%s block %d is referred to %d times and counted %d times"
+              .formatted(name, block, seen, counted));
+    }
+  }
+
+  /// For how many bitmaps the index is wrong about the free entries.
+  public int staleHints() {
+    return staleHints;
   }
 
   /// The blocks with a count above zero, as far as bitmaps could be read.
@@ -111,8 +150,10 @@ public final class StoredCounts {
               listener.problem(
                   "the overflow tree of the %s space map counts block %d only %d times"
                       .formatted(name, key, count));
+            } else {
+              overflow.set(key, count);
+              bitmapsInOverflow.set((int) (key / ENTRIES));
             }
-            overflow.put(key, count);
           }
 
           @Override
@@ -192,35 +233,13 @@ public final class StoredCounts {
               .formatted(bitmap, name, stray));
     }
     int freeBlocks = zeroes - (ENTRIES - entries) + stray;
-    if (entry.freeCount() != zeroes && entry.freeCount() != freeBlocks) {
-      listener.problem(
-          "the index of the %s space map says %d entries of bitmap %d are free, and %d are"
-              .formatted(name, entry.freeCount(), bitmap, zeroes));
-    }
-    int firstFree = Bitmap.findZero(bytes, 0, entries, List.of());
-    if (firstFree >= 0 && entry.noneFreeBefore() > firstFree) {
-      listener.problem(
-          "the index of the %s space map says nothing is free in bitmap %d before entry %d, and %d is"
-              .formatted(name, bitmap, entry.noneFreeBefore(), firstFree));
+    // Old tools count the free entries of the last bitmap only as far as there are blocks.
+    boolean miscounts = entry.freeCount() != zeroes && entry.freeCount() != freeBlocks;
+    int skipped = freeBlocks == 0 ? 0 : Math.min(entries, entry.noneFreeBefore());
+    if (miscounts || Bitmap.findZero(bytes, 0, skipped, List.of()) >= 0) {
+      staleHints++;
     }
     allocated += entries - freeBlocks;
-    compareOverflow(bytes, (long) bitmap * ENTRIES, entries);
-  }
-
-  /// An entry of the bitmap sends the reader to the overflow tree exactly when there is one.
-  private void compareOverflow(byte[] bytes, long begin, int entries) {
-    for (int i = 0; i < entries; i++) {
-      boolean sent = Bitmap.get(bytes, i) == Bitmap.OVERFLOW;
-      boolean there = overflow.containsKey(begin + i);
-      if (sent && !there && isOverflowWhole) {
-        listener.problem(
-            "the count of %s block %d is not in the overflow tree".formatted(name, begin + i));
-      } else if (!sent && there) {
-        listener.problem(
-            "%s block %d has a count of %d and another in the overflow tree"
-                .formatted(name, begin + i, Bitmap.get(bytes, i)));
-      }
-    }
   }
 
   private void compareAllocated(long recorded, long tolerance) {

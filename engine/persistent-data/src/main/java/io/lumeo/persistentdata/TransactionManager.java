@@ -130,16 +130,19 @@ public final class TransactionManager {
     return cache.bytes(block, kind);
   }
 
-  private Frame readVerified(long block, BlockKind kind) throws IOException {
-    if (block <= 0 || block >= space.blockCount()) {
+  static void requireExisting(long block, long blockCount) throws StorageException.Damaged {
+    if (block <= 0 || block >= blockCount) {
       throw new StorageException.Damaged(
           "metadata block %d is referred to, but there are only blocks 1 to %d; check the metadata"
-              .formatted(block, space.blockCount() - 1));
+              .formatted(block, blockCount - 1));
     }
+  }
+
+  private Frame readVerified(long block, BlockKind kind) throws IOException {
+    requireExisting(block, space.blockCount());
     var bytes = new byte[BLOCK_BYTES];
-    var segment = MemorySegment.ofArray(bytes);
-    device.read(block * BLOCK_BYTES, segment);
-    BlockChecksum.verify(segment, block, kind);
+    device.read(block * BLOCK_BYTES, MemorySegment.ofArray(bytes));
+    BlockChecksum.verify(bytes, block, kind);
     if (kind == BlockKind.BTREE_NODE) {
       BTreeNode.verify(bytes, block);
     }

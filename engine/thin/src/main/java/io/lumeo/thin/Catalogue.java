@@ -117,6 +117,8 @@ final class Catalogue implements Closeable {
   /// until the first change writes it down.
   private UUID uuid;
 
+  private long dataBlockBytes;
+
   private String lastInstantText = "";
   private Instant lastInstant = Instant.EPOCH;
 
@@ -272,6 +274,7 @@ final class Catalogue implements Closeable {
       case "options" -> {
         var fields = fields(record, space);
         options = options(fields);
+        dataBlockBytes = Long.parseLong(fields.getOrDefault("block-size", "0"));
         var changes = fields.get("changes");
         if (changes != null) {
           changeCount = Long.parseLong(changes) - 1;
@@ -339,6 +342,11 @@ final class Catalogue implements Closeable {
     return uuid;
   }
 
+  /// For a repair without a superblock; 0 if the pool was made by others or by an older Lumeo.
+  long dataBlockBytes() {
+    return dataBlockBytes;
+  }
+
   long changeCount() {
     return changeCount;
   }
@@ -400,7 +408,8 @@ final class Catalogue implements Closeable {
 
   /// The first words about a pool that is made now: no other pool, here or elsewhere, before or
   /// after, is the same one.
-  void begin(PoolOptions first, Instant now) throws IOException {
+  void begin(PoolOptions first, long blockBytes, Instant now) throws IOException {
+    dataBlockBytes = blockBytes;
     uuid = uuidOf(file.toAbsolutePath() + " " + now);
     setOptions(first);
   }
@@ -568,7 +577,7 @@ final class Catalogue implements Closeable {
     }
   }
 
-  private static void syncDirectory(Path file) throws IOException {
+  static void syncDirectory(Path file) throws IOException {
     try (var directory =
         FileChannel.open(file.toAbsolutePath().getParent(), StandardOpenOption.READ)) {
       directory.force(true);
@@ -662,6 +671,9 @@ final class Catalogue implements Closeable {
     var fields = new TreeMap<String, String>();
     fields.put("changes", Long.toString(changes));
     fields.put("uuid", uuid.toString());
+    if (dataBlockBytes != 0) {
+      fields.put("block-size", Long.toString(dataBlockBytes));
+    }
     fields.put("low-water-blocks", Long.toString(options.lowWaterBlocks()));
     fields.put("zero", Boolean.toString(options.zeroNewBlocks()));
     fields.put("discard", options.discard().name());

@@ -4,11 +4,14 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.BTree;
 import io.lumeo.persistentdata.BlockKind;
+import io.lumeo.persistentdata.NodeReader;
 import io.lumeo.persistentdata.NodeView;
 import io.lumeo.persistentdata.NodeVisitor;
+import io.lumeo.persistentdata.ReferenceCounts;
 import io.lumeo.persistentdata.StoredCounts;
 import io.lumeo.persistentdata.TransactionManager;
 import io.lumeo.persistentdata.ValueType;
+import io.lumeo.thin.MappingNode.Place;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,6 +19,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /// Checks a pool's metadata as it is on the device: that every node is whole and in its place, that
 /// each metadata block is counted once for every pointer to it, each data block once for every leaf
@@ -27,11 +31,10 @@ import java.util.TreeMap;
 /// entered once; what it maps is remembered for the others.
 ///
 /// Beyond what `thin_check` looks at, it refuses what would mislead the next writer: a version or
-/// features it does not know, impossible sizes, wrong hints and totals of the space maps, mappings
-/// from the future.
+/// features it does not know, impossible sizes, wrong totals of the space maps, mappings from the
+/// future.
 final class MetadataCheck {
   private static final long CACHE_BYTES = 64L << 20;
-  private static final int MAX_DEPTH = 64;
   private static final int MAX_PROBLEMS = 100;
 
   /// What [#mappedUnder] holds for nodes not entered yet, and for those of which not all is known.
@@ -76,7 +79,7 @@ final class MetadataCheck {
       dataBlocks = dataBlocks(superblock.dataMap().blockCount());
     } catch (StorageException.Damaged | StorageException.Unsupported e) {
       problem(String.valueOf(e.getMessage()));
-      return new CheckReport(problems, false, 0, 0, 0);
+      return new CheckReport(problems, false, 0, 0, 0, 0);
     }
     if ((superblock.flags() & ~Superblock.NEEDS_CHECK) != 0) {
       problem("the superblock has unknown flags 0x%x".formatted(superblock.flags()));
@@ -97,8 +100,8 @@ final class MetadataCheck {
     toVisit = metadataCounts.allocatedCount();
     int devices = checkTrees(transaction, superblock, "");
     checkHeldRoot(transaction, superblock.heldRoot());
-    compare("metadata", metadataCounts, metadataPointers);
-    compare("data", dataCounts, dataPointers);
+    metadataCounts.compare(metadataPointers, sawEverything);
+    dataCounts.compare(dataPointers, sawEverything);
     progress.update(toVisit, toVisit);
     if (suppressedProblems > 0) {
       problems.add("and %d problems more".formatted(suppressedProblems));
@@ -108,7 +111,8 @@ final class MetadataCheck {
         superblock.needsCheck(),
         metadataCounts.allocatedCount(),
         dataCounts.allocatedCount(),
-        devices);
+        devices,
+        metadataCounts.staleHints() + dataCounts.staleHints());
   }
 
   /// How many metadata blocks there are to look at. A space map that says nonsense need not be
@@ -144,7 +148,7 @@ final class MetadataCheck {
           "metadata block %d is referred to, and there are only %d"
               .formatted(block, metadataBlocks));
     } else {
-      metadataPointers.increment(block);
+      metadataPointers.increment(block, block + 1);
     }
   }
 
@@ -198,10 +202,11 @@ final class MetadataCheck {
         .walk(superblock.detailsRoot(), new DetailsReader(details));
     var roots = new TreeMap<Long, Long>();
     point(superblock.mappingRoot());
-    var mappings = new BTree(transaction, ValueType.plain(Long.BYTES));
-    mappings.walk(superblock.mappingRoot(), new RootsReader(roots));
+    new BTree(transaction, ValueType.plain(Long.BYTES))
+        .walk(superblock.mappingRoot(), new RootsReader(roots));
+    var reader = new MappingReader(device, metadataBlocks);
     for (var root : roots.entrySet()) {
-      long mapped = mapped(mappings, root.getValue(), new Range(0, Long.MAX_VALUE, 0));
+      long mapped = mapped(reader, root.getValue(), Place.ROOT, null);
       compareDevice(root.getKey(), mapped, details, where);
     }
     for (var id : details.keySet()) {
@@ -239,7 +244,9 @@ final class MetadataCheck {
       entered.set((int) node.block());
       if (firstTime) {
         tick();
-        checkFill(node, depth);
+        if (depth > 0 && node.isUnderfull()) {
+          underfull(node.block(), node.entryCount(), node.maxEntries());
+        }
       }
       for (int i = 0; i < node.entryCount(); i++) {
         if (node.isLeaf()) {
@@ -300,25 +307,15 @@ final class MetadataCheck {
     Pool.stopIfAsked(progress, visited++, Math.max(toVisit, visited), "checking the metadata");
   }
 
-  private void checkFill(NodeView node, int depth) {
-    if (depth > 0 && node.isUnderfull()) {
-      problem(
-          "node %d has only %d of %d entries"
-              .formatted(node.block(), node.entryCount(), node.maxEntries()));
-    }
-  }
-
-  /// The keys a node may hold, and how deep it lies.
-  private record Range(long begin, long end, int depth) {
-    Range child(NodeView node, int index) {
-      long childEnd = index + 1 == node.entryCount() ? end : node.key(index + 1);
-      return new Range(node.key(index), childEnd, depth + 1);
-    }
+  private void underfull(long block, int entries, int maxEntries) {
+    problem("node %d has only %d of %d entries".formatted(block, entries, maxEntries));
   }
 
   /// How many mappings lie under a node of a mapping tree, or [#UNKNOWN]; counts what its leaves
   /// refer to when it is entered for the first time.
-  private long mapped(BTree mappings, long block, Range range) throws IOException {
+  private long mapped(
+      MappingReader reader, long block, Place place, @Nullable MappingNode readAhead)
+      throws IOException {
     if (block <= 0 || block >= metadataBlocks) {
       sawEverything = false;
       return UNKNOWN;
@@ -329,72 +326,56 @@ final class MetadataCheck {
     // Whoever comes back here from below finds this, and does not go round in circles.
     mappedUnder[(int) block] = UNKNOWN;
     tick();
-    NodeView node;
+    MappingNode node;
     try {
-      node = view(mappings, block, range);
+      node = reader.read(block, place, readAhead);
     } catch (IOException e) {
       damaged(e);
       return UNKNOWN;
     }
-    checkFill(node, range.depth());
-    long mapped = 0;
-    for (int i = 0; i < node.entryCount(); i++) {
-      if (node.isLeaf()) {
-        countData(node.key(i), node.longValue(i));
-        mapped++;
-      } else {
-        point(node.child(i));
-        long below = mapped(mappings, node.child(i), range.child(node, i));
-        mapped = below == UNKNOWN || mapped == UNKNOWN ? UNKNOWN : mapped + below;
-      }
+    if (place.depth() > 0 && node.isUnderfull) {
+      underfull(block, node.entryCount, NodeReader.MAX_ENTRIES);
     }
+    long mapped = node.isLeaf ? countData(node) : mappedByChildren(reader, node, place);
     mappedUnder[(int) block] = mapped;
     return mapped;
   }
 
-  private static NodeView view(BTree tree, long block, Range range) throws IOException {
-    var node = tree.view(block);
-    int last = node.entryCount() - 1;
-    if (range.depth() > MAX_DEPTH) {
-      throw new StorageException.Damaged("node %d lies deeper than any tree is".formatted(block));
-    }
-    if (last >= 0 && (node.key(0) < range.begin() || node.key(last) >= range.end())) {
-      throw new StorageException.Damaged(
-          "node %d has keys %d to %d where %d to %d belong"
-              .formatted(block, node.key(0), node.key(last), range.begin(), range.end() - 1));
-    }
-    return node;
-  }
-
-  private void countData(long virtualBlock, long mapping) {
-    long dataBlock = Mapping.dataBlock(mapping);
-    if (dataBlock >= dataBlocks) {
-      problem(
-          "virtual block %d is mapped to data block %d, and there are only %d"
-              .formatted(virtualBlock, dataBlock, dataBlocks));
-    } else {
-      dataPointers.increment(dataBlock);
-    }
-    if (Mapping.time(mapping) > time) {
-      problem(
-          "virtual block %d was mapped at time %d, and the pool's clock shows %d"
-              .formatted(virtualBlock, Mapping.time(mapping), time));
-    }
-  }
-
-  /// Compares what is counted with what was seen. Below damage there may be more than was seen, not
-  /// less.
-  private void compare(String what, StoredCounts counts, ReferenceCounts pointers)
+  private long mappedByChildren(MappingReader reader, MappingNode node, Place place)
       throws IOException {
-    for (long block = 0; block < counts.blockCount(); block++) {
-      int counted = counts.count(block);
-      int seen = pointers.get(block);
-      boolean wrong = sawEverything ? counted != seen : counted < seen;
-      if (wrong && counted != StoredCounts.UNKNOWN) {
+    var children = reader.children(node, this::isToBeEntered);
+    long mapped = 0;
+    for (int i = 0; i < children.length; i++) {
+      point(node.values[i]);
+      long below = mapped(reader, node.values[i], place.child(node, i), children[i]);
+      mapped = below == UNKNOWN || mapped == UNKNOWN ? UNKNOWN : mapped + below;
+    }
+    return mapped;
+  }
+
+  private boolean isToBeEntered(long block) {
+    return block > 0 && block < metadataBlocks && mappedUnder[(int) block] == NOT_ENTERED;
+  }
+
+  /// Returns the number of mappings.
+  private long countData(MappingNode leaf) {
+    for (int i = 0; i < leaf.values.length; i++) {
+      long begin = Mapping.dataBlock(leaf.values[i]);
+      long end = begin + leaf.lengths[i];
+      if (end > dataBlocks) {
+        long beyond = Math.max(begin, dataBlocks);
         problem(
-            "%s block %d is referred to %d times and counted %d times"
-                .formatted(what, block, seen, counted));
+            "virtual block %d is mapped to data block %d, and there are only %d"
+                .formatted(leaf.keys[i] + beyond - begin, beyond, dataBlocks));
+        end = beyond;
+      }
+      dataPointers.increment(begin, end);
+      if (Mapping.time(leaf.values[i]) > time) {
+        problem(
+            "virtual block %d was mapped at time %d, and the pool's clock shows %d"
+                .formatted(leaf.keys[i], Mapping.time(leaf.values[i]), time));
       }
     }
+    return leaf.entryCount;
   }
 }

@@ -26,6 +26,12 @@ public record PoolFiles(Path metadata, Path data, Path catalogue) {
         metadata, data, metadata.resolveSibling(metadata.getFileName() + ".catalogue"));
   }
 
+  /// Metadata without a pool around it, for [MetadataTools]. Its data is `/dev/null`, so it cannot
+  /// be opened as a pool.
+  public static PoolFiles ofMetadata(Path metadata) {
+    return of(metadata, Path.of("/dev/null"));
+  }
+
   /// The same pool with its catalogue elsewhere.
   public PoolFiles withCatalogue(Path elsewhere) {
     return new PoolFiles(metadata, data, elsewhere);

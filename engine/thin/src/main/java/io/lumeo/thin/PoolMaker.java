@@ -48,7 +48,7 @@ final class PoolMaker {
         }
         try {
           Pool.format(metadata, data, format.dataBlockBytes());
-          beginCatalogue(files.catalogue(), format.options(), now, made);
+          beginCatalogue(files.catalogue(), format, now, made);
         } catch (IOException | RuntimeException e) {
           unformat(metadata, e);
           throw e;
@@ -62,13 +62,13 @@ final class PoolMaker {
     }
   }
 
-  private static void beginCatalogue(Path path, PoolOptions options, Instant now, List<Path> made)
+  private static void beginCatalogue(Path path, Volumes.Format format, Instant now, List<Path> made)
       throws IOException {
     if (!Files.exists(path)) {
       made.add(path);
     }
     try (var catalogue = Catalogue.open(path)) {
-      catalogue.begin(options, now);
+      catalogue.begin(format.options(), format.dataBlockBytes(), now);
     }
   }
 

@@ -143,7 +143,7 @@ final class PoolMetadata {
           transaction, dataMap, superblock.dataBlockSectors(), superblock.metadataBlocks());
     } catch (StorageException.Damaged e) {
       throw new StorageException.Damaged(
-          "%s ('lumeo pool check' tells what is whole, 'thin_repair' rescues that)"
+          "%s ('lumeo pool check' tells what is whole, 'lumeo pool repair' rescues that)"
               .formatted(e.getMessage()),
           e);
     }
@@ -179,9 +179,10 @@ final class PoolMetadata {
     return !Superblock.isZeroed(block);
   }
 
-  /// Takes back that the pool needs a check.
+  /// Takes back that the pool needs a check, and rebuilds the hints of its space maps.
   static void clearNeedsCheck(BlockDevice device) throws IOException {
     var metadata = open(device, 1 << 20, true);
+    metadata.dataMap.rebuildHints();
     metadata.setNeedsCheck(false);
     metadata.seal().write();
   }

@@ -143,7 +143,7 @@ record Superblock(
     if (isZeroed(block)) {
       throw new StorageException.Damaged(
           "the metadata device is not formatted: its superblock is all zeroes; make a pool there"
-              + " with 'lumeo pool create'");
+              + " with 'lumeo pool create', or if there was one run 'lumeo pool repair'");
     }
     if (block.get(U64, MAGIC_OFFSET) != MAGIC) {
       throw new StorageException.Damaged(
@@ -197,6 +197,11 @@ record Superblock(
         block.get(U64, DETAILS_ROOT),
         dataBlockSectors,
         block.get(U64, METADATA_BLOCKS));
+  }
+
+  /// What stands in the place of the mapping root: in a damaged superblock, perhaps still that.
+  static long uncheckedMappingRoot(MemorySegment block) {
+    return block.get(U64, MAPPING_ROOT);
   }
 
   static boolean isZeroed(MemorySegment block) {

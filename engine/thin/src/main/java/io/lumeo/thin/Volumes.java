@@ -319,7 +319,7 @@ public final class Volumes implements Closeable {
     foreignSizes.remove(id);
   }
 
-  private static boolean isSame(Catalogue.Entry entry, @Nullable DeviceDetails details) {
+  static boolean isSame(Catalogue.Entry entry, @Nullable DeviceDetails details) {
     return details != null
         && details.creationTime() == entry.creationTime()
         && details.transactionId() == entry.transactionId();
@@ -1402,26 +1402,6 @@ public final class Volumes implements Closeable {
   ///
   /// @throws StorageException.Busy if somebody has it open
   public static CheckReport check(PoolFiles files, Progress progress) throws IOException {
-    try (var metadata = files.open(files.metadata(), FileDevice.Access.READ_ONLY)) {
-      metadata.lockExclusively();
-      return new MetadataCheck(metadata, progress).run();
-    }
-  }
-
-  /// Clears the needs-check flag of a pool that was checked and found sound.
-  public static void clearNeedsCheck(PoolFiles files) throws IOException {
-    try (var metadata = files.open(files.metadata(), FileDevice.Access.READ_WRITE)) {
-      metadata.lockExclusively();
-      PoolMetadata.clearNeedsCheck(metadata);
-    }
-  }
-
-  /// Writes the metadata of a pool that nobody has open as the XML of `thin_dump`, every mapping
-  /// spelled out.
-  public static void dump(PoolFiles files, Appendable out, Progress progress) throws IOException {
-    try (var metadata = files.open(files.metadata(), FileDevice.Access.READ_ONLY)) {
-      metadata.lockExclusively();
-      new MetadataDump(metadata, out, progress).run();
-    }
+    return MetadataTools.check(files, progress);
   }
 }

@@ -27,16 +27,19 @@ import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.SliceDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.testing.SeededTest;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -308,14 +311,6 @@ class MetadataCheckTest {
               image.setU32(leaf, image.value(leaf, 0, 4), 2);
             }),
         damage(
-            "nr_free",
-            "are free",
-            image -> image.setU32(image.u64(0, METADATA_MAP + BITMAP_ROOT), 16 + 8, 5)),
-        damage(
-            "none_free_before",
-            "nothing is free",
-            image -> image.setU32(image.u64(0, METADATA_MAP + BITMAP_ROOT), 16 + 12, 511)),
-        damage(
             "nr_allocated", "allocated", image -> image.setU64(0, METADATA_MAP + NR_ALLOCATED, 7)),
         damage(
             "counts beyond the last block",
@@ -365,15 +360,6 @@ class MetadataCheckTest {
             image ->
                 image.setU64(
                     leaf(image), image.value(leaf(image), 0, 8), Mapping.pack(DATA_BLOCKS, 0))),
-        damage(
-            "data nr_free",
-            "are free",
-            image -> image.setU32(dataIndex(image), image.value(dataIndex(image), 0, 16) + 8, 3)),
-        damage(
-            "data none_free_before",
-            "nothing is free",
-            image ->
-                image.setU32(dataIndex(image), image.value(dataIndex(image), 0, 16) + 12, 16_000)),
         damage(
             "data nr_allocated",
             "allocated",
@@ -498,6 +484,87 @@ class MetadataCheckTest {
         .hasMessageContaining(damage.problem())
         .hasMessageContaining("'lumeo pool check'")
         .hasMessageNotContaining("\n");
+  }
+
+  private static Stream<Change> staleHints() {
+    return Stream.of(
+        image -> image.setU32(image.u64(0, METADATA_MAP + BITMAP_ROOT), 16 + 8, 5),
+        image -> image.setU32(image.u64(0, METADATA_MAP + BITMAP_ROOT), 16 + 12, 511),
+        image -> image.setU32(dataIndex(image), image.value(dataIndex(image), 0, 16) + 8, 3),
+        image -> image.setU32(dataIndex(image), image.value(dataIndex(image), 0, 16) + 12, 16_000));
+  }
+
+  @ParameterizedTest
+  @MethodSource("staleHints")
+  void aStaleHintIsNoProblemAndIsRebuilt(Change change) throws IOException {
+    var image = sound();
+    change.apply(image);
+    assertThat(check(image).isSound()).isTrue();
+    assertThat(check(image).staleHints()).isOne();
+    var device = image.device();
+
+    PoolMetadata.clearNeedsCheck(device);
+
+    PoolModelTest.assertSound(device);
+  }
+
+  @Test
+  void aHintThatHidesAWholeBitmapCostsNoSpace() throws IOException {
+    var formatted = new MemoryDevice(1 << 20);
+    PoolMetadata.format(formatted, 128, 40_000);
+    var image = MetadataImage.of(formatted);
+    image.setU32(dataIndex(image), image.value(dataIndex(image), 0, 16) + 8, 0);
+    var device = image.device();
+
+    var metadata = PoolMetadata.open(device, 1 << 20, true);
+    metadata.seal().write();
+
+    assertThat(metadata.freeDataBlocks()).isEqualTo(40_000);
+    PoolModelTest.assertSound(device);
+  }
+
+  /// Of a metadata file that is whole but for a space map, a dump can still be taken.
+  @ParameterizedTest
+  @MethodSource("spaceMapDamages")
+  void aDumpNeedsNoSpaceMap(Damage damage) throws IOException {
+    var image = sound();
+    var before = new ByteArrayOutputStream();
+    new MetadataDump(image.device(), before, Progress.NONE).run();
+    damage.change().apply(image);
+
+    var after = new ByteArrayOutputStream();
+    new MetadataDump(image.device(), after, Progress.NONE).run();
+
+    assertThat(after.toByteArray()).isEqualTo(before.toByteArray());
+  }
+
+  /// All but what a newer format may mean.
+  private static Stream<Damage> repairable() {
+    return damages().filter(damage -> !damage.name().matches("version.*|.*compat.*"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("repairable")
+  void damageIsRepaired(Damage damage, @TempDir Path folder) throws IOException {
+    var image = sound();
+    damage.change().apply(image);
+    try (var catalogue = Catalogue.open(folder.resolve("none"));
+        var target = new MemoryDevice(2 << 20)) {
+      var repair =
+          new MetadataRepair(
+              image.device(), catalogue, DATA_BLOCKS * BLOCK_BYTES, BLOCK_BYTES, Progress.NONE);
+      repair.findDevices(0);
+      var losses = repair.writeTo(target).list();
+
+      var report = new MetadataCheck(target, Progress.NONE).run();
+      assertThat(report.problems()).isEmpty();
+      assertThat(
+              report.deviceCount()
+                  + losses.stream()
+                      .filter(loss -> loss.kind() == RecoveryReport.Loss.Kind.GONE)
+                      .count())
+          .isEqualTo(305);
+    }
   }
 
   /// The two habits of thin-provisioning-tools 0.9.0, and what the kernel leaves behind.

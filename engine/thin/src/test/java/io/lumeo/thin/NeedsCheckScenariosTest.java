@@ -335,7 +335,8 @@ class NeedsCheckScenariosTest {
       metadata.seal().write();
       var report = new MetadataCheck(scenario.metadata, Progress.NONE).run();
       assertThat(report.needsCheck()).isTrue();
-      assertThat(report.isSound()).isTrue();
+      assertThat(report.problems()).isEmpty();
+      assertThat(report.isSound()).isFalse();
       assertReadOnlyUntilCleared(scenario);
     }
   }

@@ -46,6 +46,8 @@ class PoolModelTest {
   }
 
   static void assertSound(io.lumeo.block.BlockDevice metadata) throws IOException {
-    assertThat(new MetadataCheck(metadata, Progress.NONE).run().problems()).isEmpty();
+    var report = new MetadataCheck(metadata, Progress.NONE).run();
+    assertThat(report.problems()).isEmpty();
+    assertThat(report.staleHints()).isZero();
   }
 }

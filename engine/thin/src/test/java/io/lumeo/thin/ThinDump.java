@@ -1,7 +1,9 @@
 package io.lumeo.thin;
 
 import io.lumeo.testing.XmlElement;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.NavigableMap;
@@ -27,9 +29,9 @@ record ThinDump(
 
   /// Our own dump of the metadata in a file.
   static String ours(Path metadata) throws IOException {
-    var xml = new StringBuilder();
-    Volumes.dump(PoolFiles.of(metadata, metadata), xml, Progress.NONE);
-    return xml.toString();
+    var xml = new ByteArrayOutputStream();
+    MetadataTools.dump(PoolFiles.ofMetadata(metadata), xml, Progress.NONE);
+    return xml.toString(StandardCharsets.US_ASCII);
   }
 
   static ThinDump parse(String xml) {

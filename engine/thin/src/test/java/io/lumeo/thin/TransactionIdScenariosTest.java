@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Random;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -64,9 +66,9 @@ class TransactionIdScenariosTest {
       scenario.pool().message("set_transaction_id 18446744073709551615 7");
       scenario.pool().close();
 
-      var dump = new StringBuilder();
+      var dump = new ByteArrayOutputStream();
       new MetadataDump(scenario.metadata, dump, Progress.NONE).run();
-      assertThat(dump)
+      assertThat(dump.toString(StandardCharsets.US_ASCII))
           .contains(" transaction=\"7\"")
           .contains("dev_id=\"0\" mapped_blocks=\"0\" transaction=\"18446744073709551615\"");
     }

@@ -7,6 +7,7 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.RandomAccessFile;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -104,9 +105,10 @@ class VolumesBadInputTest {
     assertRefused(StorageException.NotFound.class, "pool.meta");
     assertThatThrownBy(() -> Volumes.check(files, Progress.NONE))
         .isInstanceOf(StorageException.NotFound.class);
-    assertThatThrownBy(() -> Volumes.dump(files, new StringBuilder(), Progress.NONE))
+    assertThatThrownBy(
+            () -> MetadataTools.dump(files, OutputStream.nullOutputStream(), Progress.NONE))
         .isInstanceOf(StorageException.NotFound.class);
-    assertThatThrownBy(() -> Volumes.clearNeedsCheck(files))
+    assertThatThrownBy(() -> MetadataTools.clearNeedsCheck(files, Progress.NONE))
         .isInstanceOf(StorageException.NotFound.class);
   }
 
@@ -212,9 +214,10 @@ class VolumesBadInputTest {
       assertRefused(StorageException.Busy.class, pid);
       assertThatThrownBy(() -> Volumes.check(files, Progress.NONE))
           .isInstanceOf(StorageException.Busy.class);
-      assertThatThrownBy(() -> Volumes.dump(files, new StringBuilder(), Progress.NONE))
+      assertThatThrownBy(
+              () -> MetadataTools.dump(files, OutputStream.nullOutputStream(), Progress.NONE))
           .isInstanceOf(StorageException.Busy.class);
-      assertThatThrownBy(() -> Volumes.clearNeedsCheck(files))
+      assertThatThrownBy(() -> MetadataTools.clearNeedsCheck(files, Progress.NONE))
           .isInstanceOf(StorageException.Busy.class);
       assertThat(first.list()).hasSize(2);
     }
@@ -261,7 +264,7 @@ class VolumesBadInputTest {
       }
     }
     Volumes.check(files, Progress.NONE);
-    Volumes.dump(files, new StringBuilder(), Progress.NONE);
+    MetadataTools.dump(files, OutputStream.nullOutputStream(), Progress.NONE);
 
     assertThat(content(folder)).isEqualTo(before);
   }
@@ -325,7 +328,7 @@ class VolumesBadInputTest {
     Files.move(old, files.metadata(), StandardCopyOption.REPLACE_EXISTING);
 
     assertThat(Volumes.check(files, Progress.NONE).needsCheck()).isTrue();
-    Volumes.clearNeedsCheck(files);
+    MetadataTools.clearNeedsCheck(files, Progress.NONE);
 
     assertThat(Volumes.check(files, Progress.NONE).needsCheck()).isFalse();
     try (var volumes = Volumes.open(files, null)) {

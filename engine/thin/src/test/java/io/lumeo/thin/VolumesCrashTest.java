@@ -102,7 +102,7 @@ class VolumesCrashTest {
       Pool.format(metadata, data, BLOCK);
       var files = files(folder);
       try (var catalogue = Catalogue.open(files.catalogue())) {
-        catalogue.begin(PoolOptions.DEFAULT, Instant.EPOCH);
+        catalogue.begin(PoolOptions.DEFAULT, 64 << 10, Instant.EPOCH);
       }
       try (var volumes = open(folder, metadata, data)) {
         settle(now);

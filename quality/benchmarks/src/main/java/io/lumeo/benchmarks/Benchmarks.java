@@ -35,6 +35,7 @@ public final class Benchmarks {
           new Chapter("Flushed writes", List.of("flushes")),
           new Chapter("In process", List.of("reads", "trees", "snapshots", "open")),
           new Chapter("The process", List.of("process")),
+          new Chapter("Check and dump", List.of("metadata")),
           new Chapter("The server", List.of("server")),
           HOSTS);
 
@@ -110,6 +111,7 @@ public final class Benchmarks {
       case "snapshots" -> SnapshotBenchmark.run(scratch);
       case "open" -> OpenBenchmark.run(scratch);
       case "process" -> ProcessBenchmark.run(lumeo, scratch);
+      case "metadata" -> MetadataBenchmark.run(lumeo, scratch);
       case "server" -> ServerBenchmark.run(lumeo, scratch);
       case "digest" -> DigestBenchmark.run(scratch);
       case "doctor" -> DoctorBenchmark.run(lumeo, scratch);
@@ -118,7 +120,7 @@ public final class Benchmarks {
       case "carry" -> CarryBenchmark.run(scratch);
       default ->
           throw new IllegalArgumentException(
-              ("no part '%s'; there are peers, flushes, reads, trees, snapshots, open, process, server, and"
+              ("no part '%s'; there are peers, flushes, reads, trees, snapshots, open, process, metadata, server, and"
                       + " hosts with its parts digest, doctor, agent, ssh, carry")
                   .formatted(name));
     };

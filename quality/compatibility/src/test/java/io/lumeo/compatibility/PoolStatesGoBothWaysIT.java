@@ -10,6 +10,7 @@ import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.Fault;
 import io.lumeo.testing.KernelRig;
 import io.lumeo.testing.ThinTools;
+import io.lumeo.thin.MetadataTools;
 import io.lumeo.thin.Pool;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolFiles;
@@ -182,7 +183,7 @@ class PoolStatesGoBothWaysIT {
       assertThat(Contents.sha256(device)).isEqualTo(theirs);
     }
     if (Volumes.check(left, Progress.NONE).needsCheck()) {
-      Volumes.clearNeedsCheck(left);
+      MetadataTools.clearNeedsCheck(left, Progress.NONE);
     }
     try (var open = OpenPool.on(metadata, data);
         var device = open.device(0, USED_UP_SIZE)) {

@@ -6,13 +6,16 @@ import io.lumeo.block.ExtentState;
 import io.lumeo.block.FileDevice;
 import io.lumeo.testing.ThinTools;
 import io.lumeo.testing.Tool;
+import io.lumeo.thin.MetadataTools;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.Progress;
 import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinId;
 import io.lumeo.thin.Volumes;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -68,13 +71,14 @@ class ThinToolsAcceptOurMetadataIT {
 
   @Test
   void ourDumpIsTheirsWord() throws IOException {
-    var ours = new StringBuilder();
-    Volumes.dump(files, ours, Progress.NONE);
+    var ours = new ByteArrayOutputStream();
+    MetadataTools.dump(files, ours, Progress.NONE);
     // Theirs writes what devices share once, by name; asked for one device, it is flat.
     for (int id = 1; id <= 4; id++) {
-      assertThat(device(ours.toString(), id)).isEqualTo(theirDump(files.metadata(), id));
+      assertThat(device(ours.toString(StandardCharsets.US_ASCII), id))
+          .isEqualTo(theirDump(files.metadata(), id));
     }
-    assertThat(ours.toString().lines().findFirst().orElseThrow())
+    assertThat(ours.toString(StandardCharsets.US_ASCII).lines().findFirst().orElseThrow())
         .isEqualTo(ThinTools.dump(files.metadata()).lines().findFirst().orElseThrow());
   }
 
@@ -134,16 +138,16 @@ class ThinToolsAcceptOurMetadataIT {
   @Test
   void whatTheirDumpOfOurDumpRestoresIsTheSamePool() throws IOException {
     var xml = directory.resolve("ours.xml");
-    try (var out = Files.newBufferedWriter(xml)) {
-      Volumes.dump(files, out, Progress.NONE);
+    try (var out = Files.newOutputStream(xml)) {
+      MetadataTools.dump(files, out, Progress.NONE);
     }
     var restored = directory.resolve("restored.meta");
     FileDevice.create(restored, 8 * MIB).close();
     ThinTools.restore(xml, restored);
     ThinTools.expectClean(restored);
-    var again = new StringBuilder();
-    Volumes.dump(PoolFiles.of(restored, files.data()), again, Progress.NONE);
-    assertThat(again.toString()).isEqualTo(Files.readString(xml));
+    var again = new ByteArrayOutputStream();
+    MetadataTools.dump(PoolFiles.ofMetadata(restored), again, Progress.NONE);
+    assertThat(again.toString(StandardCharsets.US_ASCII)).isEqualTo(Files.readString(xml));
   }
 
   @Test

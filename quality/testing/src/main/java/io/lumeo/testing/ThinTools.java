@@ -15,11 +15,16 @@ public final class ThinTools {
 
   /// One of the tools by name, such as `thin_ls`.
   public static Tool tool(String name) {
+    return Tool.of(List.of(program(name).toString()));
+  }
+
+  /// Where one of the tools is.
+  public static Path program(String name) {
     var program = folder().resolve("bin").resolve(name);
     if (!Files.isExecutable(program)) {
       throw new AssertionError("%s 1.x is missing; run quality/rig/fetch-tools".formatted(name));
     }
-    return Tool.of(List.of(program.toString()));
+    return program;
   }
 
   static Path folder() {

@@ -1,0 +1,58 @@
+package io.lumeo.persistentdata;
+
+/// How often each of many blocks was seen. Like a [Bitmap] it has two bits for a block, so that 32
+/// blocks are counted, and [compared][StoredCounts#compare], in one step. Not thread-safe.
+public final class ReferenceCounts {
+  // Shifts, because the quick compiler, which is all that a command has, divides slowly.
+  private static final int WORD_SHIFT = 5;
+  private static final int CHUNK_SHIFT = 16;
+  private static final int CHUNK_WORDS = 1 << (CHUNK_SHIFT - WORD_SHIFT);
+
+  private final long[][] chunks;
+
+  /// By how much a count exceeds [Bitmap#OVERFLOW].
+  private final SparseCounts excess;
+
+  /// Counts of zero for the blocks `[0, blocks)`.
+  public ReferenceCounts(long blocks) {
+    chunks = new long[Math.toIntExact((blocks >> CHUNK_SHIFT) + 1)][];
+    excess = new SparseCounts(blocks);
+  }
+
+  /// Counts one more reference to each of the blocks `[begin, end)`, which must exist.
+  public void increment(long begin, long end) {
+    for (long from = begin, to; from < end; from = to) {
+      long first = from & -Bitmap.ENTRIES_PER_WORD;
+      to = Math.min(end, first + Bitmap.ENTRIES_PER_WORD);
+      long ones =
+          Bitmap.LOW_BITS >>> (Long.SIZE - 2 * (int) (to - from)) << (2 * (int) (from - first));
+      var chunk = chunks[(int) (first >> CHUNK_SHIFT)];
+      if (chunk == null) {
+        chunk = new long[CHUNK_WORDS];
+        chunks[(int) (first >> CHUNK_SHIFT)] = chunk;
+      }
+      int index = wordIndex(first);
+      long full = Bitmap.overflowing(chunk[index]) & ones;
+      chunk[index] += ones - full;
+      for (; full != 0; full &= full - 1) {
+        long block = first + Long.numberOfTrailingZeros(full) / 2;
+        excess.set(block, excess.get(block) + 1);
+      }
+    }
+  }
+
+  int get(long block) {
+    int count = Bitmap.get(word(block), block);
+    return count < Bitmap.OVERFLOW ? count : count + excess.get(block);
+  }
+
+  /// The 32 counts among which is that of `block`, as [Bitmap#words] has them.
+  long word(long block) {
+    var chunk = chunks[(int) (block >> CHUNK_SHIFT)];
+    return chunk == null ? 0 : chunk[wordIndex(block)];
+  }
+
+  private static int wordIndex(long block) {
+    return (int) (block >> WORD_SHIFT) & (CHUNK_WORDS - 1);
+  }
+}

@@ -1,0 +1,37 @@
+package io.lumeo.persistentdata;
+
+import java.util.HashMap;
+import java.util.Map;
+
+/// A number for each of many blocks, zero for most: a byte for each, in chunks that exist once one
+/// of their blocks was set, and a map for what a byte cannot hold.
+final class SparseCounts {
+  private static final int CHUNK_SHIFT = 14;
+  private static final int CHUNK_BLOCKS = 1 << CHUNK_SHIFT;
+  private static final int MANY = 255;
+
+  private final byte[][] chunks;
+  private final Map<Long, Integer> many = new HashMap<>();
+
+  SparseCounts(long blocks) {
+    chunks = new byte[Math.toIntExact(Math.ceilDiv(blocks, CHUNK_BLOCKS))][];
+  }
+
+  /// @param count not negative
+  void set(long block, int count) {
+    int index = (int) (block >> CHUNK_SHIFT);
+    if (chunks[index] == null) {
+      chunks[index] = new byte[CHUNK_BLOCKS];
+    }
+    chunks[index][(int) block & (CHUNK_BLOCKS - 1)] = (byte) Math.min(count, MANY);
+    if (count >= MANY) {
+      many.put(block, count);
+    }
+  }
+
+  int get(long block) {
+    var chunk = chunks[(int) (block >> CHUNK_SHIFT)];
+    int count = chunk == null ? 0 : Byte.toUnsignedInt(chunk[(int) block & (CHUNK_BLOCKS - 1)]);
+    return count < MANY ? count : many.getOrDefault(block, MANY);
+  }
+}
