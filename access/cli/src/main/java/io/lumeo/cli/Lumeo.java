@@ -115,9 +115,16 @@ public final class Lumeo {
             .sorted(Comparator.comparingInt(Lumeo::place))
             .toList();
     var called = called(entries, arguments);
+    // With a command as the first word, nothing lists or suggests the others.
+    boolean alone = !called.isEmpty() && !called.equals(COMPLETION) && called.equals(arguments[0]);
+    var rest = alone ? List.of(arguments).subList(1, arguments.length) : List.<String>of();
     for (var entry : entries) {
       boolean made = called.equals(entry.parent()) || called.equals(COMPLETION);
+      if (alone && !made) {
+        continue;
+      }
       var command = new CommandLine(made ? entry.command().get() : CommandSpec.create());
+      addMethods(command, entry.name().equals(called) ? rest : List.of());
       command
           .getCommandSpec()
           .name(entry.ownName())
@@ -134,6 +141,28 @@ public final class Lumeo {
         .setExecutionExceptionHandler(lumeo.failed());
     finish(line);
     return line;
+  }
+
+  /// Adds the command methods of groups that say `addMethodSubcommands = false`: the one that
+  /// `words` name, or all if they name none. Picocli takes milliseconds for each.
+  private static void addMethods(CommandLine group, List<String> words) {
+    var next = words.isEmpty() ? "" : words.getFirst();
+    var inner = group.getSubcommands().get(next);
+    if (inner != null) {
+      addMethods(inner, words.subList(1, words.size()));
+      return;
+    }
+    group.getSubcommands().values().forEach(each -> addMethods(each, List.of()));
+    if (!group.getCommandSpec().isAddMethodSubcommands()) {
+      var all = CommandLine.getCommandMethods(group.getCommand().getClass(), null);
+      var named =
+          all.stream()
+              .filter(method -> method.getAnnotation(Command.class).name().equals(next))
+              .toList();
+      for (var method : named.isEmpty() ? all : named) {
+        group.addSubcommand(new CommandLine(method));
+      }
+    }
   }
 
   /// What one begins with stands first in the help, and last what is typed once.

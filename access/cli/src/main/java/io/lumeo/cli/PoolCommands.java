@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo pool …`
-@Command(name = "pool", synopsisSubcommandLabel = "COMMAND")
+@Command(name = "pool", addMethodSubcommands = false, synopsisSubcommandLabel = "COMMAND")
 final class PoolCommands {
   private static final List<Column<PoolView>> COLUMNS =
       List.of(

@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo snapshot …`
-@Command(name = "snapshot", synopsisSubcommandLabel = "COMMAND")
+@Command(name = "snapshot", addMethodSubcommands = false, synopsisSubcommandLabel = "COMMAND")
 final class SnapshotCommands {
   private static final List<Column<ChangedExtent>> CHANGES =
       List.of(

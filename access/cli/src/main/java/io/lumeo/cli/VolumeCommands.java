@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo volume …`
-@Command(name = "volume", synopsisSubcommandLabel = "COMMAND")
+@Command(name = "volume", addMethodSubcommands = false, synopsisSubcommandLabel = "COMMAND")
 final class VolumeCommands {
   static final List<Column<VolumeView>> COLUMNS =
       List.of(

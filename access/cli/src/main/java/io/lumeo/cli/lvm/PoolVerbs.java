@@ -21,6 +21,7 @@ import picocli.CommandLine.Parameters;
 /// `lumeo lvm pool …`
 @Command(
     name = "pool",
+    addMethodSubcommands = false,
     description = "Make, extend, set and repair thin pools.",
     synopsisSubcommandLabel = "COMMAND")
 final class PoolVerbs {

@@ -18,6 +18,7 @@ import picocli.CommandLine.Parameters;
 /// `lumeo lvm snapshot …`
 @Command(
     name = "snapshot",
+    addMethodSubcommands = false,
     description = "Take, extend, copy and merge snapshots.",
     synopsisSubcommandLabel = "COMMAND")
 final class SnapshotVerbs {

@@ -18,6 +18,7 @@ import picocli.CommandLine.Parameters;
 /// `lumeo lvm trash …`
 @Command(
     name = "trash",
+    addMethodSubcommands = false,
     description = "See, restore and purge what was removed.",
     synopsisSubcommandLabel = "COMMAND")
 final class TrashVerbs {

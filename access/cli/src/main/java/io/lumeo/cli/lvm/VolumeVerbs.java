@@ -22,6 +22,7 @@ import picocli.CommandLine.Parameters;
 /// `lumeo lvm volume …`
 @Command(
     name = "volume",
+    addMethodSubcommands = false,
     description = "Make, extend, trim, rename, tag and remove volumes and snapshots.",
     synopsisSubcommandLabel = "COMMAND")
 final class VolumeVerbs {
