@@ -6,6 +6,7 @@ import io.lumeo.cli.Entry;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Lumeo;
 import io.lumeo.cli.PoolConnector;
+import io.lumeo.cli.QuickStart;
 import io.lumeo.cli.Stop;
 import io.lumeo.cli.Version;
 import io.lumeo.cli.lvm.LvmCommands;
@@ -21,10 +22,15 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] arguments) {
-    run(Surroundings.real(), arguments);
+    var exitCode = QuickStart.run(Console.system(), arguments);
+    if (exitCode.isPresent()) {
+      exit(exitCode.getAsInt());
+    } else {
+      run(Surroundings.real(), arguments);
+    }
   }
 
-  /// Does what the words say, and ends the process.
+  /// Does what the words say, as the last thing that the process does.
   static void run(Surroundings surroundings, String[] typed) {
     var arguments = Lumeo.words(typed);
     var console = Console.system();
@@ -42,7 +48,24 @@ public final class Main {
     } finally {
       shutdown.ended(exitCode); // or an Error would leave the hook, and so the process, waiting
     }
-    System.exit(exitCode);
+    exit(exitCode);
+  }
+
+  /// Returns if the end of this thread ends the process just as well: `System.exit` first opens
+  /// every archive in search of a logger, and starts it.
+  private static void exit(int exitCode) {
+    if (exitCode != ExitCode.OK.code() || othersKeepItAlive()) {
+      System.exit(exitCode);
+    }
+  }
+
+  private static boolean othersKeepItAlive() {
+    for (var thread : Thread.getAllStackTraces().keySet()) {
+      if (!thread.isDaemon() && !thread.equals(Thread.currentThread())) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /// The commands that need more than a pool.

@@ -66,6 +66,7 @@ final class Training {
     run(this::useAll, "up", directory.toString(), "--rest", "0");
     run(this::browse, "serve", "--config", configuration().toString());
     Rehearsal.in(directory).agent(Watch.factory(Version.current()));
+    TrainingOfMetadata.prepare(directory);
   }
 
   /// What `lumeo up` wrote, with doors.

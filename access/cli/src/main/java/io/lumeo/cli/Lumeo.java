@@ -28,7 +28,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.IExecutionExceptionHandler;
 import picocli.CommandLine.IParameterExceptionHandler;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.MissingParameterException;
@@ -38,7 +37,6 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.TypeConversionException;
 import picocli.CommandLine.UnmatchedArgumentException;
@@ -83,7 +81,7 @@ public final class Lumeo {
 
   private final Console console;
 
-  private Lumeo(Console console) {
+  Lumeo(Console console) {
     this.console = console;
   }
 
@@ -138,7 +136,7 @@ public final class Lumeo {
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setUsageHelpWidth(USAGE_WIDTH)
         .setParameterExceptionHandler(lumeo.misused())
-        .setExecutionExceptionHandler(lumeo.failed());
+        .setExecutionExceptionHandler((e, _, _) -> lumeo.fail(e));
     finish(line);
     return line;
   }
@@ -334,18 +332,17 @@ public final class Lumeo {
         || failure instanceof UnmatchedArgumentException;
   }
 
-  private IExecutionExceptionHandler failed() {
-    return (Exception e, CommandLine _, ParseResult _) -> {
-      if (e instanceof Declined declined) {
-        console.warn(String.valueOf(declined.getMessage()));
-        return ExitCode.UNEXPECTED.code();
-      }
-      console.warn(explain(e));
-      if (debug) {
-        trace(e);
-      }
-      return ExitCode.of(e).code();
-    };
+  /// Tells why a command has failed; returns its exit code.
+  int fail(Exception e) {
+    if (e instanceof Declined declined) {
+      console.warn(String.valueOf(declined.getMessage()));
+      return ExitCode.UNEXPECTED.code();
+    }
+    console.warn(explain(e));
+    if (debug) {
+      trace(e);
+    }
+    return ExitCode.of(e).code();
   }
 
   private void trace(Exception failure) {

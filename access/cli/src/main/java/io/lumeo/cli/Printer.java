@@ -194,7 +194,7 @@ public final class Printer {
   }
 
   private boolean structured(Object value) {
-    var tree = Records.toTree(value);
+    var tree = format.isForPeople() ? null : Records.toTree(value);
     switch (format) {
       case TABLE, WIDE -> {
         return false;

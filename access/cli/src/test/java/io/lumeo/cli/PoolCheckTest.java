@@ -6,13 +6,21 @@ import io.lumeo.cli.CommandLineFixture.Outcome;
 import io.lumeo.testing.MetadataFile;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.Volumes;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.Reader;
+import java.io.StringWriter;
+import java.io.Writer;
 import java.lang.foreign.Arena;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Check, dump, repair and restore as commands: what they say, how they end, and what they leave.
 class PoolCheckTest {
@@ -156,5 +164,59 @@ class PoolCheckTest {
     assertThat(ok("pool", "restore", file, "--yes")).containsPattern("later .* the whole volume");
 
     assertThat(ok("pool", "dump")).isEqualTo(dump);
+  }
+
+  @Test
+  void theQuickStartDoesWhatPicocliDoes() throws IOException {
+    var foreign = Files.writeString(directory.resolve("foreign"), "no pool");
+    for (var verb : List.of("check", "dump")) {
+      for (var rest :
+          List.of("", "--dir " + directory, "--meta " + metadata.path(), "" + foreign)) {
+        var words = "pool %s %s".formatted(verb, rest).strip().split(" ", -1);
+        var out = new StringWriter();
+        var err = new StringWriter();
+
+        int exitCode = QuickStart.run(console(out, err), words).orElseThrow();
+
+        assertThat(new Outcome(exitCode, out.toString(), err.toString()))
+            .isEqualTo(CommandLineFixture.run(null, words));
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "pool",
+        "pool list",
+        "config check",
+        "pool check -h",
+        "pool check -o json",
+        "pool check a b c",
+        "pool dump @words"
+      })
+  void allElseIsLeftToPicocli(String line) {
+    var console = console(Writer.nullWriter(), Writer.nullWriter());
+    assertThat(QuickStart.run(console, line.split(" ", -1))).isEmpty();
+  }
+
+  @Test
+  void aDumpThatCannotBeWrittenFails() throws IOException {
+    var closed = Writer.nullWriter();
+    closed.close();
+    var err = new StringWriter();
+
+    assertThat(QuickStart.run(console(closed, err), "pool", "dump", "" + metadata.path()))
+        .hasValue(1);
+    assertThat(err.toString()).contains("could not be written");
+  }
+
+  private static Console console(Writer out, Writer err) {
+    return new Console(
+        new BufferedReader(Reader.nullReader()),
+        new PrintWriter(out),
+        new PrintWriter(err),
+        () -> false,
+        "lumeo");
   }
 }

@@ -96,9 +96,16 @@ final class Bitmap {
 
   /// How many of all entries are zero.
   static int zeroCount(byte[] bitmap) {
+    return ENTRIES - nonZeroCount(bitmap, 0);
+  }
+
+  /// How many entries from `first` on are not zero.
+  static int nonZeroCount(byte[] bitmap, int first) {
+    var words = LittleEndian.getLongs(bitmap, WORDS_OFFSET, WORDS);
+    words[first / ENTRIES_PER_WORD] &= -1L << shift(first);
     int count = 0;
-    for (long word : LittleEndian.getLongs(bitmap, WORDS_OFFSET, WORDS)) {
-      count += Long.bitCount(~(word | (word >>> 1)) & LOW_BITS);
+    for (int index = first / ENTRIES_PER_WORD; index < WORDS; index++) {
+      count += Long.bitCount((words[index] | (words[index] >>> 1)) & LOW_BITS);
     }
     return count;
   }

@@ -223,10 +223,7 @@ public final class StoredCounts {
     bitmaps[bitmap] = entry.block();
     int entries = (int) Math.min(ENTRIES, blockCount - (long) bitmap * ENTRIES);
     int zeroes = Bitmap.zeroCount(bytes);
-    int stray = 0;
-    for (int i = entries; i < ENTRIES; i++) {
-      stray += Bitmap.get(bytes, i) == 0 ? 0 : 1;
-    }
+    int stray = entries == ENTRIES ? 0 : Bitmap.nonZeroCount(bytes, entries);
     if (stray > 0) {
       listener.problem(
           "bitmap %d of the %s space map counts %d blocks beyond the last one"

@@ -11,7 +11,6 @@ import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.StructLayout;
 import java.lang.invoke.MethodHandle;
-import java.lang.invoke.VarHandle;
 
 /// The Linux calls that a file device is made of; the only native code of the project.
 ///
@@ -28,6 +27,9 @@ import java.lang.invoke.VarHandle;
 /// **The fast path.** Asking for `errno` costs an allocation and a copy. [#pread] and [#pwrite] are
 /// first made without it; only when they answer less than was asked are they repeated with it,
 /// which positional I/O permits.
+///
+/// **The start.** The JVM generates code for each signature, which costs every command tens of
+/// milliseconds. So all calls that move no data share one, and rare ones are linked on first use.
 @SuppressWarnings("restricted")
 public final class Linux {
   public static final int O_RDONLY = 0;
@@ -59,8 +61,8 @@ public final class Linux {
 
   private static final Linker LINKER = Linker.nativeLinker();
   private static final StructLayout CALL_STATE = Linker.Option.captureStateLayout();
-  private static final VarHandle ERRNO =
-      CALL_STATE.varHandle(MemoryLayout.PathElement.groupElement("errno"));
+  private static final long ERRNO =
+      CALL_STATE.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
 
   private static final StructLayout IOVEC_AND_STATE = MemoryLayout.structLayout(IOVEC, CALL_STATE);
 
@@ -71,63 +73,50 @@ public final class Linux {
 
   private static final MethodHandle PREAD_FAST = bare("pread", POSITIONAL);
   private static final MethodHandle PWRITE_FAST = bare("pwrite", POSITIONAL);
-  private static final MethodHandle PREAD = withErrno("pread", POSITIONAL);
-  private static final MethodHandle PWRITE = withErrno("pwrite", POSITIONAL);
-  private static final MethodHandle PREADV2 = withErrno("preadv2", VECTORED);
-  private static final MethodHandle PWRITEV2 = withErrno("pwritev2", VECTORED);
-  private static final MethodHandle OPEN =
-      withErrno(
-          "open",
-          FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT),
-          Linker.Option.firstVariadicArg(2));
-  private static final MethodHandle CLOSE =
-      withErrno("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
-  private static final MethodHandle DUP3 =
-      withErrno("dup3", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
-  private static final MethodHandle FDATASYNC =
-      withErrno("fdatasync", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
-  private static final MethodHandle FTRUNCATE =
-      withErrno("ftruncate", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_LONG));
-  private static final MethodHandle FALLOCATE =
-      withErrno(
-          "fallocate", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG, JAVA_LONG));
-  private static final MethodHandle LSEEK =
-      withErrno("lseek", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, JAVA_LONG, JAVA_INT));
-  private static final MethodHandle FLOCK =
-      withErrno("flock", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
+
+  /// Calls any function of up to four integers or pointers. On x86-64 and aarch64 Linux each has a
+  /// register of its own, whatever its width and variadic or not, and unused ones are ignored.
+  private static final MethodHandle CALL =
+      LINKER.downcallHandle(
+          FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG),
+          Linker.Option.captureCallState("errno"),
+          Linker.Option.firstVariadicArg(2)); // for open(2)
+
+  private static final MemorySegment OPEN = find("open");
+  private static final MemorySegment CLOSE = find("close");
+  private static final MemorySegment DUP3 = find("dup3");
+  private static final MemorySegment FDATASYNC = find("fdatasync");
+  private static final MemorySegment FTRUNCATE = find("ftruncate");
+  private static final MemorySegment FALLOCATE = find("fallocate");
+  private static final MemorySegment LSEEK = find("lseek");
+  private static final MemorySegment FLOCK = find("flock");
+
+  /// Linked on first use.
+  private static final class Deferred {
+    static final MethodHandle PREAD = withErrno("pread", POSITIONAL);
+    static final MethodHandle PWRITE = withErrno("pwrite", POSITIONAL);
+    static final MethodHandle PREADV2 = withErrno("preadv2", VECTORED);
+    static final MethodHandle PWRITEV2 = withErrno("pwritev2", VECTORED);
+
+    private Deferred() {}
+  }
 
   private Linux() {}
 
   /// Opens `path`; answers the descriptor. `mode` counts only when `flags` hold [#O_CREAT].
   public static int open(String path, int flags, int mode) {
     try (var arena = Arena.ofConfined()) {
-      var state = arena.allocate(CALL_STATE);
-      int result = (int) OPEN.invokeExact(state, arena.allocateFrom(path), flags, mode);
-      return (int) orErrno(result, state);
-    } catch (Throwable failure) {
-      throw impossible(failure);
+      return call(OPEN, arena.allocateFrom(path).address(), flags, mode, 0);
     }
   }
 
   public static int close(int descriptor) {
-    try (var arena = Arena.ofConfined()) {
-      var state = arena.allocate(CALL_STATE);
-      int result = (int) CLOSE.invokeExact(state, descriptor);
-      return (int) orErrno(result, state);
-    } catch (Throwable failure) {
-      throw impossible(failure);
-    }
+    return call(CLOSE, descriptor, 0, 0, 0);
   }
 
   /// Makes `target` another name of `source`, closing in the same instant what `target` was.
   public static int dup3(int source, int target) {
-    try (var arena = Arena.ofConfined()) {
-      var state = arena.allocate(CALL_STATE);
-      int result = (int) DUP3.invokeExact(state, source, target, O_CLOEXEC);
-      return (int) orErrno(result, state);
-    } catch (Throwable failure) {
-      throw impossible(failure);
-    }
+    return call(DUP3, source, target, O_CLOEXEC, 0);
   }
 
   /// Reads at `offset`; answers the byte count, which may be less than asked.
@@ -144,7 +133,8 @@ public final class Linux {
       throws Throwable {
     try (var arena = Arena.ofConfined()) {
       var state = arena.allocate(CALL_STATE);
-      long count = (long) PREAD.invokeExact(state, descriptor, target, target.byteSize(), offset);
+      long count =
+          (long) Deferred.PREAD.invokeExact(state, descriptor, target, target.byteSize(), offset);
       return orErrno(count, state);
     }
   }
@@ -163,19 +153,20 @@ public final class Linux {
       throws Throwable {
     try (var arena = Arena.ofConfined()) {
       var state = arena.allocate(CALL_STATE);
-      long count = (long) PWRITE.invokeExact(state, descriptor, source, source.byteSize(), offset);
+      long count =
+          (long) Deferred.PWRITE.invokeExact(state, descriptor, source, source.byteSize(), offset);
       return orErrno(count, state);
     }
   }
 
   /// As [#pread], but answers `-EAGAIN` or fewer bytes where the page cache does not hold them all.
   public static long preadNoWait(int descriptor, MemorySegment target, long offset) {
-    return vectored(PREADV2, descriptor, target, offset, RWF_NOWAIT);
+    return vectored(Deferred.PREADV2, descriptor, target, offset, RWF_NOWAIT);
   }
 
   /// As [#pwrite], and what was written is durable on return.
   public static long pwriteDurably(int descriptor, MemorySegment source, long offset) {
-    return vectored(PWRITEV2, descriptor, source, offset, RWF_DSYNC);
+    return vectored(Deferred.PWRITEV2, descriptor, source, offset, RWF_DSYNC);
   }
 
   private static long vectored(
@@ -195,33 +186,15 @@ public final class Linux {
   }
 
   public static int fdatasync(int descriptor) {
-    try (var arena = Arena.ofConfined()) {
-      var state = arena.allocate(CALL_STATE);
-      int result = (int) FDATASYNC.invokeExact(state, descriptor);
-      return (int) orErrno(result, state);
-    } catch (Throwable failure) {
-      throw impossible(failure);
-    }
+    return call(FDATASYNC, descriptor, 0, 0, 0);
   }
 
   public static int ftruncate(int descriptor, long sizeBytes) {
-    try (var arena = Arena.ofConfined()) {
-      var state = arena.allocate(CALL_STATE);
-      int result = (int) FTRUNCATE.invokeExact(state, descriptor, sizeBytes);
-      return (int) orErrno(result, state);
-    } catch (Throwable failure) {
-      throw impossible(failure);
-    }
+    return call(FTRUNCATE, descriptor, sizeBytes, 0, 0);
   }
 
   public static int fallocate(int descriptor, int mode, long offset, long lengthBytes) {
-    try (var arena = Arena.ofConfined()) {
-      var state = arena.allocate(CALL_STATE);
-      int result = (int) FALLOCATE.invokeExact(state, descriptor, mode, offset, lengthBytes);
-      return (int) orErrno(result, state);
-    } catch (Throwable failure) {
-      throw impossible(failure);
-    }
+    return call(FALLOCATE, descriptor, mode, offset, lengthBytes);
   }
 
   /// Answers the offset found: with [#SEEK_DATA] of the next data, with [#SEEK_HOLE] of the next
@@ -229,7 +202,8 @@ public final class Linux {
   public static long lseek(int descriptor, long offset, int whence) {
     try (var arena = Arena.ofConfined()) {
       var state = arena.allocate(CALL_STATE);
-      long result = (long) LSEEK.invokeExact(state, descriptor, offset, whence);
+      long result =
+          (long) CALL.invokeExact(LSEEK, state, (long) descriptor, offset, (long) whence, 0L);
       return orErrno(result, state);
     } catch (Throwable failure) {
       throw impossible(failure);
@@ -237,29 +211,35 @@ public final class Linux {
   }
 
   public static int flock(int descriptor, int operation) {
+    return call(FLOCK, descriptor, operation, 0, 0);
+  }
+
+  /// Calls a function that returns an `int`: the upper half of its register means nothing.
+  private static int call(
+      MemorySegment function, long first, long second, long third, long fourth) {
     try (var arena = Arena.ofConfined()) {
       var state = arena.allocate(CALL_STATE);
-      int result = (int) FLOCK.invokeExact(state, descriptor, operation);
+      int result = (int) (long) CALL.invokeExact(function, state, first, second, third, fourth);
       return (int) orErrno(result, state);
     } catch (Throwable failure) {
       throw impossible(failure);
     }
   }
 
-  private static MethodHandle bare(String name, FunctionDescriptor descriptor) {
-    return LINKER.downcallHandle(LINKER.defaultLookup().findOrThrow(name), descriptor);
+  private static MemorySegment find(String name) {
+    return LINKER.defaultLookup().findOrThrow(name);
   }
 
-  private static MethodHandle withErrno(
-      String name, FunctionDescriptor descriptor, Linker.Option... more) {
-    var options = new Linker.Option[more.length + 1];
-    options[0] = Linker.Option.captureCallState("errno");
-    System.arraycopy(more, 0, options, 1, more.length);
-    return LINKER.downcallHandle(LINKER.defaultLookup().findOrThrow(name), descriptor, options);
+  private static MethodHandle bare(String name, FunctionDescriptor descriptor) {
+    return LINKER.downcallHandle(find(name), descriptor);
+  }
+
+  private static MethodHandle withErrno(String name, FunctionDescriptor descriptor) {
+    return LINKER.downcallHandle(find(name), descriptor, Linker.Option.captureCallState("errno"));
   }
 
   private static long orErrno(long result, MemorySegment state) {
-    return result >= 0 ? result : -(int) ERRNO.get(state, 0L);
+    return result >= 0 ? result : -state.get(JAVA_INT, ERRNO);
   }
 
   /// The handles throw nothing of their own: what arrives is a caller's misuse of a segment or the
