@@ -84,6 +84,8 @@ export const en = {
     'policy.run': 'Run a policy',
     'pool.change': 'Change a pool',
     'pool.message': 'Send a pool a message',
+    'pool.repair': 'Repair a pool',
+    'pool.restore': 'Restore a pool from a dump',
     'report.create': 'Make a report',
     'run.interrupted': 'A run was cut off',
     'session.create': 'Sign in',

@@ -83,6 +83,8 @@ export const zh: Words = {
     'policy.run': '运行策略',
     'pool.change': '修改存储池',
     'pool.message': '向存储池发送消息',
+    'pool.repair': '修复存储池',
+    'pool.restore': '从转储恢复存储池',
     'report.create': '创建报告',
     'run.interrupted': '运行被中断',
     'session.create': '登录',

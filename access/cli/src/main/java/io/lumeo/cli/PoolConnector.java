@@ -27,6 +27,11 @@ public final class PoolConnector implements Connector {
         : ServedElsewhere.orSaid(where, () -> LocalVolumes.open(where.files()));
   }
 
+  @Override
+  public Chronicle chronicle() {
+    return chronicle;
+  }
+
   private VolumeService connect(Path directory) throws IOException {
     var pool = new DirectoryPool(directory).connect();
     return pool instanceof LocalVolumes ? new ChronicledVolumes(pool, directory, chronicle) : pool;

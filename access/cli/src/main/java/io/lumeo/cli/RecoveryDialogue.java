@@ -1,6 +1,8 @@
 package io.lumeo.cli;
 
 import io.lumeo.cli.Printer.Column;
+import io.lumeo.rest.Difference;
+import io.lumeo.rest.Records;
 import io.lumeo.thin.Progress;
 import io.lumeo.thin.Recovery;
 import io.lumeo.thin.RecoveryReport;
@@ -9,7 +11,9 @@ import io.lumeo.thin.RecoveryReport.Loss;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// How `pool repair` and `pool restore` go: build new metadata, show what it lacks, ask, install.
 final class RecoveryDialogue {
@@ -30,6 +34,9 @@ final class RecoveryDialogue {
           Column.number(
               "LENGTH", loss -> loss.lengthBytes() == null ? "to the end" : loss.lengthBytes()),
           Column.text("LOST", loss -> words(loss.kind())));
+
+  /// The pool of a directory, as the audit record calls it.
+  private static final String POOL = "pools/pool";
 
   private final Session session;
   private final RecoveryOptions options;
@@ -85,13 +92,34 @@ final class RecoveryDialogue {
       if (options.into == null) {
         session.requireConsent(options, "%s (%s)".formatted(warning, losses(report)));
       }
-      try (var bar = session.bar(options, "installing")) {
-        recovery.install(bar);
-      }
+      install(recovery, "pool." + verb, report);
       var kept = report.kept() == null ? "" : "; the old metadata is kept as " + report.kept();
       printer.done("%s is sound: %s%s".formatted(report.metadata(), content, kept), result);
       return ExitCode.OK.code();
     }
+  }
+
+  /// A change of the pool goes into its audit record, with what was lost.
+  private void install(Recovery recovery, String verb, RecoveryReport report) throws IOException {
+    Chronicle.Ending ending =
+        options.isDirectory() && options.into == null
+            ? session.chronicle().begin(options.directory(), verb, List.of(POOL))
+            : _ -> {};
+    long begunNanos = System.nanoTime();
+    try (var bar = session.bar(options, "installing")) {
+      recovery.install(bar);
+    } catch (IOException | RuntimeException e) {
+      ending.saw(outcome(verb, null, begunNanos, String.valueOf(e.getMessage())));
+      throw e;
+    }
+    ending.saw(outcome(verb, report, begunNanos, null));
+  }
+
+  private static List<Chronicle.Doing> outcome(
+      String verb, @Nullable RecoveryReport report, long begunNanos, @Nullable String failure) {
+    var difference = Difference.of(null, Records.toTree(report));
+    var took = Duration.ofNanos(System.nanoTime() - begunNanos);
+    return List.of(new Chronicle.Doing(verb, POOL, "", difference, took, failure));
   }
 
   private <T> T watched(String label, Session.Watched<T> work) throws IOException {

@@ -41,6 +41,10 @@ final class Session {
     return console;
   }
 
+  Chronicle chronicle() {
+    return connector.chronicle();
+  }
+
   Printer printer(Ask ask) {
     return ask.output.to(console);
   }

@@ -15,6 +15,7 @@ import java.io.Writer;
 import java.lang.foreign.Arena;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -141,6 +142,25 @@ class PoolCheckTest {
     metadata.damageFirstLeaf();
     assertThat(lumeo.run("pool", "repair", "--yes").exitCode()).isEqualTo(11);
     assertThat(Files.readAllBytes(directory.resolve("pool.meta.damaged"))).isEqualTo(before);
+  }
+
+  @Test
+  void aRepairIsRecordedOrNotMade() throws IOException {
+    metadata.damageFirstLeaf();
+    String[] words = {"pool", "repair", "--yes", "--dir", directory.toString()};
+    Chronicle broken =
+        (_, _, _) -> {
+          throw new IOException("no room");
+        };
+    assertThat(CommandLineFixture.run(new PoolConnector(broken), null, words).err())
+        .contains("no room");
+    assertThat(directory).isDirectoryNotContaining("glob:**/pool.meta.*");
+
+    var doings = new ArrayList<Chronicle.Doing>();
+    CommandLineFixture.run(new PoolConnector((_, _, _) -> doings::addAll), null, words);
+
+    assertThat(doings).extracting(Chronicle.Doing::verb).containsExactly("pool.repair");
+    assertThat(doings.getFirst().difference().after().get("losses")).contains("unmapped");
   }
 
   @Test
