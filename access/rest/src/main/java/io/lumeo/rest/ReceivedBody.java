@@ -3,6 +3,7 @@ package io.lumeo.rest;
 import io.helidon.http.RequestException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -57,7 +58,14 @@ final class ReceivedBody implements Call.Body {
   /// exceptions of several kinds.
   private byte[] read() throws IOException {
     try {
-      return content.get().readNBytes(longestBytes + 1);
+      var in = content.get();
+      var read = in.readNBytes(longestBytes + 1);
+      if (read.length > longestBytes) {
+        // A client that is cut off while it sends never reads why. The web server ends this at
+        // LONGEST_BYTES.
+        in.transferTo(OutputStream.nullOutputStream());
+      }
+      return read;
     } catch (RuntimeException e) {
       if (e instanceof RequestException known && known.status().code() == 413) {
         throw tooLarge();
