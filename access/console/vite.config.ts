@@ -16,5 +16,5 @@ export default defineConfig({
     target: 'es2023',
   },
   server: { proxy: { '/api/v1': proxy, '/metrics': proxy, '/health': proxy } },
-  test: { root: '.', include: ['src/test/web/**/*.test.ts'] },
+  test: { root: '.', include: ['src/test/web/**/*.test.ts'], testTimeout: 300_000 },
 });

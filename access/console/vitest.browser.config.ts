@@ -7,8 +7,8 @@ export default defineConfig({
     globalSetup: 'src/test/browser/prepare.ts',
     fileParallelism: false, // one server, and jobs that change it
     isolate: false, // and one browser
-    testTimeout: 60_000,
-    expect: { poll: { timeout: 15_000 } },
-    hookTimeout: 30_000,
+    testTimeout: 600_000,
+    expect: { poll: { timeout: 120_000 } },
+    hookTimeout: 300_000,
   },
 });

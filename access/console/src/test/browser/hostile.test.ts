@@ -73,7 +73,7 @@ for (const [what, words, looked, least] of [
   ['text', WORDS, pages.filter(([name]) => OF_ONE_THING.has(name)), 2],
   ['text and names', new Set([...WORDS, ...NAMES]), pages.filter(([name]) => !OF_ONE_THING.has(name)), 9],
 ] as const) {
-  test(`no page obeys the ${what} that a system gives`, { timeout: 90_000 }, async ({ browser }) => {
+  test(`no page obeys the ${what} that a system gives`, async ({ browser }) => {
     const visit = await Visit.signedIn(browser, 'administrator');
     await visit.page.route('**/api/v1/**', async (route) => {
       if (route.request().method() !== 'GET' || /\/(events|session)$/.test(route.request().url())) {

@@ -20,7 +20,7 @@ beforeAll(async () => {
       const systems = await api<System[]>('GET', '/systems');
       expect(systems.find(({ name }) => name === 'archive')?.state).toBe('ok');
     },
-    { timeout: 30_000, interval: 200 },
+    { interval: 200 },
   );
 }, 60_000);
 

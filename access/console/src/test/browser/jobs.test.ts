@@ -180,7 +180,7 @@ test('a snapshot with a file system is proven to be readable, which can be stopp
   const { page } = visit;
   await visit.go('/snapshots/papers-monday');
   await page.getByRole('button', { name: 'Verify', exact: true }).click();
-  await page.getByRole('status').getByText(/papers-monday can be read/).waitFor({ timeout: 60_000 });
+  await page.getByRole('status').getByText(/papers-monday can be read/).waitFor();
 
   await visit.go('/pools');
   const map = page.getByRole('img', { name: /parts hold something/ });
@@ -233,7 +233,7 @@ test('what the pool will hold is drawn as a band, and told in words', async ({ b
     return count / (canvas.width * canvas.height);
   });
   // It has its name before it is drawn.
-  await expect.poll(shareOfBand, { message: 'the part of the chart that is band', timeout: 10_000 }).toBeGreaterThan(0.001);
+  await expect.poll(shareOfBand, { message: 'the part of the chart that is band' }).toBeGreaterThan(0.001);
   await visit.end();
 });
 
@@ -255,7 +255,7 @@ test('an alert is silenced for a while, with a reason, and told of again', async
   const visit = await Visit.signedIn(browser, 'operator');
   const { page } = visit;
   await visit.go('/alerts');
-  await page.getByText('Data of the pool on local is').first().waitFor({ timeout: 40_000 });
+  await page.getByText('Data of the pool on local is').first().waitFor();
   await page.getByText('lumeo pool extend --data-size').first().waitFor();
   await page.getByRole('button', { name: /^Silence: Data/ }).click();
   await page.getByLabel('Why').fill('a larger disk comes tomorrow');

@@ -26,7 +26,7 @@ const LOOKS: { where: string; look: Look; rules: string[] }[] = [
   { where: 'on a phone', look: PHONE, rules: [] },
 ];
 
-test('every page can be read and used by everybody', { timeout: 180_000 }, async ({ browser }) => {
+test('every page can be read and used by everybody', async ({ browser }) => {
   const visit = await Visit.signedIn(browser, 'administrator');
   for (const [name, address] of Object.entries(PAGES)) {
     await visit.go(address);
@@ -63,7 +63,7 @@ test('the console speaks Chinese to those who do', async ({ browser }) => {
   await visit.go('/audit');
   expect(await visit.page.locator('.result.done').first().textContent()).toBe('完成');
   await visit.go('/alerts');
-  await visit.page.getByText(/^local 上存储池 pool 的数据空间已用 \d/).first().waitFor({ timeout: 40_000 });
+  await visit.page.getByText(/^local 上存储池 pool 的数据空间已用 \d/).first().waitFor();
   await visit.page.getByLabel('语言').selectOption('en');
   expect(await visit.page.locator('h1').textContent()).toBe('Alerts');
   await visit.end();

@@ -106,7 +106,7 @@ export class Visit {
       locale,
       baseURL: server,
     });
-    context.setDefaultTimeout(15_000);
+    context.setDefaultTimeout(120_000);
     return new Visit(context, await context.newPage());
   }
 

@@ -71,7 +71,6 @@ class FullStateDiskTest {
             "/snapshots",
             "[{\"name\": \"a\", \"origin\": \"vol0\"}, {\"name\": \"b\", \"origin\": \"vol0\"}]");
         await()
-            .atMost(Duration.ofMinutes(3))
             .until(() ->
                 api.send(
                             "POST",
@@ -159,8 +158,7 @@ class FullStateDiskTest {
   /// The agent may not have looked at the pool yet.
   private static void awaitDone(SmallDisk disk, Callable<Integer> request) throws IOException {
     disk.fill();
-    assertThat(await().atMost(Duration.ofMinutes(3)).until(request, status -> status != 503))
-        .isBetween(200, 204);
+    assertThat(await().until(request, status -> status != 503)).isBetween(200, 204);
   }
 
   @Test

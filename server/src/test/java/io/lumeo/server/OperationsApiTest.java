@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.cli.operations.Surroundings;
 import io.lumeo.pools.VolumeRequest;
 import io.lumeo.rest.Json;
+import io.lumeo.testing.Timeouts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -466,7 +467,7 @@ class OperationsApiTest {
     var wanted =
         new ArrayList<>(List.of("event: volume", "event: pool", "event: audit", "event: system"));
     while (!wanted.isEmpty()) {
-      var line = lines.poll(60, TimeUnit.SECONDS);
+      var line = lines.poll(Timeouts.HANG.toSeconds(), TimeUnit.SECONDS);
       assertThat(line).as("still to come: %s", wanted).isNotNull();
       wanted.remove(line);
     }

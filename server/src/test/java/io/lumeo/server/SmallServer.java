@@ -9,6 +9,7 @@ import io.lumeo.nbd.NbdClient;
 import io.lumeo.rest.Json;
 import io.lumeo.rest.Route;
 import io.lumeo.testing.OpenIdProvider;
+import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.net.InetAddress;
@@ -21,7 +22,6 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -122,7 +122,7 @@ final class SmallServer implements AutoCloseable {
       throws IOException, InterruptedException {
     var request =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:%d%s".formatted(port(), path)))
-            .timeout(Duration.ofSeconds(60))
+            .timeout(Timeouts.HANG)
             .method(
                 method, body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body));
     if (!body.isEmpty()) {
@@ -177,7 +177,7 @@ final class SmallServer implements AutoCloseable {
   /// Sends a request byte by byte, as no client would, and returns all that comes back.
   String send(String request) throws IOException {
     try (var socket = new Socket(InetAddress.getLoopbackAddress(), port())) {
-      socket.setSoTimeout(20_000);
+      socket.setSoTimeout((int) Timeouts.HANG.toMillis());
       socket.getOutputStream().write(request.replace("{owner}", owner).getBytes(UTF_8));
       return new String(socket.getInputStream().readAllBytes(), UTF_8);
     }
@@ -284,9 +284,7 @@ final class SmallServer implements AutoCloseable {
 
   /// What is only there once the agent has looked around.
   private Reply awaitSome(String path) {
-    return await()
-        .atMost(Duration.ofSeconds(60))
-        .until(() -> make("GET", path, ""), reply -> !reply.body().equals("[]"));
+    return await().until(() -> make("GET", path, ""), reply -> !reply.body().equals("[]"));
   }
 
   private static Map<?, ?> first(Reply list) {

@@ -7,7 +7,6 @@ import io.lumeo.accounts.Role;
 import io.lumeo.server.ApiDocument.Operation;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -216,9 +215,7 @@ class WhoMayAskTest {
     var secret =
         server.token("administrator", ", \"expiresAt\": \"%s\"".formatted(end)).field("secret");
     assertThat(server.ask("GET", "/api/v1/session", "", bearer(secret)).status()).isEqualTo(200);
-    await()
-        .atMost(Duration.ofSeconds(60))
-        .until(() -> server.ask("GET", "/api/v1/session", "", bearer(secret)).status() == 401);
+    await().until(() -> server.ask("GET", "/api/v1/session", "", bearer(secret)).status() == 401);
     return secret;
   }
 

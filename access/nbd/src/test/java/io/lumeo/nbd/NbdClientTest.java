@@ -9,6 +9,7 @@ import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.ReadOnlyDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
+import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -237,7 +238,7 @@ class NbdClientTest {
             return null;
           });
       try {
-        closing.get(20, TimeUnit.SECONDS);
+        closing.get(Timeouts.HANG.toSeconds(), TimeUnit.SECONDS);
       } finally {
         gated.release(100);
       }

@@ -2,6 +2,7 @@ package io.lumeo.nbd;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.MemoryDevice;
+import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -15,7 +16,6 @@ import java.util.function.Predicate;
 final class ServerFixture implements AutoCloseable {
   static final int SIZE = 4 << 20;
 
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final long LOOK_AGAIN_NANOS = Duration.ofMillis(2).toNanos();
 
   final BlockDevice device;
@@ -68,7 +68,7 @@ final class ServerFixture implements AutoCloseable {
   /// Waits until the server counts what a test expects; a connection's last deeds are counted after
   /// the client sees its end.
   void await(Predicate<Statistics> expected) {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    long deadline = System.nanoTime() + Timeouts.HANG.toNanos();
     while (!expected.test(server.statistics())) {
       if (System.nanoTime() - deadline > 0) {
         throw new AssertionError("waited in vain: " + server.statistics());

@@ -5,6 +5,7 @@ import io.lumeo.pools.ExportView;
 import io.lumeo.pools.LocalVolumes;
 import io.lumeo.pools.VolumeService;
 import io.lumeo.state.Database;
+import io.lumeo.testing.Timeouts;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.Volumes;
@@ -18,7 +19,6 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Clock;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -96,7 +96,7 @@ final class Api implements AutoCloseable {
   private HttpRequest request(String method, String path, String body, String... headers) {
     var request =
         HttpRequest.newBuilder(URI.create(uri(path)))
-            .timeout(Duration.ofSeconds(20))
+            .timeout(Timeouts.HANG)
             .method(method, HttpRequest.BodyPublishers.ofString(body));
     if (!body.isEmpty()) {
       request.header("Content-Type", "application/json");

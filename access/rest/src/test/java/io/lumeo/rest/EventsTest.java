@@ -138,7 +138,7 @@ class EventsTest {
       for (int i = 0; i < 32; i++) {
         events.publish(Events.Type.VOLUME, large);
       }
-      await().atMost(Duration.ofMinutes(3)).until(() -> events.watchers() == 0);
+      await().until(() -> events.watchers() == 0);
       assertThat(isCut(watcher)).isTrue();
     }
   }

@@ -2,6 +2,7 @@ package io.lumeo.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -45,7 +46,7 @@ class HostileRequestTest {
   /// Sends this and returns all that comes back until the server hangs up.
   private String exchange(String sent) throws IOException {
     try (var socket = connect()) {
-      socket.setSoTimeout(10_000);
+      socket.setSoTimeout((int) Timeouts.HANG.toMillis());
       socket.getOutputStream().write(sent.getBytes(StandardCharsets.ISO_8859_1));
       socket.shutdownOutput();
       return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -215,6 +216,8 @@ class HostileRequestTest {
 
     assertThat(send("POST /api/v1/session", headers, longest)).startsWith("HTTP/1.1 400 ");
     assertThat(send("POST /api/v1/session", headers, longest + " ")).startsWith("HTTP/1.1 413 ");
+    assertThat(send("POST /api/v1/session", headers, " ".repeat(ReceivedBody.LONGEST_BYTES)))
+        .startsWith("HTTP/1.1 413 ");
   }
 
   /// One connection after the other takes the memory of the process that serves the volumes.
@@ -246,7 +249,7 @@ class HostileRequestTest {
   }
 
   private static void ask(Socket socket, String text) throws IOException {
-    socket.setSoTimeout(10_000);
+    socket.setSoTimeout((int) Timeouts.HANG.toMillis());
     socket.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
   }
 

@@ -15,6 +15,7 @@ import io.lumeo.pools.VolumeRequest;
 import io.lumeo.pools.VolumeService;
 import io.lumeo.pools.VolumeView;
 import io.lumeo.testing.Repository;
+import io.lumeo.testing.Timeouts;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolOptions;
@@ -381,7 +382,7 @@ class RestServerTest {
   private String raw(String request) throws IOException {
     try (var socket = new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
       socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-      socket.setSoTimeout(10_000);
+      socket.setSoTimeout((int) Timeouts.HANG.toMillis());
       socket.shutdownOutput();
       return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     }
@@ -504,7 +505,7 @@ class RestServerTest {
       socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
       assertThat(socket.getInputStream().read()).isEqualTo('H');
     }
-    assertThat(stopped.await(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(stopped.await(Timeouts.HANG.toSeconds(), TimeUnit.SECONDS)).isTrue();
   }
 
   /// Long work of a test.
@@ -589,7 +590,7 @@ class RestServerTest {
 
   private static boolean isOver(CountDownLatch latch) {
     try {
-      return latch.await(10, TimeUnit.SECONDS);
+      return latch.await(Timeouts.HANG.toSeconds(), TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       throw new AssertionError(e);
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.testing.ThinTools;
+import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
@@ -119,7 +120,7 @@ class LargeDeletionTest {
         new Steps(number ->
             number == 1
                 || CompletableFuture.supplyAsync(() -> useOthers(number))
-                    .get(30, TimeUnit.SECONDS));
+                    .get(Timeouts.HANG.toSeconds(), TimeUnit.SECONDS));
     volumes.delete("large", steps);
     assertThat(steps.done).hasSizeGreaterThan(4).isSorted();
     assertThat(names()).startsWith("small").doesNotContain("large");
@@ -133,7 +134,7 @@ class LargeDeletionTest {
     var next = new CompletableFuture<Void>();
     Thread.ofPlatform().start(() -> next.completeAsync(() -> takeNumber(id), Runnable::run));
     volumes.delete("large", Progress.NONE);
-    next.get(30, TimeUnit.SECONDS);
+    next.get(Timeouts.HANG.toSeconds(), TimeUnit.SECONDS);
     assertThat(names()).containsExactlyInAnyOrder("small", "thin-" + id);
     volumes.close();
     volumes = open(files);

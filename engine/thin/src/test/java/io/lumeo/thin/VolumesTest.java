@@ -8,6 +8,7 @@ import io.lumeo.block.ExtentState;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.testing.ThinTools;
+import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
@@ -827,7 +828,9 @@ class VolumesTest {
     var seen = new ArrayList<List<String>>();
     volumes.listen(_ -> {
       try {
-        seen.add(CompletableFuture.supplyAsync(this::names).get(20, TimeUnit.SECONDS));
+        seen.add(
+            CompletableFuture.supplyAsync(this::names)
+                .get(Timeouts.HANG.toSeconds(), TimeUnit.SECONDS));
       } catch (InterruptedException | ExecutionException | TimeoutException e) {
         throw new IllegalStateException("others wait for the listener", e);
       }

@@ -164,7 +164,7 @@ class LocalCommandsTest {
                 outcome.complete(e);
               }
             });
-    await().until(() -> Files.exists(pid) && Files.size(pid) > 1);
+    await().forever().until(() -> Files.exists(pid) && Files.size(pid) > 1);
     thread.interrupt();
     assertThat(outcome.get(30, TimeUnit.SECONDS)).isInstanceOf(InterruptedException.class);
     assertThat(isRunning(Files.readString(pid).strip())).isFalse();

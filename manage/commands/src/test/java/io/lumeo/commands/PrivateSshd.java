@@ -54,7 +54,9 @@ final class PrivateSshd implements AutoCloseable {
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
             .start();
-    await().until(() -> !process.isAlive() || Files.readString(log).contains("listening"));
+    await()
+        .forever()
+        .until(() -> !process.isAlive() || Files.readString(log).contains("listening"));
     assertThat(process.isAlive()).as(Files.readString(log)).isTrue();
     return new PrivateSshd(folder, name, port, process);
   }

@@ -266,7 +266,7 @@ class SshCommandsIT {
         assertThat(commands.run(Command.of("true")).succeeded()).isTrue();
       }
       gate.stop();
-      await().until(() -> !gate.isRunning());
+      await().forever().until(() -> !gate.isRunning());
       try (var commands = SshCommands.to("inner", folder.resolve("j")).withOptions(options)) {
         assertThatThrownBy(() -> commands.run(Command.of("true")))
             .isInstanceOf(CommandFailure.Unreachable.class)

@@ -14,7 +14,6 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -78,9 +77,7 @@ class ChangesOverRestOnLvmIT {
       var around = new HostShell(guest.rig, folder, TimeSource.system(), _ -> null).surroundings();
       try (var server = new ServedHost(folder.resolve("lumeo.yaml"), around)) {
         address = server.address();
-        await()
-            .atMost(Duration.ofMinutes(5))
-            .until(() -> ask("GET", HOST, "").required("state").stringValue().equals("ok"));
+        await().until(() -> ask("GET", HOST, "").required("state").stringValue().equals("ok"));
         live(guest);
       }
     }

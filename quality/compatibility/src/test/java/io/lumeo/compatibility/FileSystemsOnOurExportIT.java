@@ -2,6 +2,7 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
 import io.lumeo.thin.Progress;
 import java.io.IOException;
@@ -11,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -120,7 +120,7 @@ class FileSystemsOnOurExportIT {
 
   /// XFS frees what was removed in the background: the first trim may come too early.
   private void trimUntilLessThan(long bytes, Path mounted) throws IOException {
-    var end = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+    var end = System.nanoTime() + Timeouts.HANG.toNanos();
     do {
       Tool.named("fstrim").run(mounted).expectSuccess();
     } while (pool.mappedBytes("vol0") >= bytes && System.nanoTime() < end);

@@ -15,12 +15,12 @@ import io.lumeo.cli.operations.OperationsCommands;
 import io.lumeo.cli.operations.Surroundings;
 import io.lumeo.commands.Commands;
 import io.lumeo.testing.KernelRig;
+import io.lumeo.testing.Timeouts;
 import java.io.BufferedReader;
 import java.io.PrintWriter;
 import java.io.Reader;
 import java.io.StringWriter;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
@@ -34,8 +34,6 @@ import java.util.stream.Stream;
 /// `NAME=$(…)` with `$NAME` after it.
 final class HostShell {
   private static final Pattern ASSIGNMENT = Pattern.compile("([a-z]+)=\\$\\((.*)\\)");
-
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   private final KernelRig rig;
   private final Path folder;
@@ -95,7 +93,7 @@ final class HostShell {
   /// Somebody who is told that an agent changes the same group right now, or was faster each time,
   /// asks again.
   private int lumeoInTurn(String line, StringBuilder output) {
-    long end = System.nanoTime() + PATIENCE.toNanos();
+    long end = System.nanoTime() + Timeouts.HANG.toNanos();
     while (true) {
       var said = new StringBuilder();
       int exitCode = lumeo(line, said);

@@ -9,6 +9,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.Fault;
 import io.lumeo.testing.ThinTools;
+import io.lumeo.testing.Timeouts;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.Pool;
 import io.lumeo.thin.PoolClock;
@@ -17,7 +18,6 @@ import io.lumeo.thin.ThinId;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
@@ -37,8 +37,6 @@ class TheKernelsStatusLinesIT {
   private static final String MOST = "18446744073709551615";
 
   private static final String LESS = "18446744073709551614";
-
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   /// The guest's disks take no discard as large as a block, and its kernel says so.
   private static final PoolOptions AS_THERE =
@@ -171,7 +169,7 @@ class TheKernelsStatusLinesIT {
   }
 
   private static void awaitLine(KernelPool kernel, String expected) {
-    long end = System.nanoTime() + PATIENCE.toNanos();
+    long end = System.nanoTime() + Timeouts.HANG.toNanos();
     String line = kernel.statusLine();
     while (!line.equals(expected) && System.nanoTime() < end) {
       line = kernel.statusLine();

@@ -1,5 +1,6 @@
 package io.lumeo.compatibility;
 
+import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -61,7 +62,7 @@ record WebProgram(Tool.Background program, URI address, HttpClient client)
   private HttpResponse<String> send(String path) throws IOException {
     try {
       return client.send(
-          HttpRequest.newBuilder(address.resolve(path)).timeout(Duration.ofSeconds(20)).build(),
+          HttpRequest.newBuilder(address.resolve(path)).timeout(Timeouts.HANG).build(),
           HttpResponse.BodyHandlers.ofString());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

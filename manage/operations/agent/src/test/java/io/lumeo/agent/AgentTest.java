@@ -3,6 +3,7 @@ package io.lumeo.agent;
 import static io.lumeo.agent.Workplace.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditQuery;
@@ -36,8 +37,6 @@ import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
-import org.awaitility.Awaitility;
-import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -196,11 +195,6 @@ class AgentTest {
 
   private static Optional<String> secret(String name) {
     return Optional.of(name.equals("STATE") ? PostgresServer.PASSWORD : "secret of " + name);
-  }
-
-  /// A machine that has much else to do is given time.
-  private static ConditionFactory await() {
-    return Awaitility.await().atMost(Duration.ofMinutes(1));
   }
 
   private void start() throws IOException {

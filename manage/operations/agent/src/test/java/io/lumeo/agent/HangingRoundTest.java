@@ -1,6 +1,7 @@
 package io.lumeo.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditQuery;
@@ -20,8 +21,6 @@ import java.util.ArrayList;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
-import org.awaitility.Awaitility;
-import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -76,10 +75,6 @@ class HangingRoundTest {
             schedule: 0 * * * *
         """
             .formatted(folder, deadline));
-  }
-
-  private static ConditionFactory await() {
-    return Awaitility.await().atMost(Duration.ofMinutes(1));
   }
 
   /// An agent on a thread of its own.
