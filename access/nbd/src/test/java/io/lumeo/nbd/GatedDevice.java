@@ -1,6 +1,7 @@
 package io.lumeo.nbd;
 
 import io.lumeo.block.BlockDevice;
+import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.concurrent.Semaphore;
@@ -10,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 /// is done at once.
 final class GatedDevice extends ForwardingDevice {
   private static final int GATED_BYTES = 4096;
-  private static final int PATIENCE_SECONDS = 120;
+  private static final long PATIENCE_SECONDS = Timeouts.HANG.toSeconds();
 
   private final Semaphore waiting = new Semaphore(0);
   private final Semaphore gate = new Semaphore(0);

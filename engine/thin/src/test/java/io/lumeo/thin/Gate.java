@@ -1,6 +1,7 @@
 package io.lumeo.thin;
 
 import io.lumeo.testing.Fault;
+import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.concurrent.CountDownLatch;
@@ -8,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 
 /// Holds a disk's operations of one kind back until it is opened; put in with `disk.inject`.
 final class Gate implements Fault {
-  private static final long PATIENCE_SECONDS = 60;
+  private static final long PATIENCE_SECONDS = Timeouts.HANG.toSeconds();
 
   private final Operation kind;
   private final CountDownLatch arrived = new CountDownLatch(1);

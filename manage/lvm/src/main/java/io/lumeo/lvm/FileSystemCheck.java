@@ -34,9 +34,27 @@ record FileSystemCheck(
     try {
       place.mountOnce(content, progress.atMost(Step.LONG));
     } catch (NotMounted e) {
-      return isTooNew(runChecker()) ? tooNew() : e.as(content.label("mount"));
+      return judgeUnmounted(e, runChecker());
     }
     return judge(runChecker());
+  }
+
+  /// `mount` says "wrong fs type" both of damage and of a feature that the kernel lacks. The
+  /// checker tells them apart, unless there is a log that it has not read.
+  private Finding judgeUnmounted(NotMounted refusal, CommandResult checked) {
+    if (isTooNew(checked)) {
+      return tooNew();
+    }
+    var failure = refusal.as(content.label("mount"));
+    if (failure.detail().contains("wrong fs type")
+        && checked.succeeded()
+        && !complainsOfLog(checked)) {
+      return found(
+          Verdict.NOT_VERIFIABLE,
+          "%s finds nothing wrong, but the kernel of %s does not mount it; dmesg says why"
+              .formatted(checker(), host.host()));
+    }
+    return failure;
   }
 
   /// `e2fsck` begins its passes only if it finds a backup of the superblock.

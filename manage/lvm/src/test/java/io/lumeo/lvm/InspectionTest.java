@@ -169,6 +169,24 @@ class InspectionTest {
     assertThat(system().inspect(request, Progress.none()).verdict()).isEqualTo(verdict);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "NOT_VERIFIABLE, 0, Pass 5: Checking group summary information",
+    "FAILED, 0, Warning: skipping journal recovery",
+    "FAILED, 4, Filesystem still has errors"
+  })
+  void whatTheKernelRefusesIsDamagedUnlessItsCheckerFindsAllOfItSound(
+      Verdict verdict, int exit, String output) throws StorageFailure {
+    var request =
+        new InspectionRequest(
+            thinSnapshot("ext4").uuid, true, List.of(), Map.of(), List.of(), null);
+    inside.answer(
+        "mount -t ext4",
+        new CommandResult(32, "", "mount: wrong fs type, bad option", Duration.ZERO, false));
+    inside.answer("e2fsck", new CommandResult(exit, output, "", Duration.ZERO, false));
+    assertThat(system().inspect(request, Progress.none()).verdict()).isEqualTo(verdict);
+  }
+
   private SimulatedHost.Lv thinSnapshot(String type) {
     host.pool("pool", 200);
     host.thin("home", "pool", 10).with(type, "/home");
