@@ -14,6 +14,8 @@ import java.util.function.Function;
 /// Which change mends which alert. For one look: a host's advisor is asked for once, and only if
 /// something is wrong there.
 final class Remedies {
+  private static final System.Logger LOG = System.getLogger(Remedies.class.getName());
+
   private final Function<String, Optional<Advisor>> advisors;
   private final Map<String, Optional<Advisor>> byHost = new HashMap<>();
 
@@ -26,10 +28,16 @@ final class Remedies {
     if (alert.object().isEmpty()) {
       return List.of();
     }
-    return byHost
-        .computeIfAbsent(alert.labels().getOrDefault("host", ""), advisors)
-        .flatMap(advisor -> of(alert, advisor))
-        .orElse(List.of());
+    try {
+      return byHost
+          .computeIfAbsent(alert.labels().getOrDefault("host", ""), advisors)
+          .flatMap(advisor -> of(alert, advisor))
+          .orElse(List.of());
+    } catch (RuntimeException e) {
+      // The planner meets hosts at their oddest here. Its failure must not silence every alert.
+      LOG.log(System.Logger.Level.WARNING, "no advice could be planned for " + alert.rule(), e);
+      return List.of();
+    }
   }
 
   private static Optional<List<Advice>> of(Alert alert, Advisor advisor) {

@@ -74,6 +74,25 @@ class RemediesTest {
     assertThat(poolDataFull(look(full.state(), List.of(extended))).alert().advice()).isEmpty();
   }
 
+  @Test
+  void anAlertFiresAlthoughItsAdviceCannotBePlanned() {
+    var failing =
+        new Advisor(
+            Inventories.db1(),
+            _ -> {
+              throw new IllegalStateException("a host that nobody has foreseen");
+            },
+            List.of());
+    var evaluation =
+        Evaluator.evaluate(
+            AlertState.empty(),
+            Observations.of(Inventories.db1(), List.of(), NOW),
+            _ -> Optional.of(failing),
+            AlertSettings.defaults(),
+            NOW);
+    assertThat(poolDataFull(evaluation).alert().advice()).isEmpty();
+  }
+
   private static Evaluation look(AlertState before, List<UsageSample> fresher) {
     return Evaluator.evaluate(
         before,
