@@ -10,6 +10,7 @@ import io.lumeo.thin.RecoveryReport.Candidate;
 import io.lumeo.thin.RecoveryReport.Loss;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -91,6 +92,12 @@ final class RecoveryDialogue {
       }
       if (options.into == null) {
         session.requireConsent(options, "%s (%s)".formatted(warning, losses(report)));
+      } else if (Files.exists(options.into)) {
+        // So begin btrfs, members of a RAID, and damaged metadata that an earlier repair has kept.
+        session.requireConsent(
+            options,
+            "this overwrites %s, of which only the first 4 KiB are known to be blank"
+                .formatted(options.into));
       }
       install(recovery, "pool." + verb, report);
       var kept = report.kept() == null ? "" : "; the old metadata is kept as " + report.kept();

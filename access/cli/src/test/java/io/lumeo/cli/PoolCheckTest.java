@@ -176,6 +176,20 @@ class PoolCheckTest {
   }
 
   @Test
+  void whatOnlyBeginsBlankIsNotOverwrittenUnasked() throws IOException {
+    var content = new byte[1 << 20];
+    content[64 << 10] = 1;
+    var other = Files.write(directory.resolve("other"), content);
+
+    assertThat(lumeo.run("pool", "repair", "--into", other.toString()).err())
+        .contains("this overwrites", "--yes");
+    assertThat(Files.readAllBytes(other)).isEqualTo(content);
+
+    ok("pool", "repair", "--into", other.toString(), "--yes");
+    assertThat(ok("pool", "check", other.toString())).startsWith("sound: ");
+  }
+
+  @Test
   void aRestoreNamesTheVolumesThatTheDumpLacks() throws IOException {
     var dump = ok("pool", "dump");
     var file = Files.writeString(directory.resolve("dump.xml"), dump).toString();

@@ -7,6 +7,7 @@ import io.lumeo.block.TrustedFolder;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.Arena;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -227,11 +228,15 @@ public final class Recovery implements Closeable {
     }
     if (into == null && kept != null) {
       if (exists(files.catalogue())) {
-        Files.copy(
-            files.catalogue(),
-            PoolFiles.of(kept, files.data()).catalogue(),
-            StandardCopyOption.REPLACE_EXISTING,
-            LinkOption.NOFOLLOW_LINKS);
+        var copy =
+            Files.copy(
+                files.catalogue(),
+                PoolFiles.of(kept, files.data()).catalogue(),
+                StandardCopyOption.REPLACE_EXISTING,
+                LinkOption.NOFOLLOW_LINKS);
+        try (var file = FileChannel.open(copy, LinkOption.NOFOLLOW_LINKS)) {
+          file.force(true);
+        }
       }
       Files.deleteIfExists(kept);
       Files.createLink(kept, target);
