@@ -448,7 +448,7 @@
           <configuration>
             <!-- Tests run on the class path: they need no module of their own, and the native fence opens to all. -->
             <useModulePath>false</useModulePath>
-            <argLine>@{argLine} --enable-native-access=ALL-UNNAMED -XX:+EnableDynamicAgentLoading -Xshare:auto -XX:+UseSerialGC -XX:+UseTransparentHugePages ${tests.compiler} -ea</argLine>
+            <argLine>@{argLine} --enable-native-access=ALL-UNNAMED -XX:+EnableDynamicAgentLoading -Xshare:auto -XX:+UseSerialGC ${tests.compiler} -ea</argLine>
             <trimStackTrace>false</trimStackTrace>
             <properties>
               <!-- The timeout only ends a hang: no test has a shorter one that a busy machine could exceed. -->

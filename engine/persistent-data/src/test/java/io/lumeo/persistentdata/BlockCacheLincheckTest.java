@@ -2,6 +2,7 @@ package io.lumeo.persistentdata;
 
 import static org.jetbrains.lincheck.datastructures.ManagedStrategyGuaranteeKt.forClasses;
 
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Repetitions;
 import java.io.IOException;
 import java.util.HashMap;
@@ -99,9 +100,10 @@ public final class BlockCacheLincheckTest {
   }
 
   @Test
+  @Nightly
   void everyInterleavingReadsCurrentBytes() {
     new ModelCheckingOptions()
-        .iterations(Repetitions.of(4, 12))
+        .iterations(12)
         .invocationsPerIteration(300)
         .threads(3)
         .actorsBefore(2)

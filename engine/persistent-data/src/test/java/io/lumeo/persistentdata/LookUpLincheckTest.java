@@ -3,6 +3,7 @@ package io.lumeo.persistentdata;
 import static org.jetbrains.lincheck.datastructures.ManagedStrategyGuaranteeKt.forClasses;
 
 import io.lumeo.block.MemoryDevice;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Repetitions;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -132,9 +133,10 @@ public final class LookUpLincheckTest {
   }
 
   @Test
+  @Nightly
   void everyInterleavingOfLookUpsAndAChangeIsRight() {
     new ModelCheckingOptions()
-        .iterations(Repetitions.of(2, 6))
+        .iterations(6)
         .invocationsPerIteration(40)
         .threads(2)
         .actorsBefore(1)

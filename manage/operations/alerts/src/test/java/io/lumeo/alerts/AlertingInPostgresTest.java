@@ -3,11 +3,13 @@ package io.lumeo.alerts;
 import io.lumeo.state.PostgresAddress;
 import io.lumeo.state.StatePlace;
 import io.lumeo.state.StatePlace.PostgresDatabase;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.PostgresServer;
 import java.nio.file.Path;
 import java.util.Optional;
 
 /// The same, remembered in PostgreSQL.
+@Nightly
 class AlertingInPostgresTest extends AlertingTest {
   private final StatePlace place =
       new PostgresDatabase(

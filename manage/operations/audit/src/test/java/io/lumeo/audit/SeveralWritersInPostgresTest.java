@@ -3,12 +3,14 @@ package io.lumeo.audit;
 import io.lumeo.state.PostgresAddress;
 import io.lumeo.state.StatePlace;
 import io.lumeo.state.StatePlace.PostgresDatabase;
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.PostgresServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
 /// The same, remembered in PostgreSQL.
+@Nightly
 class SeveralWritersInPostgresTest extends SeveralWritersTest {
   private final StatePlace place =
       new PostgresDatabase(

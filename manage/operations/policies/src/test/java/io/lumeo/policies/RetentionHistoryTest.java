@@ -3,12 +3,14 @@ package io.lumeo.policies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.policies.RetentionPolicy.Pick;
+import io.lumeo.testing.Repetitions;
 import io.lumeo.testing.SeededTest;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -40,7 +42,9 @@ class RetentionHistoryTest {
 
   @Test
   void inTenYearsOfEveryZoneWhatIsLeftIsWhatOneThatDeletedNothingWouldChoose() {
-    for (var zone : Zones.distinct()) {
+    var zones = new ArrayList<>(Zones.distinct());
+    Collections.shuffle(zones, new Random(0));
+    for (var zone : zones.subList(0, Repetitions.of(zones.size() / 8, zones.size()))) {
       var policy = RetentionPolicy.standard("nightly").in(zone);
       var history = new History(policy);
       var nightly = CronSchedule.parse("30 2 * * *");
@@ -61,13 +65,13 @@ class RetentionHistoryTest {
     }
   }
 
-  @SeededTest(seeds = 10, nightly = 60)
+  @SeededTest(seeds = 60)
   void whatIsLeftIsWhatOneThatDeletedNothingWouldChoose(Random random) {
     var history = history(random, 1);
     history.compare(history.now);
   }
 
-  @SeededTest(seeds = 5, nightly = 30)
+  @SeededTest(seeds = 30)
   void thereAreNeverFewerThanTheMinimum(Random random) {
     var history = history(random, 2 + random.nextInt(12));
     assertThat(history.left.size()).isGreaterThanOrEqualTo(history.policy.minimum());
