@@ -54,9 +54,11 @@ public record AlertText(String title, String meaning, List<String> next) {
         && (!Double.isFinite(alert.value()) || rule.isBurstOver(alert.labels(), alert.value()));
   }
 
+  /// A pool of Lumeo's own may be in no configuration, and then the doctor does not find it.
   private static Stream<String> steps(Rule rule, Alert alert) {
     return rule.next().stream()
-        .filter(step -> !isOfOwnPool(alert) || !step.contains("{vg}"))
+        .filter(
+            step -> !isOfOwnPool(alert) || !(step.contains("{vg}") || step.equals(Rules.DOCTOR)))
         .map(step -> Words.fill(step, name -> quoted(alert.labels().getOrDefault(name, ""))));
   }
 

@@ -28,7 +28,7 @@ public final class Rules {
   private static final List<Step> IT_IS_A_WARNING = List.of(new Step(WARNING, 1));
 
   /// For whoever hears of an alert from Prometheus, which cannot plan a change, or hours later.
-  private static final String DOCTOR = look("lumeo doctor --host {host}");
+  static final String DOCTOR = look("lumeo doctor --host {host}");
 
   private Rules() {}
 

@@ -105,7 +105,7 @@ class RulesTest {
     assertThat(text.title()).isEqualTo("Data of the pool on local is 91.4 % full");
     assertThat(AlertText.of(rule("PoolReadOnly"), alert, NOW).next())
         .isNotEmpty()
-        .noneMatch(step -> step.contains("lvs"));
+        .noneMatch(step -> step.contains("lvs") || step.contains("doctor"));
   }
 
   /// A rule knows no host, so a command of its own would go around the planner.
