@@ -21,11 +21,13 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.FileStore;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
+import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.PathMatcher;
+import java.nio.file.SecureDirectoryStream;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.WatchService;
@@ -34,6 +36,7 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.FileAttributeView;
 import java.nio.file.attribute.UserPrincipalLookupService;
 import java.nio.file.spi.FileSystemProvider;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -46,6 +49,11 @@ import org.jspecify.annotations.Nullable;
 /// Its paths are proxies of ordinary paths that say which file system they belong to.
 final class CrashingFileSystem extends FileSystem {
   private static final Path FOLDER = Path.of("/crashing");
+
+  /// They lend their attributes: all here is root's, and no link.
+  private static final Path ROOTS_FOLDER = Path.of("/proc");
+
+  private static final Path ROOTS_FILE = Path.of("/proc/version");
 
   private final CrashingFolder folder;
   private final Provider provider = new Provider();
@@ -119,7 +127,9 @@ final class CrashingFileSystem extends FileSystem {
         return new FolderChannel(folder);
       }
       var content = folder.find(name(path));
-      if (content == null && options.contains(StandardOpenOption.CREATE)) {
+      if (content == null
+          && (options.contains(StandardOpenOption.CREATE)
+              || options.contains(StandardOpenOption.CREATE_NEW))) {
         content = folder.create(name(path));
       }
       var opened = content == null ? existing(path) : content;
@@ -181,7 +191,7 @@ final class CrashingFileSystem extends FileSystem {
     @Override
     public DirectoryStream<Path> newDirectoryStream(
         Path directory, DirectoryStream.Filter<? super Path> filter) {
-      throw new UnsupportedOperationException();
+      return new OpenFolder();
     }
 
     @Override
@@ -217,8 +227,12 @@ final class CrashingFileSystem extends FileSystem {
 
     @Override
     public <A extends BasicFileAttributes> A readAttributes(
-        Path path, Class<A> type, LinkOption... options) {
-      throw new UnsupportedOperationException();
+        Path path, Class<A> type, LinkOption... options) throws IOException {
+      if (FOLDER.startsWith(plain(path))) {
+        return Files.readAttributes(ROOTS_FOLDER, type);
+      }
+      existing(path);
+      return Files.readAttributes(ROOTS_FILE, type);
     }
 
     @Override
@@ -230,6 +244,56 @@ final class CrashingFileSystem extends FileSystem {
     public void setAttribute(Path path, String attribute, Object value, LinkOption... options) {
       throw new UnsupportedOperationException();
     }
+  }
+
+  /// The folder held open, which is how the catalogue reaches its files.
+  private final class OpenFolder implements SecureDirectoryStream<Path> {
+    @Override
+    public SecureDirectoryStream<Path> newDirectoryStream(Path path, LinkOption... options) {
+      return this;
+    }
+
+    @Override
+    public SeekableByteChannel newByteChannel(
+        Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
+        throws IOException {
+      return provider.newFileChannel(path, options, attributes);
+    }
+
+    @Override
+    public void deleteFile(Path path) throws IOException {
+      provider.delete(path);
+    }
+
+    @Override
+    public void deleteDirectory(Path path) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void move(Path source, SecureDirectoryStream<Path> to, Path target) throws IOException {
+      provider.move(source, target, StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    @Override
+    public <V extends FileAttributeView> V getFileAttributeView(Class<V> type) {
+      return Files.getFileAttributeView(ROOTS_FOLDER, type);
+    }
+
+    @Override
+    public <V extends FileAttributeView> V getFileAttributeView(
+        Path path, Class<V> type, LinkOption... options) {
+      var like = folder.find(name(path)) == null ? ROOTS_FOLDER.resolve("missing") : ROOTS_FILE;
+      return Files.getFileAttributeView(like, type);
+    }
+
+    @Override
+    public Iterator<Path> iterator() {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void close() {}
   }
 
   /// What a channel on a file or folder has in common: nothing but that it can be synced.
@@ -342,6 +406,11 @@ final class CrashingFileSystem extends FileSystem {
     @Override
     public long size() {
       return content.sizeBytes();
+    }
+
+    @Override
+    public long position() {
+      return position;
     }
 
     @Override
