@@ -101,6 +101,8 @@
     <!-- `./dev format` applies, CI checks: formatting is never a conversation. -->
     <spotless.goal>apply</spotless.goal>
     <analysis.skip>false</analysis.skip>
+    <!-- When static analysis and the coverage rule run. -->
+    <checks.phase>verify</checks.phase>
     <!-- The share of lines a module's own tests must reach. Modules without one set jacoco.skip: to count lines costs time. -->
     <coverage.minimum>0.00</coverage.minimum>
     <!-- JaCoCo's prepare-agent replaces this. -->
@@ -554,7 +556,7 @@
           </execution>
           <execution>
             <id>coverage</id>
-            <phase>verify</phase>
+            <phase>${checks.phase}</phase>
             <goals>
               <goal>report</goal>
               <goal>check</goal>
@@ -616,6 +618,34 @@
         <spotless.skip>true</spotless.skip>
         <jacoco.skip>true</jacoco.skip>
       </properties>
+    </profile>
+    <!-- Tests what has just been built and changes none of it, so that ./dev check can run several at once. -->
+    <profile>
+      <id>built</id>
+      <properties>
+        <checks.phase>test</checks.phase>
+        <enforcer.skip>true</enforcer.skip>
+        <spotless.skip>true</spotless.skip>
+      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <artifactId>maven-resources-plugin</artifactId>
+              <configuration>
+                <skip>true</skip>
+              </configuration>
+            </plugin>
+            <plugin>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <configuration>
+                <skipMain>true</skipMain>
+                <skip>true</skip>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
     </profile>
   </profiles>
 </project>

@@ -12,7 +12,6 @@
   <artifactId>cli</artifactId>
   <description>The command line.</description>
   <properties>
-    <tests.compiler/>
     <jacoco.skip>true</jacoco.skip>
   </properties>
   <dependencies>

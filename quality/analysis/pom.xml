@@ -116,7 +116,7 @@
         <executions>
           <execution>
             <id>production</id>
-            <phase>verify</phase>
+            <phase>${checks.phase}</phase>
             <goals>
               <goal>compile</goal>
             </goals>
@@ -137,7 +137,7 @@
           </execution>
           <execution>
             <id>tests</id>
-            <phase>verify</phase>
+            <phase>${checks.phase}</phase>
             <goals>
               <goal>testCompile</goal>
             </goals>

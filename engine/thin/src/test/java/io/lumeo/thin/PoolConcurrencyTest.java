@@ -24,7 +24,7 @@ class PoolConcurrencyTest {
   private static final ThinId ORIGIN = new ThinId(0);
   private static final ThinId CLONE = new ThinId(1);
 
-  @SeededTest(seeds = 3)
+  @SeededTest(seeds = 1, nightly = 3)
   void whatEachThreadWroteIsThereAndSnapshotsStandStill(Random random) throws IOException {
     try (var metadata = new MemoryDevice(16L << 20);
         var data = new MemoryDevice(8192L * BLOCK)) {

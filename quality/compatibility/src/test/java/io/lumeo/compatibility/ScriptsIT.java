@@ -320,7 +320,7 @@ class ScriptsIT {
     var script = devInARepository();
     assertThat(run(script, javaHome(), "check", "--change").expectSuccess().stdout())
         .contains("checking everything")
-        .doesNotContain("-Dtest=");
+        .doesNotContain("affected by");
 
     // None of these shows that the second commit passes whole.
     commit("second");
@@ -337,7 +337,7 @@ class ScriptsIT {
         .contains(
             "-Dspotless.goal=check",
             "-Dtest=io/lumeo/persistentdata/**/*Test,",
-            ",io/lumeo/compatibility/ReadmeIT ",
+            "-Dtest=io/lumeo/compatibility/ReadmeIT ",
             "-Danalysis.sources=persistent-data/src/main/java/**/*.java ");
     assertThat(run(script, javaHome(), "check", "--change", "HEAD").stderr().lines())
         .containsExactly("untracked");
@@ -352,6 +352,15 @@ class ScriptsIT {
         .contains("check takes --change [BASE], --nightly or nothing");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"persistentdata", "analysis.sources", "ReadmeIT"})
+  void aCheckFailsWhicheverOfItsMavensDoes(String argument) throws IOException {
+    var script = devInARepository();
+    program(programs.resolve("mvn"), "[[ $* != *" + argument + "* ]]");
+    assertThat(run(script, javaHome(), "check").expectExit(1).stdout())
+        .endsWith("check: FAILED at: static analysis, tests\n");
+  }
+
   @Test
   void aNightlyCheckExcludesNothing() throws IOException {
     assertThat(run(devInARepository(), javaHome(), "check", "--nightly").expectSuccess().stdout())
@@ -364,11 +373,11 @@ class ScriptsIT {
     var tests = "[INFO] Tests run: 3, Failures: 0, Errors: 0, Skipped: ";
     program(programs.resolve("mvn"), "echo '" + tests + "0'");
     assertThat(run(script, javaHome(), "check").expectSuccess().stdout())
-        .contains("tests: 3 run, 0 failed, 0 skipped")
+        .contains("tests: 9 run, 0 failed, 0 skipped")
         .endsWith("check: passed\n");
     program(programs.resolve("mvn"), "echo '" + tests + "1'");
     assertThat(run(script, javaHome(), "check").expectExit(1).stdout())
-        .contains("tests: 3 run, 0 failed, 1 skipped")
+        .contains("tests: 9 run, 0 failed, 3 skipped")
         .endsWith("check: FAILED at: no test was skipped\n");
   }
 }

@@ -6,6 +6,8 @@ import io.lumeo.forecasts.TuningResults;
 import io.lumeo.state.Database;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.testing.KernelRig;
+import io.lumeo.testing.Nightly;
 import io.lumeo.tuning.Effort;
 import io.lumeo.tuning.Place;
 import io.lumeo.tuning.Study;
@@ -16,6 +18,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -39,7 +42,53 @@ class TuningIT {
   @TempDir Path folder;
 
   @Test
-  void studiesMeasureAndLeaveTheHostAsItWas() throws IOException, StorageFailure {
+  void chunkSizesAreCompared() throws IOException, StorageFailure {
+    var chunks =
+        study(
+            (tuner, _) -> tuner.chunkSize(new Place.Group("vg"), CHUNKS, EFFORT),
+            "chunk-size",
+            TuningTables::chunks);
+    assertThat(chunks.recommendations()).hasSize(3);
+    assertThat(spaceRatio(chunks, "64k"))
+        .as("a chunk is taken for each 4 KiB")
+        .isBetween(2.0, 16.0)
+        .isLessThan(spaceRatio(chunks, "512k"));
+  }
+
+  @Test
+  @Nightly
+  void theCostOfSnapshotsIsMeasured() throws IOException, StorageFailure {
+    var snapshots =
+        study(
+            (tuner, _) -> tuner.snapshotCost(new Place.Group("vg"), EFFORT),
+            "snapshot-cost",
+            TuningTables::snapshots);
+    assertThat(snapshots.recommendations()).hasSize(2);
+    assertThat(snapshots.results()).hasSize(14);
+  }
+
+  @Test
+  @Nightly
+  void layoutsAreCompared() throws IOException, StorageFailure {
+    Measurement onOwnDevices =
+        (tuner, rig) -> {
+          rig.loadRaid();
+          return tuner.layout(
+              new Place.Devices(List.of(rig.disk(1), rig.disk(2)), Optional.of(rig.disk(3))),
+              EFFORT);
+        };
+    assertThat(study(onOwnDevices, "layout", TuningTables::layouts).results())
+        .extracting(result -> result.parameters().get("layout"))
+        .containsOnly("linear", "striped", "mirrored", "thin", "thin-fast-metadata");
+  }
+
+  private interface Measurement {
+    Study take(Tuner tuner, KernelRig rig) throws IOException, StorageFailure;
+  }
+
+  /// Runs a study, which must keep its results and leave the host as it was.
+  private Study study(Measurement measurement, String name, Function<Study, String> table)
+      throws IOException, StorageFailure {
     try (var guest = LvmGuest.boot(folder, 500, 200, 200, 200);
         var database = Database.open(folder.resolve("state.db"))) {
       guest.shell("lvcreate -q -y -L 16M -n precious vg; sha256sum /dev/vg/precious >/run/sum");
@@ -48,34 +97,15 @@ class TuningIT {
           new Tuner(
               guest.rig.commands(), baseline, InstantSource.system(), _ -> true, Progress.none());
 
-      var chunks = tuner.chunkSize(new Place.Group("vg"), CHUNKS, EFFORT);
-      assertThat(chunks.recommendations()).hasSize(3);
-      assertThat(spaceRatio(chunks, "64k"))
-          .as("a chunk is taken for each 4 KiB")
-          .isBetween(2.0, 16.0)
-          .isLessThan(spaceRatio(chunks, "512k"));
-      asBefore(guest, "vg");
+      var study = measurement.take(tuner, guest.rig);
 
-      var snapshots = tuner.snapshotCost(new Place.Group("vg"), EFFORT);
-      assertThat(snapshots.recommendations()).hasSize(2);
-      assertThat(snapshots.results()).hasSize(14);
-      asBefore(guest, "vg");
-
-      var devices =
-          new Place.Devices(
-              List.of(guest.rig.disk(1), guest.rig.disk(2)), Optional.of(guest.rig.disk(3)));
-      guest.rig.loadRaid();
-      var layouts = tuner.layout(devices, EFFORT);
-      assertThat(layouts.results())
-          .extracting(result -> result.parameters().get("layout"))
-          .containsOnly("linear", "striped", "mirrored", "thin", "thin-fast-metadata");
       asBefore(guest, "vg");
       assertThat(guest.output("blkid -p %s || echo empty", guest.rig.disk(1))).isEqualTo("empty");
-
-      assertThat(baseline.find("layout", "guest")).hasSameSizeAs(layouts.results());
+      assertThat(baseline.find(name, "guest")).hasSameSizeAs(study.results());
       if (REWRITE) {
-        TuningTables.write(chunks, snapshots, layouts);
+        TuningTables.write(name, table.apply(study));
       }
+      return study;
     }
   }
 

@@ -19,13 +19,9 @@ final class TuningTables {
   private TuningTables() {}
 
   /// Puts what was measured between the marks of the page.
-  static void write(Study chunks, Study snapshots, Study layouts) throws IOException {
+  static void write(String mark, String table) throws IOException {
     var file = Repository.path(PAGE);
-    var page = Files.readString(file);
-    page = between(page, "chunk-size", chunks(chunks));
-    page = between(page, "snapshot-cost", snapshots(snapshots));
-    page = between(page, "layout", layouts(layouts));
-    Files.writeString(file, page);
+    Files.writeString(file, between(Files.readString(file), mark, table));
   }
 
   private static String between(String page, String mark, String table) {
@@ -38,7 +34,7 @@ final class TuningTables {
     return page.substring(0, from) + "\n" + table + "\n" + page.substring(to);
   }
 
-  private static String chunks(Study study) {
+  static String chunks(Study study) {
     var chunks = study.results().stream().map(r -> r.parameters().get("chunk")).distinct().toList();
     var columns =
         List.of(
@@ -67,7 +63,7 @@ final class TuningTables {
     return chunk.endsWith("m") ? number * 1024 : number;
   }
 
-  private static String snapshots(Study study) {
+  static String snapshots(Study study) {
     var columns =
         List.of(
             new Column("random writes to new places", "write-after-snapshot", "write_iops"),
@@ -89,7 +85,7 @@ final class TuningTables {
     return table.toString();
   }
 
-  private static String layouts(Study study) {
+  static String layouts(Study study) {
     var columns =
         List.of(
             new Column("sequential writes", "write-sequential", "write_iops"),

@@ -150,7 +150,7 @@ class UnreliableCommandsTest {
   }
 
   /// A host for each seed, and fifty times something befalls a command on each.
-  @SeededTest(seeds = 2, nightly = 20)
+  @SeededTest(seeds = 1, nightly = 20)
   void whateverBefallsACommandNothingIsForgotten(Random random) throws Exception {
     try (var story = new Story(random)) {
       story.round();

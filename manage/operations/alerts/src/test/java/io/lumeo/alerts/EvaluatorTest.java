@@ -269,7 +269,7 @@ class EvaluatorTest {
 
   /// Whatever the values do, and whether or not the state went through the database in between: an
   /// end is told after a beginning only, and the same is not told twice.
-  @SeededTest(seeds = 30)
+  @SeededTest(seeds = 10, nightly = 30)
   void whatIsToldIsAStoryThatMakesSense(Random random) {
     var told = new HashMap<String, Integer>();
     var lastTold = new HashMap<String, Instant>();

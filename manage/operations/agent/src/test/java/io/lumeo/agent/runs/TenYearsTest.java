@@ -19,6 +19,7 @@ import io.lumeo.storage.Change;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.MemorySystem;
+import io.lumeo.testing.Repetitions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,11 +46,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Ten years of a policy on one host, through the same code as a real agent's: with restarts,
 /// downtime and clocks that are set. No run is made twice, none is lost, nothing wrong is deleted,
-/// and a dry run says what the run does.
+/// and a dry run says what the run does. All ten pass in the nightly check; in others a year and a
+/// half, by when every rule of the retention has deleted.
 @Order(3)
 @Execution(ExecutionMode.CONCURRENT)
 class TenYearsTest {
-  private static final Instant END = Workplace.START.plus(Duration.ofDays(3653));
+  private static final Instant END =
+      Workplace.START.plus(Duration.ofDays(Repetitions.of(550, 3653)));
 
   /// Ten years in one folder.
   private static final class History implements AutoCloseable {
