@@ -241,6 +241,11 @@ final class Mounts {
             "'%s' is encrypted; attach it with nbd-client, unlock it with cryptsetup and mount that"
                 .formatted(request.name()));
       }
+      if (found.equals("gpt") || found.equals("dos")) {
+        throw new StorageException.InvalidArgument(
+            "'%s' has partitions (%s); attach it with nbd-client and mount one of them, such as /dev/nbd0p1"
+                .formatted(request.name(), found));
+      }
       if (wanted != null && !found.equals(wanted.word())) {
         throw new StorageException.AlreadyExists(
             "'%s' holds %s and is not formatted again; leave out --fs to mount it"

@@ -27,11 +27,7 @@ final class NewPool {
   /// Refuses what would fail or harm: a pool that is there, files that are in use, places that
   /// cannot be written or are too small.
   void check() throws IOException {
-    if (Files.exists(files.catalogue()) && Files.size(files.catalogue()) > 0) {
-      throw new StorageException.AlreadyExists(
-          "there is a catalogue at %s already; open that pool or choose another place"
-              .formatted(files.catalogue()));
-    }
+    files.requireNoCatalogue();
     requirePlace(files.catalogue());
     checkMetadata();
     checkData();

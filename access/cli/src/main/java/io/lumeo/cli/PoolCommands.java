@@ -262,14 +262,19 @@ final class PoolCommands {
                 ? MetadataTools.clearNeedsCheck(ask.filesOrMetadata(), progress)
                 : MetadataTools.check(ask.filesOrMetadata(), progress);
     var report = ServedElsewhere.orSaid(ask, () -> session.watched(ask, "checking", check));
-    session.printer(ask).done(verdict(report), report);
+    session.printer(ask).done(verdict(report, ask), report);
     return (report.isSound() ? ExitCode.OK : ExitCode.DAMAGED).code();
   }
 
-  private static String verdict(CheckReport report) {
+  private static String verdict(CheckReport report, Where where) {
     if (!report.problems().isEmpty()) {
+      var pool =
+          where.isDirectory()
+              ? "--dir " + where.directory()
+              : "this pool's --dir, or its --meta and --data,";
       return String.join("\n", report.problems())
-          + "\ndamaged: 'lumeo pool repair --dry-run' tells what a repair would keep";
+          + "\ndamaged: 'lumeo pool repair --dry-run' with %s tells what a repair would keep"
+              .formatted(pool);
     }
     if (report.needsCheck()) {
       return "marked needs-check: no damage was found, but the pool takes no writes until it is checked with --clear-needs-check";

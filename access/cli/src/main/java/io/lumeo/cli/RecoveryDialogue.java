@@ -1,5 +1,6 @@
 package io.lumeo.cli;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.rest.Difference;
 import io.lumeo.rest.Records;
@@ -60,6 +61,11 @@ final class RecoveryDialogue {
   int repair(long root, long dataBlockBytes) throws IOException {
     var check = watched("checking", progress -> Volumes.check(options.files(), progress));
     if (check.isSound() && options.into == null) {
+      if (root != 0 || options.metadataSize != null) {
+        throw new StorageException.InvalidArgument(
+            "the metadata is sound, so --root and --meta-size need --into; to redo a repair, if nothing was written since, first move %1$s.damaged to %1$s and %1$s.damaged.catalogue to %2$s"
+                .formatted(options.files().metadata(), options.files().catalogue()));
+      }
       return session.unchanged(options, "the metadata is sound", check);
     }
     return run(
@@ -139,6 +145,15 @@ final class RecoveryDialogue {
           "the root was searched for, and may be of an earlier commit; the first is taken, --root takes another:");
       printer.table(report.candidates(), CANDIDATES);
     }
+    if (report.candidateCount() > report.candidates().size()) {
+      printer.line(
+          "only %d of %d candidates are shown"
+              .formatted(report.candidates().size(), report.candidateCount()));
+    }
+    if (isRootUncertain(report)) {
+      printer.line(
+          "after a discard the last root may be one with fewer mappings; check every volume before you write to any");
+    }
     if (!report.losses().isEmpty()) {
       printer.table(report.losses(), LOSSES);
     }
@@ -146,9 +161,16 @@ final class RecoveryDialogue {
 
   private static String losses(RecoveryReport report) {
     long volumes = report.losses().stream().map(Loss::thinId).distinct().count();
-    return volumes == 0
-        ? "no known loss"
-        : "losses in %d volume%s".formatted(volumes, volumes == 1 ? "" : "s");
+    var known = "losses in %d volume%s".formatted(volumes, volumes == 1 ? "" : "s");
+    if (isRootUncertain(report)) {
+      return (volumes == 0 ? "" : known + ", and ") + "flushed writes may be lost in any volume";
+    }
+    return volumes == 0 ? "no known loss" : known;
+  }
+
+  /// Only the superblock proves that a root is the last, even if no other was found.
+  private static boolean isRootUncertain(RecoveryReport report) {
+    return !report.candidates().isEmpty() && !report.candidates().getFirst().inSuperblock();
   }
 
   private static String words(Loss.Kind kind) {

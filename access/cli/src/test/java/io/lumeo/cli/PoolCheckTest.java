@@ -15,6 +15,7 @@ import java.io.Writer;
 import java.lang.foreign.Arena;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -173,6 +174,58 @@ class PoolCheckTest {
         .contains("3 data blocks in use, no known loss");
 
     assertThat(ok("pool", "check", other)).startsWith("sound: ");
+  }
+
+  private void zeroTheSuperblock() throws IOException {
+    Files.write(metadata.path(), new byte[4096], StandardOpenOption.WRITE);
+  }
+
+  @Test
+  void aRootThatNothingProvesIsNotCalledLossless() throws IOException {
+    try (var volumes = Volumes.open(PoolFiles.in(directory), null);
+        var device = volumes.open("v");
+        var arena = Arena.ofConfined()) {
+      for (long block = 3; block < 20; block++) {
+        device.write(block * 65536, arena.allocate(1).fill((byte) 7));
+        device.flush();
+      }
+    }
+    zeroTheSuperblock();
+
+    assertThat(ok("pool", "repair", "--yes"))
+        .contains("only 10 of ", "after a discard", "flushed writes may be lost")
+        .doesNotContain("no known loss");
+  }
+
+  @Test
+  void optionsOfARepairAreNotIgnoredOnSoundMetadata() {
+    for (var option : List.of("--root=5", "--meta-size=32M")) {
+      var refused = lumeo.run("pool", "repair", option, "--yes");
+      assertThat(refused.err()).contains("pool.meta.damaged.catalogue to ");
+      assertThat(refused.exitCode()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void aRepairablePoolIsNotFormattedByNamingItsFiles() throws IOException {
+    zeroTheSuperblock();
+    var data = directory.resolve("pool.data");
+
+    var refused = lumeo.run("pool", "create", "--meta=" + metadata.path(), "--data=" + data);
+
+    assertThat(refused.exitCode()).isEqualTo(11);
+    assertThat(lumeo.run("volume", "list").err()).containsSubsequence("pool repair", "pool create");
+  }
+
+  @Test
+  void adviceNamesThePoolAndTheNextStep() throws IOException {
+    metadata.damageFirstLeaf();
+    assertThat(lumeo.run("pool", "check").out()).contains("with --dir " + directory);
+    assertThat(lumeo.run("pool", "check", metadata.path().toString()).out())
+        .contains("its --meta and --data");
+    Files.delete(metadata.path());
+    assertThat(lumeo.run("volume", "list").err()).contains("'lumeo pool restore'");
+    assertThat(lumeo.run("pool", "restore", directory.toString()).err()).contains("is a folder");
   }
 
   @Test

@@ -28,7 +28,7 @@ public record DirectoryPool(Path directory) implements PoolAccess {
       return RemoteVolumes.of(server.get(), Token.read(directory));
     }
     var files = PoolFiles.in(directory);
-    if (Files.notExists(files.metadata())) {
+    if (Files.notExists(files.metadata()) && !files.hasLostMetadata()) {
       throw new StorageException.NotFound(
           "there is no pool in %s; make one with 'lumeo up %s', or name its folder: with --dir, or as the host's 'folder' in the configuration"
               .formatted(directory, directory));

@@ -35,6 +35,7 @@ final class MetadataRepair {
   private final Map<ThinId, Long> roots = new TreeMap<>();
   private final Map<ThinId, DeviceDetails> recorded = new TreeMap<>();
   private List<Candidate> candidates = List.of();
+  private int candidateCount;
 
   /// The new leaf for each old one that was copied whole.
   private final BTreeLoader.@Nullable Node[] copies;
@@ -138,6 +139,11 @@ final class MetadataRepair {
     return candidates;
   }
 
+  /// How many roots [#findDevices] found.
+  int candidateCount() {
+    return candidateCount;
+  }
+
   /// Its id may be another device's now, which must not get its mappings.
   private static boolean wasDeleted(@Nullable DeviceDetails then, @Nullable DeviceDetails last) {
     return last == null
@@ -164,6 +170,7 @@ final class MetadataRepair {
                 new StorageException.InvalidArgument(
                     "metadata block %d is no candidate for the root; the best is %d"
                         .formatted(chosenRoot, ranked.getFirst().candidate().block())));
+    candidateCount = ranked.size();
     candidates =
         Stream.concat(Stream.of(taken), ranked.stream())
             .distinct()

@@ -5,8 +5,10 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.List;
 
 /// Where a pool lives: its metadata and data (regular files or block devices) and the catalogue of
 /// names beside them.
@@ -49,10 +51,39 @@ public record PoolFiles(Path metadata, Path data, Path catalogue) {
     try (var folder = TrustedFolder.around(file)) {
       return folder.openDevice(String.valueOf(file.getFileName()), access);
     } catch (NoSuchFileException _) {
+      if (file.equals(metadata) && hasLostMetadata()) {
+        throw new StorageException.NotFound(
+            "cannot open %s: no such file, though the pool's data is there; put it back, or make it from a dump with 'lumeo pool restore'"
+                .formatted(file));
+      }
       throw new StorageException.NotFound(
           "cannot open %s: no such file; check the path".formatted(file));
     } catch (AccessDeniedException _) {
       throw StorageException.Denied.to(file);
+    }
+  }
+
+  /// Whether data and catalogue are there, and the metadata is not.
+  public boolean hasLostMetadata() {
+    return Files.notExists(metadata) && Files.exists(data) && Files.exists(catalogue);
+  }
+
+  /// Refuses these files for a new pool if a catalogue shows that the metadata belongs to one.
+  ///
+  /// @throws StorageException.AlreadyExists if there is this catalogue, or that of the folder whose
+  ///   metadata this is
+  public void requireNoCatalogue() throws IOException {
+    var folder = in(metadata.resolveSibling(""));
+    var places =
+        folder.metadata.equals(metadata)
+            ? List.of(catalogue, folder.catalogue)
+            : List.of(catalogue);
+    for (var place : places) {
+      if (Files.exists(place) && Files.size(place) > 0) {
+        throw new StorageException.AlreadyExists(
+            "there is a catalogue at %s already; open that pool or choose another place ('lumeo pool repair' rescues a damaged one)"
+                .formatted(place));
+      }
     }
   }
 

@@ -21,11 +21,7 @@ final class PoolMaker {
 
   static void make(PoolFiles files, Volumes.Format format, Instant now) throws IOException {
     DataBlocks.sectorsOf(format.dataBlockBytes());
-    if (Files.exists(files.catalogue()) && Files.size(files.catalogue()) > 0) {
-      throw new StorageException.AlreadyExists(
-          "there is a catalogue at %s already; open that pool or choose another place"
-              .formatted(files.catalogue()));
-    }
+    files.requireNoCatalogue();
     var made = new ArrayList<Path>();
     try {
       try (var data = openOrMake(files, files.data(), format.dataBytes(), "data", made);

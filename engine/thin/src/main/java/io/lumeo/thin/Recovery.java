@@ -67,7 +67,7 @@ public final class Recovery implements Closeable {
     var repair = new MetadataRepair(source, catalogue, dataBytes, dataBlockBytes, progress);
     var candidates = repair.findDevices(root);
     long sizeBytes = sizeLike(repair.metadataBytes(), repair.dataBlockBytes(), dataBytes);
-    return build(repair::writeTo, sizeBytes, kept, candidates, progress);
+    return build(repair::writeTo, sizeBytes, kept, candidates, repair.candidateCount(), progress);
   }
 
   /// Builds metadata from the XML in the file `dump`. The old metadata may be missing.
@@ -76,6 +76,11 @@ public final class Recovery implements Closeable {
   /// @throws StorageException.AlreadyExists if what an earlier restore kept is still there
   /// @throws StorageException.InvalidArgument if the dump is not whole or does not fit the pool
   public RecoveryReport restore(Path dump, Progress progress) throws IOException {
+    if (Files.isDirectory(dump)) {
+      throw new StorageException.InvalidArgument(
+          "%s is a folder; name the file that 'lumeo pool dump' wrote, and the pool's folder with --dir"
+              .formatted(dump));
+    }
     boolean hasOld = exists(files.metadata());
     long oldBytes = hasOld ? lock(files.metadata(), FileDevice.Access.READ_ONLY).sizeBytes() : 0;
     var kept = hasOld ? placeToKeep(".replaced") : null;
@@ -95,7 +100,7 @@ public final class Recovery implements Closeable {
           losses.goneExcept(restore.writeTo(target));
           return losses;
         };
-    return build(content, sizeLike(oldBytes, blockBytes, dataBytes), kept, List.of(), progress);
+    return build(content, sizeLike(oldBytes, blockBytes, dataBytes), kept, List.of(), 0, progress);
   }
 
   /// Puts what was built where its report says. A crash leaves there what was there, or all of it.
@@ -132,8 +137,8 @@ public final class Recovery implements Closeable {
     // Two names of one file are left by a crash just before the new one took its place.
     if (exists(kept) && (Files.isSymbolicLink(kept) || !Files.isSameFile(kept, files.metadata()))) {
       throw new StorageException.AlreadyExists(
-          "this was done before, and %s is the original from then; move it back to begin again, or away if it is needed no more"
-              .formatted(kept));
+          "this was done before, and %s is the original from then; to begin again move it back, and %s to %s, or move both away if they are needed no more"
+              .formatted(kept, PoolFiles.of(kept, files.data()).catalogue(), files.catalogue()));
     }
     return kept;
   }
@@ -151,6 +156,7 @@ public final class Recovery implements Closeable {
       long usualBytes,
       @Nullable Path kept,
       List<RecoveryReport.Candidate> candidates,
+      int candidateCount,
       Progress progress)
       throws IOException {
     var target = into == null ? files.metadata() : into;
@@ -185,6 +191,7 @@ public final class Recovery implements Closeable {
         check.deviceCount(),
         check.dataBlocksUsed(),
         candidates,
+        candidateCount,
         losses.list(),
         target.toString(),
         kept == null ? null : kept.toString());

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param candidates the best roots that were found, the one that was taken first; empty if there
 ///   was no need to search. Otherwise the pool may be as it was at an earlier commit
+/// @param candidateCount how many roots were found, listed or not
 /// @param losses by thin id, then by offset
 /// @param metadata the path of the new metadata, once it is installed
 /// @param kept the path of the old metadata then; null if there was none
@@ -14,6 +15,7 @@ public record RecoveryReport(
     int deviceCount,
     long dataBlocksUsed,
     List<Candidate> candidates,
+    int candidateCount,
     List<Loss> losses,
     String metadata,
     @Nullable String kept) {

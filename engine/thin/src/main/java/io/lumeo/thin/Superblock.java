@@ -142,8 +142,8 @@ record Superblock(
       throws StorageException {
     if (isZeroed(block)) {
       throw new StorageException.Damaged(
-          "the metadata device is not formatted: its superblock is all zeroes; make a pool there"
-              + " with 'lumeo pool create', or if there was one run 'lumeo pool repair'");
+          "the metadata device is not formatted: its superblock is all zeroes; if it held a pool,"
+              + " run 'lumeo pool repair'; only if it never did, 'lumeo pool create'");
     }
     if (block.get(U64, MAGIC_OFFSET) != MAGIC) {
       throw new StorageException.Damaged(

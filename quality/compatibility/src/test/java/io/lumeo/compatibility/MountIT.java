@@ -177,6 +177,12 @@ class MountIT {
     lumeo.run("volume", "create", "e", "1G", "--external-origin", encrypted).expectSuccess();
     var mount = lumeo.run("volume", "mount", "e", mountPoint, "--fs", "xfs");
     assertThat(mount.stderr()).contains("'e' is encrypted; attach it with nbd-client");
+
+    var table = ByteBuffer.allocate(4096).putShort(510, (short) 0x55aa);
+    var disk = Files.write(scratch.resolve("partitioned"), table.array());
+    lumeo.run("volume", "create", "p", "1G", "--external-origin", disk).expectSuccess();
+    assertThat(lumeo.run("volume", "mount", "p", mountPoint).stderr())
+        .contains("'p' has partitions (dos)");
   }
 
   @Test
