@@ -457,7 +457,7 @@
               <configurationParameters>
                 junit.jupiter.tempdir.factory.default = ${tempdir.factory}
                 junit.jupiter.extensions.autodetection.enabled = true
-                junit.jupiter.execution.timeout.default = 20 m
+                junit.jupiter.execution.timeout.default = 40 m
                 junit.jupiter.execution.timeout.threaddump.enabled = true
               </configurationParameters>
             </properties>

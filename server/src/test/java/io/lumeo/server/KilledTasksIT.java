@@ -10,6 +10,7 @@ import io.lumeo.commands.Commands;
 import io.lumeo.commands.helper.HelperServer;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.nbd.NbdClient;
+import io.lumeo.testing.Nightly;
 import java.lang.foreign.Arena;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -178,6 +179,7 @@ class KilledTasksIT {
               host -> host.named("pool").extents() == 225));
 
   @Test
+  @Nightly
   void whatWasBegunOnAHostIsFinishedOrTakenBack() throws Exception {
     var host = new SimulatedHost();
     host.thick("data", 50).with("ext4", "/srv");

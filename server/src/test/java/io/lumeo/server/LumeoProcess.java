@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.block.StorageException;
 import io.lumeo.rest.DirectoryPool;
 import io.lumeo.rest.RunningServer;
+import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -18,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 /// `lumeo up` as a process of its own, as the shell would start it.
 final class LumeoProcess implements AutoCloseable {
   /// How long anything may take on a machine that has much else to do.
-  private static final int SECONDS = 120;
+  private static final int SECONDS = (int) Timeouts.HANG.toSeconds();
 
   private final Process process;
   private final Path directory;

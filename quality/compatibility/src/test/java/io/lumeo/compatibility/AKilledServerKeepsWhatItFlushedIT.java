@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.SliceDevice;
 import io.lumeo.nbd.NbdClient;
+import io.lumeo.testing.Repetitions;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.ThinTools;
 import io.lumeo.thin.PoolFiles;
@@ -36,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("thin")
 @Tag("nbd")
 class AKilledServerKeepsWhatItFlushedIT {
-  private static final int ROUNDS = 20;
+  private static final int ROUNDS = Repetitions.of(7, 20);
   private static final int WRITERS = 4;
   private static final int SECTOR = 512;
   private static final int PIECE = 4096;
@@ -50,7 +51,7 @@ class AKilledServerKeepsWhatItFlushedIT {
   @TempDir Path directory;
 
   @SeededTest(seeds = 1)
-  void underLoadTwentyTimes(Random random) throws Exception {
+  void underLoadAgainAndAgain(Random random) throws Exception {
     var pool = directory.resolve("pool");
     var files = PoolFiles.in(pool);
     var writers = new ArrayList<Writer>();

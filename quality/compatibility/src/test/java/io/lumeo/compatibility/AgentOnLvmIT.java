@@ -265,11 +265,19 @@ class AgentOnLvmIT {
     guest.mount("thinx");
     guest.startWriting("thin");
     guest.startWriting("thinx");
+    // The burst lasts for several polls, however fast the guest is. And however slow the agent is,
+    // the last 256 chunks are left until it has extended the pool, which it must do before that.
     run(
         """
+        has_room() {
+          status=$(dmsetup status --noflush vg-pool-tpool)
+          echo "$status" >>/run/seen
+          set -- $status
+          [ $((${6#*/} - ${6%%/*})) -gt 256 ]
+        }
         for i in $(seq 80); do
           dd if=/dev/urandom of=/mnt/thin/burst bs=1M count=1 seek=$i conv=notrunc,fsync
-          for look in 1 2 3 4; do dmsetup status --noflush vg-pool-tpool >>/run/seen; done
+          until sleep 0.4 && has_room; do :; done
         done
         """);
     assertThat(alerts.await("PoolFullSoon", "vg/pool").toString())

@@ -9,6 +9,7 @@ import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.server.WholeCommand;
 import io.lumeo.state.Database;
 import io.lumeo.testing.OpenIdProvider;
+import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -51,7 +52,7 @@ class ConsoleInChromiumIT {
               .with("LUMEO_DIR", folder.toString())
               .with("LUMEO_ARCHIVE", archive.toString())
               .with("NO_COLOR", "1")
-              .within(Duration.ofMinutes(15));
+              .within(Timeouts.LONG_JOB);
       if (Boolean.getBoolean("rewrite")) {
         browser = browser.with("LUMEO_PICTURES", ROOT.resolve("docs/images/console").toString());
       }

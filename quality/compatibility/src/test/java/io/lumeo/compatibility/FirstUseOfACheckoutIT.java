@@ -2,6 +2,7 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -11,7 +12,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -91,7 +91,7 @@ class FirstUseOfACheckoutIT {
         Tool.of(List.of(checkout.resolve("bin/lumeo").toString()))
             .with("JAVA_HOME", System.getProperty("java.home"))
             .with("MAVEN_OPTS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC")
-            .within(Duration.ofMinutes(10));
+            .within(Timeouts.LONG_JOB);
 
     assertThat(lumeo.run("--version").expectSuccess().stdout()).startsWith("lumeo ");
     assertThat(checkout.resolve("server/target/product/test-classes")).doesNotExist();

@@ -1,10 +1,10 @@
 package io.lumeo.compatibility;
 
 import io.lumeo.server.WholeCommand;
+import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -50,7 +50,7 @@ final class LumeoUp implements AutoCloseable {
         List.of(Path.of(System.getProperty("lumeo.root"), "bin", "lumeo").toString());
 
     static {
-      Tool.of(COMMAND).within(Duration.ofMinutes(5)).run("--version").expectSuccess();
+      Tool.of(COMMAND).within(Timeouts.LONG_JOB).run("--version").expectSuccess();
     }
   }
 

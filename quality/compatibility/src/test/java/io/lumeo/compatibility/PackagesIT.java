@@ -2,7 +2,9 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.testing.Nightly;
 import io.lumeo.testing.OwnMounts;
+import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
 import java.lang.module.ModuleDescriptor.Requires.Modifier;
@@ -10,7 +12,6 @@ import java.lang.module.ModuleFinder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -30,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("bin")
 class PackagesIT {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
-  private static final Duration LONG = Duration.ofMinutes(10);
   private static final Pattern JAVA_MODULE = Pattern.compile("\\b(?:java|jdk)\\.[a-z.]+\\b");
 
   @TempDir private static Path scratch;
@@ -42,7 +42,7 @@ class PackagesIT {
     dist = scratch.resolve("dist");
     Tool.of(List.of(ROOT.resolve("packaging/dist").toString()))
         .with("JAVA_HOME", System.getProperty("java.home"))
-        .within(LONG)
+        .within(Timeouts.LONG_JOB)
         .run(dist)
         .expectSuccess();
   }
@@ -149,10 +149,11 @@ class PackagesIT {
   /// Installed where systemd runs, with the pool elsewhere and a host to look after. Of LVM there
   /// is only a program that tells who runs it.
   @Test
+  @Nightly
   void thePackageInstallsItsServicesRunAndPoolsAreLeftAlone() throws IOException {
     var tree = scratch.resolve("debian");
     Tool.named("mmdebstrap")
-        .within(LONG)
+        .within(Timeouts.LONG_JOB)
         .run(
             "--quiet",
             "--variant=essential",
@@ -274,7 +275,7 @@ class PackagesIT {
   void theImageIsWholeAndServesWithNoSystemAroundIt() throws IOException {
     var copied = scratch.resolve("copied");
     Tool.named("skopeo")
-        .within(LONG)
+        .within(Timeouts.LONG_JOB)
         .run("--insecure-policy", "copy", "oci-archive:" + made("*.oci.tar"), "dir:" + copied)
         .expectSuccess();
     var root = Files.createDirectory(scratch.resolve("image"));

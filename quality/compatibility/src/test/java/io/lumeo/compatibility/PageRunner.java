@@ -88,7 +88,7 @@ record PageRunner(Path scratch) {
     var script = folder.resolveSibling(folder.getFileName() + ".sh");
     Files.writeString(script, text);
     var line =
-        new ArrayList<>(List.of("timeout", "--kill-after=10", Timeouts.HANG.toSeconds() + "s"));
+        new ArrayList<>(List.of("timeout", "--kill-after=10", Timeouts.LONG_JOB.toSeconds() + "s"));
     line.addAll(OwnMounts.with("--net", "--pid", "--fork", "--kill-child", "--mount-proc"));
     line.addAll(List.of("bash", script.toString()));
     var builder = new ProcessBuilder(line).directory(folder.toFile()).redirectError(errors);

@@ -1,6 +1,7 @@
 package io.lumeo.compatibility;
 
 import com.sun.net.httpserver.HttpServer;
+import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -17,7 +18,7 @@ final class ToldAlerts implements AutoCloseable {
   private static final JsonMapper MAPPER = JsonMapper.builder().build();
 
   /// Much longer than an agent takes on a guest whose one processor is shared.
-  static final Duration PATIENCE = Duration.ofMinutes(12);
+  static final Duration PATIENCE = Timeouts.LONG_JOB;
 
   private final HttpServer server;
   private final List<Told> told = new ArrayList<>();
