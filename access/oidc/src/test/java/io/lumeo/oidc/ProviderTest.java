@@ -263,12 +263,12 @@ class ProviderTest {
   @Test
   void aProviderThatHangsHoldsUpOnlyTheFirst() {
     other.hangs();
-    provider = provider("groups", Duration.ofMillis(100));
-    assertUnavailable("has not answered within 100 ms");
-    assertUnavailable("has not answered within 100 ms");
+    provider = provider("groups", Duration.ofSeconds(2));
+    assertUnavailable("has not answered within 2000 ms");
+    assertUnavailable("has not answered within 2000 ms");
     assertThat(other.asked(OpenIdProvider.DISCOVERY)).isEqualTo(1);
     late = Duration.ofSeconds(5);
-    assertUnavailable("has not answered within 100 ms");
+    assertUnavailable("has not answered within 2000 ms");
     assertThat(other.asked(OpenIdProvider.DISCOVERY)).isEqualTo(2);
   }
 

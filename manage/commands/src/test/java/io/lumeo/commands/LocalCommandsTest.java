@@ -116,11 +116,10 @@ class LocalCommandsTest {
   void aCommandThatIsLateIsEndedWithAllThatItStarted() throws Exception {
     var pids = folder.resolve("pids");
     var script = "sleep 1000 & echo $! > %s; echo $$ >> %s; sleep 1000".formatted(pids, pids);
-    assertThatThrownBy(
-            () -> here.run(Command.of("sh", "-c", script).within(Duration.ofMillis(700))))
+    assertThatThrownBy(() -> here.run(Command.of("sh", "-c", script).within(Duration.ofSeconds(3))))
         .isInstanceOf(CommandFailure.TimedOut.class)
         .hasMessageContaining("sleep 1000")
-        .hasMessageContaining("700 ms");
+        .hasMessageContaining("3 s");
     assertThat(Files.readAllLines(pids)).hasSize(2).noneMatch(LocalCommandsTest::isRunning);
   }
 

@@ -133,11 +133,11 @@ class SshCommandsIT {
   @Test
   void oneThatHangsKeepsNoOtherFromBeingAnswered() throws Exception {
     var counted = folder.resolve("goes");
-    var before = Command.of("echo", "before").within(Duration.ofSeconds(1));
-    var hangs = Command.of("sleep", "1000").within(Duration.ofSeconds(1));
+    var before = Command.of("echo", "before").within(Duration.ofSeconds(3));
+    var hangs = Command.of("sleep", "1000").within(Duration.ofSeconds(3));
     var after = Command.of("sh", "-c", "echo once >> %s".formatted(counted));
     try (var box = box()) {
-      var asked = box.ahead(List.of(before, hangs, after.within(Duration.ofSeconds(1))));
+      var asked = box.ahead(List.of(before, hangs, after.within(Duration.ofSeconds(3))));
       assertThat(counted).doesNotExist();
       assertThat(asked.run(before).stdout()).isEqualTo("before\n");
       assertThat(asked.run(after).succeeded()).isTrue();

@@ -99,7 +99,8 @@ final class HostShell {
       int exitCode = lumeo(line, said);
       boolean isTaken =
           said.indexOf(" is being changed by process ") >= 0 || said.indexOf("; plan again") >= 0;
-      if (!isTaken || System.nanoTime() > end) {
+      // What succeeds may quote these words: the record does.
+      if (exitCode == 0 || !isTaken || System.nanoTime() > end) {
         output.append(said);
         return exitCode;
       }

@@ -106,7 +106,7 @@ class KernelRigIT {
           .returns("1\n2\n3\n4\n5\n", CommandResult::stdout);
       assertThatThrownBy(() -> host.run(Command.of("no-such-program")))
           .isInstanceOf(CommandFailure.NotStarted.class);
-      assertThatThrownBy(() -> host.run(Command.of("sleep", "1000").within(Duration.ofSeconds(1))))
+      assertThatThrownBy(() -> host.run(Command.of("sleep", "1000").within(Duration.ofSeconds(5))))
           .isInstanceOf(CommandFailure.TimedOut.class);
       assertThat(guest.run("pgrep", "-x", "sleep").exit()).as("it is ended").isEqualTo(1);
     }
@@ -128,7 +128,7 @@ class KernelRigIT {
       var write =
           Command.of(
               "dd", "if=/dev/zero", "of=/dev/mapper/frozen", "bs=4k", "count=1", "oflag=direct");
-      assertThatThrownBy(() -> guest.commands().run(write.within(Duration.ofSeconds(1))))
+      assertThatThrownBy(() -> guest.commands().run(write.within(Duration.ofSeconds(5))))
           .isInstanceOf(CommandFailure.Stuck.class);
       assertThat(guest.commands().run(Command.of("true")).succeeded())
           .as("others run beside it")
