@@ -195,9 +195,17 @@ final class HostWork {
   private Inventory look(boolean closely) throws StorageFailure {
     var known = inventory;
     if (closely || isStale || known == null || isOld(known)) {
+      var wasStale = isStale;
       isStale = false; // before it is looked at: what changes meanwhile is looked for again
       errand = lookout.errand(host, true);
-      known = errand.during(host.system()::inventory);
+      try {
+        known = errand.during(host.system()::inventory);
+      } catch (StorageFailure | RuntimeException failure) {
+        if (wasStale) {
+          refresh(); // or the old inventory would pass for current until it expires
+        }
+        throw failure;
+      }
       inventory = known;
       lately = known;
       usage = List.of();

@@ -1,0 +1,54 @@
+package io.lumeo.agent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.Commands;
+import io.lumeo.lvm.SimulatedHost;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class HostWorkTest {
+  /// Notes the words of all commands.
+  private record Recording(Commands real, List<String> words) implements Commands {
+    @Override
+    public String host() {
+      return real.host();
+    }
+
+    @Override
+    public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+      words.addAll(command.arguments());
+      return real.run(command);
+    }
+  }
+
+  @Test
+  void aRefreshThatFailsIsTriedAgainAtTheNextPoll(@TempDir Path folder) throws Exception {
+    var host = new SimulatedHost();
+    var words = new ArrayList<String>();
+    try (var place = new Workplace(folder)) {
+      place.configure("policies: []");
+      var work = new Caretaker(place, new Recording(host, words), folder, new Random(1)).work;
+      work.watch();
+      words.clear();
+      work.watch();
+      assertThat(words).as("an ordinary poll").doesNotContain("fullreport");
+
+      work.refresh();
+      host.inject(SimulatedHost.Trouble.UNREACHABLE, 0);
+      work.watch();
+      host.heal();
+      words.clear();
+      work.watch();
+
+      assertThat(words).contains("fullreport");
+    }
+  }
+}
