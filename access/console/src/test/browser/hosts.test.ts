@@ -20,9 +20,9 @@ beforeAll(async () => {
       const systems = await api<System[]>('GET', '/systems');
       expect(systems.find(({ name }) => name === 'archive')?.state).toBe('ok');
     },
-    { interval: 200 },
+    { timeout: 120_000, interval: 200 },
   );
-}, 60_000);
+});
 
 afterAll(async () => {
   await api('PUT', '/configuration', { text: before, comment: 'without the archive' });
@@ -30,6 +30,11 @@ afterAll(async () => {
 
 const volumes = async (): Promise<string[]> =>
   (await api<HostVolume[]>('GET', '/systems/archive/volumes')).map(({ name }) => name);
+
+/** A dialog closes when its task has begun. A plan that is made before that has ended is out of date, and is refused. */
+async function tasksEnded(): Promise<void> {
+  await expect.poll(async () => (await api<{ state: string }[]>('GET', '/tasks')).map(({ state }) => state)).not.toContain('running');
+}
 
 test('a volume of a host is made, snapshotted, rolled back, removed and put back', async ({ browser }) => {
   const visit = await Visit.signedIn(browser, 'operator');
@@ -43,12 +48,14 @@ test('a volume of a host is made, snapshotted, rolled back, removed and put back
   await dialog.getByText('lumeo volume create papers').waitFor();
   await dialog.getByRole('button', { name: 'Create', exact: true }).click();
   await dialog.waitFor({ state: 'detached' });
+  await tasksEnded();
   await page.getByRole('link', { name: 'pool/papers' }).click();
 
   await page.getByRole('button', { name: 'Take snapshot' }).click();
   await dialog.getByLabel('Name', { exact: true }).fill('papers-monday');
   await dialog.getByRole('button', { name: 'Take snapshot' }).click();
   await dialog.waitFor({ state: 'detached' });
+  await tasksEnded();
 
   await page.getByRole('button', { name: 'Roll back' }).click();
   await dialog.getByText(/becomes what pool\/papers-monday is; what it holds now is kept in the snapshot/).waitFor();
@@ -57,6 +64,7 @@ test('a volume of a host is made, snapshotted, rolled back, removed and put back
   await dialog.getByLabel('Type “papers” to go on').fill('papers');
   await doIt.click();
   await dialog.waitFor({ state: 'detached' });
+  await tasksEnded();
 
   await page.getByRole('button', { name: 'Remove' }).click();
   await dialog.getByText('pool/papers goes into the trash and nobody can use it there').waitFor();
@@ -65,10 +73,12 @@ test('a volume of a host is made, snapshotted, rolled back, removed and put back
   await dialog.getByRole('button', { name: 'Remove' }).click();
   await page.getByRole('heading', { level: 1, name: 'archive' }).waitFor();
   await expect.poll(async () => (await api<TrashItem[]>('GET', '/systems/archive/trash')).map(({ was }) => was)).toEqual(['papers']);
+  await tasksEnded();
 
   await page.getByRole('button', { name: 'Put back: papers' }).click();
   await dialog.getByRole('button', { name: 'Put back' }).click();
   await dialog.waitFor({ state: 'detached' });
+  await tasksEnded();
   await expect.poll(volumes).toContain('papers');
   await visit.end();
 });
