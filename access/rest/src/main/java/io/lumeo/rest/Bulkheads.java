@@ -3,20 +3,27 @@ package io.lumeo.rest;
 import io.lumeo.accounts.Caller;
 import io.lumeo.thin.Progress;
 import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Runs requests that change nothing so that no account can hold up another.
+/// Runs requests so that no account can hold up another.
 ///
 /// An account has a few slots. A request keeps one while a [worker][Workers] computes its response
 /// and until the client has read it, which bounds processors and memory alike; further requests of
 /// the account wait. At its route's deadline a request is answered with a problem and its work is
-/// told to stop. Safe for use by several threads.
+/// told to stop, unless it is a [change that has begun][PendingAnswer]. Safe for use by several
+/// threads.
 final class Bulkheads {
   /// More than the six connections of a browser.
   static final int READS = 8;
@@ -24,16 +31,30 @@ final class Bulkheads {
   /// Previews, checks and dry runs have slots of their own, and leave the account's reads alone.
   static final int COMPUTATIONS = 2;
 
-  private final Map<Key, Semaphore> slots = new ConcurrentHashMap<>();
+  /// Changes mostly wait for disks and hosts. Tasks take no slot once they have started.
+  static final int CHANGES = 32;
 
-  private record Key(Caller.Via via, String account, boolean isRead) {}
+  private static final Duration STOP_GRACE = Duration.ofSeconds(60);
+  private static final Logger LOG = System.getLogger(Bulkheads.class.getName());
+
+  private final Map<Key, Semaphore> slots = new ConcurrentHashMap<>();
+  private final Set<CountDownLatch> changes = ConcurrentHashMap.newKeySet();
+
+  private enum Lane {
+    READ,
+    COMPUTATION,
+    CHANGE
+  }
+
+  private record Key(Caller.Via via, String account, Lane lane) {}
 
   /// Runs `action` for a call of `route`.
   ///
   /// @throws HttpProblem if the deadline passes while it waits for a slot, or while it runs
   Answer answer(Route route, Call call, Exchange exchange, Route.Action action) throws IOException {
     long endNanos = System.nanoTime() + route.deadline().toNanos();
-    var leave = enter(route, call.caller());
+    var lane = route.method().equals("GET") ? Lane.READ : Lane.COMPUTATION;
+    var leave = enter(route, call.caller(), lane);
     exchange.onClose(leave);
     var progress = new Cancellable(call.progress());
     var task = Workers.start(() -> action.answer(call.watchedBy(progress)), leave);
@@ -54,11 +75,47 @@ final class Bulkheads {
     }
   }
 
+  /// Has a worker make a change, and waits until `pending` has an answer.
+  Answer change(
+      Route route, Caller caller, Exchange exchange, PendingAnswer pending, Callable<Answer> change)
+      throws IOException {
+    var leave = enter(route, caller, Lane.CHANGE);
+    exchange.onClose(leave);
+    var over = new CountDownLatch(1);
+    changes.add(over);
+    Runnable ended =
+        () -> {
+          changes.remove(over);
+          over.countDown();
+          leave.run();
+        };
+    return pending.await(Workers.start(() -> pending.run(change), ended));
+  }
+
+  /// Waits a minute at most for the changes under way, whose pool and record are closed next.
+  void awaitChanges() {
+    long endNanos = System.nanoTime() + STOP_GRACE.toNanos();
+    try {
+      for (var over : changes) {
+        if (!over.await(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+          LOG.log(Level.WARNING, "a change has not ended; 'lumeo audit verify' names it");
+        }
+      }
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
   /// Takes a slot. It is free again when both the worker and the exchange have run what is
   /// returned.
-  private Runnable enter(Route route, Caller caller) throws IOException {
-    var key = new Key(caller.via(), caller.name(), route.method().equals("GET"));
-    int most = key.isRead() ? READS : COMPUTATIONS;
+  private Runnable enter(Route route, Caller caller, Lane lane) throws IOException {
+    var key = new Key(caller.via(), caller.name(), lane);
+    int most =
+        switch (lane) {
+          case READ -> READS;
+          case COMPUTATION -> COMPUTATIONS;
+          case CHANGE -> CHANGES;
+        };
     var free = slots.computeIfAbsent(key, _ -> new Semaphore(most, true));
     try {
       if (!free.tryAcquire(route.deadline().toNanos(), TimeUnit.NANOSECONDS)) {

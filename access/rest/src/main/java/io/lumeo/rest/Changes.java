@@ -6,13 +6,13 @@ import io.lumeo.block.StorageException;
 import io.lumeo.thin.Progress;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,24 +26,54 @@ final class Changes {
   private final Testimony testimony;
   private final @Nullable Tasks tasks;
   private final @Nullable Replies replies;
+  private final Bulkheads bulkheads;
   private final List<ReentrantLock> locks =
       Stream.generate(ReentrantLock::new).limit(LOCKS).toList();
 
   /// @param tasks or null when nothing can be remembered
   /// @param replies the same
-  Changes(Router router, Witness witness, @Nullable Tasks tasks, @Nullable Replies replies) {
+  Changes(
+      Router router,
+      Witness witness,
+      @Nullable Tasks tasks,
+      @Nullable Replies replies,
+      Bulkheads bulkheads) {
     this.router = router;
     this.testimony = new Testimony(witness);
     this.tasks = tasks;
     this.replies = replies;
+    this.bulkheads = bulkheads;
   }
 
-  /// Once.
+  /// Asked just before a change is made; it is not made if this throws.
+  @FunctionalInterface
+  private interface Start {
+    Start ALWAYS = () -> {};
+
+    void allow() throws IOException;
+  }
+
+  /// On a worker, and within the route's deadline. Logging in has limits of its own, and nothing
+  /// may keep somebody from logging out.
   Answer make(Route route, Call call, Request request) throws IOException {
     testimony.admit(route, request, call.caller());
+    if (route.role() == null || Verb.of(route).equals(Deed.LOG_OUT)) {
+      return once(route, call, request, Start.ALWAYS);
+    }
+    request.body().raw(); // no worker, lock or intent waits for a client that sends slowly
+    var pending = new PendingAnswer(route, call.progress());
+    return bulkheads.change(
+        route,
+        call.caller(),
+        request.exchange(),
+        pending,
+        () -> once(route, call.watchedBy(pending), request, pending::begin));
+  }
+
+  private Answer once(Route route, Call call, Request request, Start start) throws IOException {
     var key = call.headers().find("Idempotency-Key");
     if (key.isEmpty() || route.role() == null) {
-      return soonOrNow(route, call, request);
+      return soonOrNow(route, call, request, start);
     }
     if (replies == null) {
       throw new StorageException.Unsupported(
@@ -56,7 +86,7 @@ final class Changes {
         // Whoever may do something else by now, or has only the name, is answered anew.
         "%s %s %s %s".formatted(caller.via(), caller.name(), caller.role(), caller.scopes()),
         fingerprint(request),
-        () -> soonOrNow(route, call, request));
+        () -> soonOrNow(route, call, request, start));
   }
 
   private static String fingerprint(Request request) throws IOException {
@@ -70,12 +100,14 @@ final class Changes {
   }
 
   /// As a task, if the caller would rather not wait.
-  private Answer soonOrNow(Route route, Call call, Request request) throws IOException {
+  private Answer soonOrNow(Route route, Call call, Request request, Start start)
+      throws IOException {
     var isAsked = request.header("Prefer").contains("respond-async") && route.role() != null;
     if (tasks == null || !isAsked) {
-      return inTurn(route, call, request);
+      return inTurn(route, call, request, start);
     }
     request.body().raw(); // while the client still sends it
+    start.allow();
     var object = Testimony.object(route, request);
     var task =
         tasks.start(
@@ -84,7 +116,7 @@ final class Changes {
             Verb.of(route),
             object,
             progress -> {
-              var answer = inTurn(route, call.watchedBy(progress), request);
+              var answer = inTurn(route, call.watchedBy(progress), request, Start.ALWAYS);
               // Everybody sees tasks.
               return route.role() == Role.ADMINISTRATOR ? null : answer.keptTree();
             });
@@ -93,23 +125,34 @@ final class Changes {
 
   /// Changes of fields take turns for each object, or two could both find the version that they
   /// want. Others may take long, and wait for nobody unless they ask for a version.
-  private Answer inTurn(Route route, Call call, Request request) throws IOException {
+  private Answer inTurn(Route route, Call call, Request request, Start start) throws IOException {
     var match = call.headers().find("If-Match");
     if (match.isEmpty() && !route.isUpdate()) {
-      return witnessed(route, call, request, match);
+      return witnessed(route, call, request, match, start);
     }
     request.body().raw(); // or whoever sends slowly would keep the others waiting
     var object = Router.decode(route.pathOfObject(request.rawPath())); // however it is written
     var lock = locks.get(Math.floorMod(object.hashCode(), LOCKS));
-    lock.lock();
+    awaitTurn(lock, route);
     try {
-      return witnessed(route, call, request, match);
+      return witnessed(route, call, request, match, start);
     } finally {
       lock.unlock();
     }
   }
 
-  private Answer witnessed(Route route, Call call, Request request, Optional<String> match)
+  private static void awaitTurn(ReentrantLock lock, Route route) throws IOException {
+    try {
+      if (!lock.tryLock(route.deadline().toNanos(), TimeUnit.NANOSECONDS)) {
+        throw PendingAnswer.notBegun(route);
+      }
+    } catch (InterruptedException _) {
+      throw Workers.stopping();
+    }
+  }
+
+  private Answer witnessed(
+      Route route, Call call, Request request, Optional<String> match, Start start)
       throws IOException {
     var deed = testimony.begin(route, request, call.caller());
     try {
@@ -118,6 +161,7 @@ final class Changes {
         requireVersion(match.get(), before, request);
       }
       requireSomethingToDelete(route, before);
+      start.allow();
       deed.intend(before.tree());
       var answer = route.action().answer(call);
       deed.done(answer, before.tree(), after(route, request, call.caller(), deed.wantedNames()));
@@ -180,7 +224,7 @@ final class Changes {
       if (!(found instanceof Router.Found.Resource(var get, var named))) {
         return Look.NOTHING;
       }
-      var body = new ReceivedBody("", InputStream::nullInputStream);
+      var body = ReceivedBody.none();
       var call = new Call(caller, named, Map.of(), _ -> Optional.empty(), body, Progress.NONE);
       var tree = get.action().answer(call).keptTree();
       return new Look(tree, EntityTag.of(get, tree), null);

@@ -32,7 +32,7 @@ final class Desk {
   private final SlowRequests slow;
   private final Proxies proxies;
   private final ConnectionLimits connections;
-  private final WriteDeadline deadline;
+  private final TransferDeadline deadline;
   private final AtomicLong count = new AtomicLong();
 
   Desk(
@@ -41,7 +41,7 @@ final class Desk {
       SlowRequests slow,
       Proxies proxies,
       ConnectionLimits connections,
-      WriteDeadline deadline) {
+      TransferDeadline deadline) {
     this.token = token;
     this.reception = reception;
     this.slow = slow;
@@ -120,7 +120,8 @@ final class Desk {
         name -> headers.first(HeaderNames.create(name)),
         new ReceivedBody(
             headers.first(HeaderNames.CONTENT_TYPE).orElse(""),
-            () -> received.content().inputStream()),
+            () -> received.content().inputStream(),
+            exchange::inTime),
         exchange);
   }
 

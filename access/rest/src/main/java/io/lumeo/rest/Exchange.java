@@ -13,10 +13,10 @@ final class Exchange implements AutoCloseable {
 
   private final ConnectionLimits connections;
   private final ConnectionLimits.Ends ends;
-  private final WriteDeadline deadline;
+  private final TransferDeadline deadline;
   private final List<Runnable> releases = new ArrayList<>();
 
-  Exchange(ConnectionLimits connections, ConnectionLimits.Ends ends, WriteDeadline deadline) {
+  Exchange(ConnectionLimits connections, ConnectionLimits.Ends ends, TransferDeadline deadline) {
     this.connections = connections;
     this.ends = ends;
     this.deadline = deadline;
@@ -61,8 +61,9 @@ final class Exchange implements AutoCloseable {
     };
   }
 
-  private void inTime(WriteDeadline.Writing writing) throws IOException {
-    deadline.hold(writing, () -> connections.close(ends));
+  /// Closes the connection if `transfer` takes too long.
+  void inTime(TransferDeadline.Transfer transfer) throws IOException {
+    deadline.hold(transfer, () -> connections.close(ends));
   }
 
   @Override

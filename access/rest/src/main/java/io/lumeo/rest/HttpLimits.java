@@ -7,7 +7,8 @@ import java.time.Duration;
 /// @param anonymous connections on which nobody has authenticated, from all addresses together
 /// @param perAddress the same from one address
 /// @param perAccount connections of one user or token
-/// @param writeTimeout for which a client may read nothing of a response
-record HttpLimits(int anonymous, int perAddress, int perAccount, Duration writeTimeout) {
+/// @param transferTimeout for which a client may read nothing of a response, and in which it must
+///   send a body
+record HttpLimits(int anonymous, int perAddress, int perAccount, Duration transferTimeout) {
   static final HttpLimits DEFAULT = new HttpLimits(1000, 250, 500, Duration.ofMinutes(1));
 }

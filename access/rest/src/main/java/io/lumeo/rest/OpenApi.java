@@ -24,7 +24,7 @@ final class OpenApi {
       tells how far it is, a line of JSON each, when it is asked for application/x-ndjson; or is done \
       as a task when the request says 'Prefer: respond-async'. A change that carries an \
       Idempotency-Key is made once however often it is sent, and one with If-Match only to the \
-      version that it names.\
+      version that it names. A change that outlasts its deadline is answered with 504 and goes on.\
       """;
 
   /// In the order of their names.

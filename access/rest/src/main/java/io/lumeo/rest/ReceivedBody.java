@@ -1,6 +1,7 @@
 package io.lumeo.rest;
 
 import io.helidon.http.RequestException;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -18,11 +19,24 @@ final class ReceivedBody implements Call.Body {
 
   private final String type;
   private final Supplier<InputStream> content;
+  private final Timer timer;
   private int longestBytes = LONGEST_BYTES;
   private byte @Nullable [] bytes;
 
+  /// Bounds the time that reading takes.
+  @FunctionalInterface
+  interface Timer {
+    void inTime(TransferDeadline.Transfer reading) throws IOException;
+  }
+
+  /// Of a request that the server makes of itself.
+  static ReceivedBody none() {
+    return new ReceivedBody("", InputStream::nullInputStream, TransferDeadline.Transfer::run);
+  }
+
   /// @param type as `Content-Type` says it
-  ReceivedBody(String type, Supplier<InputStream> content) {
+  ReceivedBody(String type, Supplier<InputStream> content, Timer timer) {
+    this.timer = timer;
     this.type = type;
     this.content = content;
   }
@@ -45,11 +59,12 @@ final class ReceivedBody implements Call.Body {
   /// Whatever it is; empty when there is none.
   byte[] raw() throws IOException {
     if (bytes == null) {
-      var read = read();
-      if (read.length > longestBytes) {
+      var read = new ByteArrayOutputStream();
+      timer.inTime(() -> read.writeBytes(read()));
+      if (read.size() > longestBytes) {
         throw tooLarge();
       }
-      bytes = read;
+      bytes = read.toByteArray();
     }
     return bytes;
   }

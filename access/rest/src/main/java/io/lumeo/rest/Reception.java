@@ -20,13 +20,19 @@ final class Reception {
   private final Router router;
   private final Changes changes;
   private final ConsoleFiles console;
-  private final Bulkheads bulkheads = new Bulkheads();
+  private final Bulkheads bulkheads;
 
-  Reception(Doorkeeper doorkeeper, Router router, Changes changes, ConsoleFiles console) {
+  Reception(
+      Doorkeeper doorkeeper,
+      Router router,
+      Changes changes,
+      ConsoleFiles console,
+      Bulkheads bulkheads) {
     this.doorkeeper = doorkeeper;
     this.router = router;
     this.changes = changes;
     this.console = console;
+    this.bulkheads = bulkheads;
   }
 
   /// Whatever happens, there is an answer.

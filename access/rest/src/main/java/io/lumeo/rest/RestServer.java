@@ -47,7 +47,8 @@ public final class RestServer implements AutoCloseable {
   private final Events events;
   private final @Nullable Tasks tasks;
   private final ConnectionLimits connections;
-  private final WriteDeadline deadline;
+  private final TransferDeadline deadline;
+  private final Bulkheads bulkheads = new Bulkheads();
   private final WebServer server;
   private final @Nullable Open open;
   private final Optional<CertificateWatch> certificates;
@@ -59,11 +60,11 @@ public final class RestServer implements AutoCloseable {
     this.tasks = wishes.tasks;
     this.routes = wishes.routes();
     this.connections = new ConnectionLimits(wishes.limits, wishes.proxies);
-    this.deadline = new WriteDeadline(wishes.limits.writeTimeout());
+    this.deadline = new TransferDeadline(wishes.limits.transferTimeout());
     var desk =
         new Desk(
             wishes.token,
-            wishes.reception(routes),
+            wishes.reception(routes, bulkheads),
             wishes.slow,
             new Proxies(wishes.proxies),
             connections,
@@ -274,13 +275,14 @@ public final class RestServer implements AutoCloseable {
       return rest;
     }
 
-    private Reception reception(List<Route> routes) {
+    private Reception reception(List<Route> routes, Bulkheads bulkheads) {
       var router = new Router(routes);
       return new Reception(
           new Doorkeeper(names, token, accounts),
           router,
-          new Changes(router, witness, tasks, replies),
-          new ConsoleFiles(RestServer.class.getClassLoader()));
+          new Changes(router, witness, tasks, replies, bulkheads),
+          new ConsoleFiles(RestServer.class.getClassLoader()),
+          bulkheads);
     }
 
     private List<Route> routes() {
@@ -343,6 +345,7 @@ public final class RestServer implements AutoCloseable {
     certificates.ifPresent(CertificateWatch::close);
     server.stop();
     connections.closeAll();
+    bulkheads.awaitChanges();
     deadline.close();
   }
 

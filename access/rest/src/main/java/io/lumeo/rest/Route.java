@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// @param takes the body of the request
 /// @param status of the answer, when it goes well
 /// @param gives the body of the answer
-/// @param deadline after which a request that changes nothing is given up; of a change, its dry run
+/// @param deadline after which the caller is answered; only a change that has begun goes on
 public record Route(
     String method,
     String template,

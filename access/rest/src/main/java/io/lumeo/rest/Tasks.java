@@ -230,8 +230,10 @@ public final class Tasks implements AutoCloseable {
       this.view = view;
     }
 
+    /// Not on a virtual thread: it computes and waits in native code, where connections would wait
+    /// for it.
     void begin(Work work) {
-      thread = Thread.ofVirtual().name("task " + view.id()).start(() -> run(work));
+      thread = Thread.ofPlatform().daemon().name("task " + view.id()).start(() -> run(work));
     }
 
     void interrupt() {

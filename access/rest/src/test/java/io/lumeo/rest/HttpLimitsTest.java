@@ -1,8 +1,10 @@
 package io.lumeo.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.accounts.Role;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -14,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
@@ -147,6 +150,75 @@ class HttpLimitsTest {
           assertThat(response.body()).contains("deadline-exceeded", "GET /api/endless");
           assertThat(stopped.getCount()).isZero();
         });
+  }
+
+  @Test
+  void atItsDeadlineAChangeIsAnsweredAndThenFinishedAndRecorded() throws Exception {
+    var end = new Semaphore(0);
+    Route.Action slow =
+        call -> {
+          end.acquireUninterruptibly();
+          assertThat(call.isAt(0, 1)).as("goes on").isTrue();
+          assertThat(Thread.currentThread().isInterrupted()).isFalse();
+          assertThat(Thread.currentThread().isVirtual()).as("cannot be preempted").isFalse();
+          return Answer.nothing();
+        };
+    var route = Route.of("PUT", "/api/v1/things/{thing}", "", slow);
+    serve(PATIENT, route.within(Duration.ofMillis(100)));
+    Callable<Integer> first =
+        () -> api.own("PUT", "/api/v1/things/a", "", "Idempotency-Key", "k").statusCode();
+
+    // On a busy machine the deadline may pass before the change has begun.
+    await().until(first, status -> status == 504);
+    assertThat(first.call()).as("under way").isIn(409, 503);
+    var second = api.own("PUT", "/api/v1/things/a", "");
+    assertThat(second.statusCode()).isEqualTo(503);
+    assertThat(second.body()).contains("deadline-exceeded", "nothing was done");
+
+    end.release(2);
+    await().until(first, status -> status == 204);
+    api.server.close();
+    assertThat(api.deeds).filteredOn(deed -> deed.outcome() == Deed.Outcome.DONE).hasSize(1);
+    assertThat(end.availablePermits()).as("left by the second").isOne();
+  }
+
+  @Test
+  void changesOfOneAccountHoldUpNoOther() throws Exception {
+    var begun = new Semaphore(0);
+    var end = new Semaphore(0);
+    Route.Action slow =
+        _ -> {
+          begun.release();
+          end.acquireUninterruptibly();
+          return Answer.nothing();
+        };
+    var quick = Route.of("POST", "/api/v1/quicks", "", _ -> Answer.nothing()).needs(Role.VIEWER);
+    serve(
+        PATIENT,
+        Route.of("POST", "/api/v1/slows", "", slow).needs(Role.VIEWER),
+        quick.within(Duration.ofMillis(10)));
+    var viewer = viewer();
+    for (int i = 0; i < Bulkheads.CHANGES; i++) {
+      ask("POST /api/v1/slows", viewer);
+    }
+    begun.acquire(Bulkheads.CHANGES);
+
+    assertThat(status(ask("POST /api/v1/quicks", viewer))).isEqualTo(429);
+    var volume = "{\"name\":\"v\",\"sizeBytes\":1048576}";
+    assertThat(api.own("POST", "/api/v1/volumes", volume).statusCode()).isEqualTo(201);
+    end.release(Bulkheads.CHANGES);
+  }
+
+  @Test
+  void aBodyThatComesDropByDropIsNotWaitedFor() throws Exception {
+    serve(new HttpLimits(99, 99, 99, Duration.ofMillis(100)));
+    var socket =
+        ask("POST /api/v1/volumes", api.token.authorization() + "\r\nContent-Length: 99999");
+
+    await()
+        .untilAsserted(
+            () -> assertThatIOException().isThrownBy(() -> socket.getOutputStream().write(' ')));
+    assertThat(api.deeds).isEmpty();
   }
 
   @Test

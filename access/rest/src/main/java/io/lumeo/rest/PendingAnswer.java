@@ -1,0 +1,113 @@
+package io.lumeo.rest;
+
+import io.lumeo.thin.Progress;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/// Stands between a caller who waits for a change and the worker that makes it.
+///
+/// At the route's deadline the caller is answered. A change that has not begun by then never
+/// begins; one that has is finished and recorded. It is never interrupted, which would close the
+/// files it writes. Safe for use by several threads.
+final class PendingAnswer implements Progress {
+  private static final Logger LOG = System.getLogger(PendingAnswer.class.getName());
+
+  private final Route route;
+  private final Progress watcher;
+  private volatile long endNanos;
+  private volatile boolean isStopping;
+  private boolean hasBegun;
+  private boolean isAnswered;
+
+  /// @param watcher of the caller; each report to it starts the deadline anew
+  PendingAnswer(Route route, Progress watcher) {
+    this.route = route;
+    this.watcher = watcher;
+    this.endNanos = System.nanoTime() + route.deadline().toNanos();
+  }
+
+  /// What a change is answered that was given up before it began.
+  static HttpProblem notBegun(Route route) {
+    return new HttpProblem(
+        Problem.Kind.DEADLINE_EXCEEDED,
+        "%s %s could not begin within %d s, and nothing was done; try again later"
+            .formatted(route.method(), route.template(), route.deadline().toSeconds()));
+  }
+
+  /// Runs the change, on the worker. A fault that no caller is left to hear of is logged.
+  Answer run(Callable<Answer> change) throws Exception {
+    try {
+      return change.call();
+    } catch (RuntimeException e) {
+      if (isAnswered()) {
+        LOG.log(Level.ERROR, "a change failed after its caller was answered", e);
+      }
+      throw e;
+    }
+  }
+
+  private synchronized boolean isAnswered() {
+    return isAnswered;
+  }
+
+  /// The change is about to be made.
+  ///
+  /// @throws HttpProblem if the caller was told that it is not
+  synchronized void begin() throws HttpProblem {
+    if (isAnswered) {
+      throw notBegun(route);
+    }
+    hasBegun = true;
+  }
+
+  @Override
+  public synchronized boolean update(long done, long total) {
+    if (isAnswered || watcher.equals(Progress.NONE)) {
+      return !isStopping;
+    }
+    endNanos = System.nanoTime() + route.deadline().toNanos();
+    return watcher.update(done, total);
+  }
+
+  /// Waits for the worker.
+  ///
+  /// @throws HttpProblem at the deadline
+  /// @throws InterruptedIOException if the server stops; the change ends at its next safe point
+  Answer await(Future<Answer> work) throws IOException {
+    while (true) {
+      try {
+        return work.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+      } catch (ExecutionException e) {
+        throw Workers.unwrap(e);
+      } catch (InterruptedException _) {
+        isStopping = true;
+        leave();
+        throw Workers.stopping();
+      } catch (TimeoutException _) {
+        if (endNanos - System.nanoTime() <= 0) {
+          throw leave() ? stillRunning() : notBegun(route);
+        }
+      }
+    }
+  }
+
+  /// Returns whether the change has begun.
+  private synchronized boolean leave() {
+    isAnswered = true;
+    return hasBegun;
+  }
+
+  private HttpProblem stillRunning() {
+    return new HttpProblem(
+        Problem.Kind.STILL_RUNNING,
+        "%s %s is not done after %d s and goes on; see its outcome in the audit record, or repeat it with the same Idempotency-Key"
+            .formatted(route.method(), route.template(), route.deadline().toSeconds()));
+  }
+}
