@@ -16,11 +16,17 @@ export interface Resource<T> {
   reload: () => Promise<void>;
 }
 
+type Row = Record<string, unknown>;
+
 interface Entry {
   path: string;
   state: { data: unknown; problem: Error | undefined; version: string | null };
   listeners: Set<() => void>;
   asking: Promise<void> | undefined;
+  /** The request that follows the one under way, whose answer may be older than a refresh. */
+  askingAgain: Promise<void> | undefined;
+  /** What events have told since the request under way was sent. Its answer may not know that yet. */
+  edits: ((list: Row[]) => Row[])[];
   isStale: boolean;
 }
 
@@ -69,10 +75,13 @@ export function forget(): void {
 
 /** Puts an object into every list and page that shows it, or takes it out. */
 export function merge(lists: string[], key: 'name' | 'id', object: Record<string, unknown>): void {
-  for (const each of entries.values()) {
-    const base = each.path.split('?')[0] ?? each.path;
-    if (lists.includes(base) && Array.isArray(each.state.data) && each.path === base) {
-      tell(each, mergeInto(each.state.data as Record<string, unknown>[], key, object));
+  const edit = (list: Row[]): Row[] => mergeInto(list, key, object);
+  for (const each of lists.flatMap((path) => entries.get(path) ?? [])) {
+    if (each.asking) {
+      each.edits.push(edit);
+    }
+    if (Array.isArray(each.state.data)) {
+      tell(each, edit(each.state.data as Row[]));
     }
   }
 }
@@ -93,15 +102,32 @@ export function mergeInto(
 function entry(path: string): Entry {
   let found = entries.get(path);
   if (!found) {
-    found = { path, state: NOTHING, listeners: new Set(), asking: undefined, isStale: true };
+    found = {
+      path,
+      state: NOTHING,
+      listeners: new Set(),
+      asking: undefined,
+      askingAgain: undefined,
+      edits: [],
+      isStale: true,
+    };
     entries.set(path, found);
   }
   return found;
 }
 
+/** Ends with the answer to a request that is sent after this call. Only one is under way at a time. */
 function load(found: Entry): Promise<void> {
-  found.asking ??= ask(found).finally(() => {
+  if (found.asking) {
+    found.askingAgain ??= found.asking.then(() => {
+      found.askingAgain = undefined;
+      return found.asking ?? load(found);
+    });
+    return found.askingAgain;
+  }
+  found.asking = ask(found).finally(() => {
     found.asking = undefined;
+    found.edits = [];
   });
   return found.asking;
 }
@@ -110,7 +136,7 @@ async function ask(found: Entry): Promise<void> {
   found.isStale = false;
   try {
     const { body, etag } = await request('GET', found.path);
-    tell(found, body, etag);
+    tell(found, found.edits.reduce((list, edit) => edit(list as Row[]), body), etag);
   } catch (problem) {
     found.isStale = true;
     found.state = { ...found.state, problem: problem as Error };
