@@ -26,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -61,11 +62,15 @@ class FullStateDiskTest {
   void itStartsOnItsReserveWhichIsForDeletingAndExtending() throws Exception {
     try (var disk = SmallDisk.mount(folder.resolve("state"), 16)) {
       Object token;
+      Object other;
       try (var server = start();
           var api = client(server)) {
         assertThat(server.warnings()).isEmpty();
         token =
             api.ask("POST", "/tokens", "{\"name\": \"t\", \"role\": \"operator\"}").get("secret");
+        other =
+            api.ask("POST", "/tokens", "{\"name\": \"u\", \"role\": \"operator\"}").get("secret");
+        api.send("POST", "/snapshots", "[{\"name\": \"d\", \"origin\": \"vol0\"}]");
         api.send(
             "POST",
             "/snapshots",
@@ -121,16 +126,25 @@ class FullStateDiskTest {
 
         for (var i = 0; i < 40; i++) {
           disk.fill();
-          api.send("PATCH", "/volumes/vol0", "{\"sizeBytes\": -1}");
+          ask(server, "PATCH", "/volumes/vol0", token);
         }
         assertThat(Files.size(reserve)).as("left by one who keeps failing").isGreaterThan(3 << 20);
 
         disk.fill();
+        assertThat(ask(server, "DELETE", "/snapshots/b", token)).isEqualTo(507);
         for (var i = 0; i < 3; i++) {
-          assertThat(ask(server, "POST", "/snapshots", token)).isEqualTo(507);
+          assertThat(ask(server, "POST", "/snapshots", other)).isEqualTo(507);
         }
-        assertThat(ask(server, "DELETE", "/snapshots/b", token))
+        assertThat(ask(server, "DELETE", "/snapshots/b", other))
             .as("by somebody else")
+            .isEqualTo(204);
+
+        disk.fill();
+        for (var i = 0; i < 4; i++) {
+          assertThat(api.send("DELETE", "/volumes/none", "").statusCode()).isEqualTo(404);
+        }
+        assertThat(api.send("DELETE", "/snapshots/d", "").statusCode())
+            .as("by the owner, whatever has failed")
             .isEqualTo(204);
 
         disk.free();
@@ -253,8 +267,6 @@ class FullStateDiskTest {
       for (var i = 0; i < 1000; i++) {
         witness.saw(refusal);
       }
-      assertThatThrownBy(() -> witness.admit(viewer, "session.password"))
-          .hasMessageContaining("try again in a minute");
       now.set(Instant.EPOCH.plusSeconds(60));
       witness.saw(refusal);
 
@@ -264,6 +276,19 @@ class FullStateDiskTest {
           .last()
           .asString()
           .contains("900 refusals before it were not recorded");
+
+      var operator = new Caller("ci", Role.OPERATOR, Caller.Via.TOKEN, "127.0.0.1");
+      var owner = new Caller("owner", Role.ADMINISTRATOR, Caller.Via.OWNER, "127.0.0.1");
+      for (var caller : List.of(operator, owner)) {
+        witness.begin(caller, "volume.delete", List.of()).saw(Collections.nCopies(100, refusal));
+      }
+      assertThatThrownBy(() -> witness.admit(operator, "volume.delete"))
+          .hasMessage("too many changes of ci have failed; try again in a minute");
+      assertThatThrownBy(() -> witness.begin(operator, "volume.delete", List.of()))
+          .hasMessageContaining("try again in a minute");
+      witness.admit(owner, "volume.delete");
+      now.set(Instant.EPOCH.plusSeconds(120));
+      witness.admit(operator, "volume.delete");
     }
   }
 

@@ -1,7 +1,6 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.accounts.Caller;
-import io.lumeo.accounts.Role;
 import io.lumeo.agent.PendingChange;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
@@ -22,7 +21,8 @@ import java.util.concurrent.ConcurrentHashMap;
 /// before.
 ///
 /// Refused requests cannot crowd out changes. On a full disk, and beyond a rate, they are only
-/// counted; and a caller whose requests keep failing does not get the second half of the reserve.
+/// counted; a caller whose changes fail too often must wait, and does not get the second half of
+/// the reserve. The owner is never limited.
 ///
 /// Safe for use by several threads.
 public final class AuditWitness implements Witness {
@@ -55,17 +55,12 @@ public final class AuditWitness implements Witness {
       }
       return;
     }
-    var count = refusalsOf(caller);
-    if (count.keepsFailing() && reserve.isHalfSpent()) {
+    if (isLimited(caller) && refusalsOf(caller).keepsFailing() && reserve.isHalfSpent()) {
       throw new StorageException.OutOfSpace(
-          "%s, and the rest of the reserve is not for %s, whose last requests failed; free some space there, or ask as somebody else"
+          "%s, and the rest of the reserve is not for %s, whose last requests failed; free some space there, or ask as the owner, with 'lumeo' on that machine"
               .formatted(reserve.shortage().orElse("the disk was full"), caller.name()));
     }
-    // A viewer's only change is that of its password, and each wrong guess would leave an intent.
-    if (!caller.role().includes(Role.OPERATOR) && count.isOverRate(clock.instant())) {
-      throw new StorageException.Busy(
-          "too many requests of %s were refused; try again in a minute".formatted(caller.name()));
-    }
+    requireUnderRate(caller);
     try {
       audit.admit(verb);
     } catch (IOException e) {
@@ -73,15 +68,29 @@ public final class AuditWitness implements Witness {
     }
   }
 
+  /// The owner could write to the disk anyway, and must always be able to delete and extend.
+  private static boolean isLimited(Caller caller) {
+    return caller.via() != Caller.Via.OWNER;
+  }
+
+  /// An intent cannot be left out of the record, so the change that needs it is refused.
+  private void requireUnderRate(Caller caller) throws StorageException {
+    if (isLimited(caller) && refusalsOf(caller).isOverRateAfterIntent(clock.instant())) {
+      throw new StorageException.Busy(
+          "too many changes of %s have failed; try again in a minute".formatted(caller.name()));
+    }
+  }
+
   @Override
   public Witness.Ending begin(Caller caller, String verb, List<String> targets) throws IOException {
+    requireUnderRate(caller); // again: many may have been admitted before the first one failed
     var intent =
         AuditEntry.of(Estate.actor(caller), caller.from(), verb, AuditResult.DONE, "")
             .about(bounded(targets), "");
     try {
       var pending = PendingChange.begin(audit, intent);
       return deeds -> {
-        deeds.forEach(deed -> refusalsOf(caller).count(deed, clock.instant()));
+        deeds.forEach(deed -> refusalsOf(caller).countAfterIntent(deed, clock.instant()));
         pending.end(deeds.stream().map(deed -> entry(deed, "")).toList());
       };
     } catch (IOException e) {
@@ -103,8 +112,7 @@ public final class AuditWitness implements Witness {
       return;
     }
     var count = refusalsOf(deed.caller());
-    // The owner could write to the disk anyway.
-    var isOverRate = deed.caller().via() != Caller.Via.OWNER && count.isOverRate(clock.instant());
+    var isOverRate = isLimited(deed.caller()) && count.isOverRate(clock.instant());
     count.count(deed, clock.instant());
     if (isOverRate || audit.reserve().shortage().isPresent()) {
       count.omit();

@@ -12,6 +12,7 @@ final class RefusalCount {
 
   private Instant minute = Instant.EPOCH;
   private long inMinute;
+  private long intentsInMinute;
   private long inARow;
   private long omitted;
 
@@ -24,17 +25,36 @@ final class RefusalCount {
       if (AuditLog.mayUseReserve(deed.verb())) {
         inARow++;
       }
-      inMinute = inMinuteOf(now) + 1;
-      minute = now.truncatedTo(ChronoUnit.MINUTES);
+      advanceTo(now);
+      inMinute++;
+    }
+  }
+
+  /// Counts one that had an intent, and so took two records.
+  synchronized void countAfterIntent(Deed deed, Instant now) {
+    count(deed, now);
+    if (deed.outcome() != Deed.Outcome.DONE) {
+      intentsInMinute++;
     }
   }
 
   synchronized boolean isOverRate(Instant now) {
-    return inMinuteOf(now) >= MOST_PER_MINUTE;
+    advanceTo(now);
+    return inMinute >= MOST_PER_MINUTE;
   }
 
-  private long inMinuteOf(Instant now) {
-    return minute.equals(now.truncatedTo(ChronoUnit.MINUTES)) ? inMinute : 0;
+  synchronized boolean isOverRateAfterIntent(Instant now) {
+    advanceTo(now);
+    return intentsInMinute >= MOST_PER_MINUTE;
+  }
+
+  private void advanceTo(Instant now) {
+    var current = now.truncatedTo(ChronoUnit.MINUTES);
+    if (!current.equals(minute)) {
+      minute = current;
+      inMinute = 0;
+      intentsInMinute = 0;
+    }
   }
 
   synchronized boolean keepsFailing() {
