@@ -84,6 +84,7 @@ export const en = {
     'policy.run': 'Run a policy',
     'pool.change': 'Change a pool',
     'pool.message': 'Send a pool a message',
+    'pool.check': 'Check a pool and clear its mark',
     'pool.repair': 'Repair a pool',
     'pool.restore': 'Restore a pool from a dump',
     'report.create': 'Make a report',

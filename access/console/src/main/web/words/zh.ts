@@ -83,6 +83,7 @@ export const zh: Words = {
     'policy.run': '运行策略',
     'pool.change': '修改存储池',
     'pool.message': '向存储池发送消息',
+    'pool.check': '检查存储池并清除其标记',
     'pool.repair': '修复存储池',
     'pool.restore': '从转储恢复存储池',
     'report.create': '创建报告',

@@ -6,16 +6,10 @@ import io.lumeo.cli.operations.PoolConfiguration;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationFolder;
 import io.lumeo.configuration.ConfigurationReader;
-import io.lumeo.configuration.HostSettings.LumeoPool;
 import io.lumeo.configuration.ReadResult;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /// What looks after the pool of a folder is told by a file in that folder. The first `lumeo up`
 /// writes it; from then on it is its owner's.
@@ -54,12 +48,10 @@ final class OwnConfiguration {
       write(trusted, text());
     }
     var configuration = valid();
-    var pools = pools(configuration);
-    if (pools.size() == 1 && !pools.contains(folder)) {
-      write(trusted, moved(Files.readString(file()), pools.getFirst()));
+    if (PoolConfiguration.follow(trusted, folder, configuration)) {
       configuration = valid();
     }
-    if (!pools(configuration).contains(folder)) {
+    if (!PoolConfiguration.pools(configuration).contains(folder)) {
       throw new StorageException.InvalidArgument(
           "%s does not name this folder among its hosts, as if it had come from elsewhere; mend it, or move it away and a new one is written"
               .formatted(file()));
@@ -75,21 +67,6 @@ final class OwnConfiguration {
               "%s; 'lumeo config check --config %s' shows all of %d"
                   .formatted(mistakes.getFirst(), file(), mistakes.size()));
     };
-  }
-
-  private static List<Path> pools(Configuration configuration) {
-    return configuration.hosts().stream()
-        .flatMap(
-            host -> host.location() instanceof LumeoPool(var pool) ? Stream.of(pool) : Stream.of())
-        .toList();
-  }
-
-  /// The same text about where the folder is now: its state, with the accounts and the record, has
-  /// come along. What only begins like the old name is another.
-  private String moved(String text, Path before) {
-    return Pattern.compile(Pattern.quote(escaped(before)) + "(?=[/'\"\\s]|$)")
-        .matcher(text)
-        .replaceAll(Matcher.quoteReplacement(escaped(folder)));
   }
 
   /// It is there whole or not at all, whatever ends this process.
@@ -134,10 +111,6 @@ final class OwnConfiguration {
 
   /// A folder may be called anything.
   private static String quoted(Path path) {
-    return "'" + escaped(path) + "'";
-  }
-
-  private static String escaped(Path path) {
-    return path.toString().replace("'", "''");
+    return "'" + PoolConfiguration.escaped(path) + "'";
   }
 }

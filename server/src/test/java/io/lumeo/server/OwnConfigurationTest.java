@@ -33,6 +33,55 @@ class OwnConfigurationTest {
   }
 
   @Test
+  void commandsAreRecordedInTheirPoolWhereverItIsAndHoweverItIsNamed(@TempDir Path parent)
+      throws Exception {
+    var first = parent.resolve("first");
+    lumeo("pool create --dir DIR/first --data-size 8M --meta-size 1M", parent);
+    new OwnConfiguration(first).read();
+    lumeo("volume create a 1M --dir DIR/first", parent);
+    Files.writeString(parent.resolve("dump.xml"), lumeo("pool dump --dir DIR/first", parent));
+    var original = Files.readString(first.resolve("state/audit.jsonl"));
+    var copy = copy(first, parent.resolve("copy"));
+    Files.createSymbolicLink(parent.resolve("link"), parent);
+
+    lumeo("pool restore DIR/dump.xml --yes --dir DIR/copy", parent);
+    lumeo("volume create b 1M --dir DIR/link/copy", parent);
+    lumeo("volume create c 1M --meta DIR/copy/pool.meta --data DIR/copy/pool.data", parent);
+    lumeo("pool check --clear-needs-check DIR/copy/pool.meta", parent);
+
+    assertThat(lumeo("audit list --config DIR/copy/lumeo.yaml", parent))
+        .containsSubsequence(" pool.check", "volumes/c", "volumes/b", " pool.restore", "volumes/a");
+    assertThat(copy.resolve(OwnConfiguration.NAME)).content().doesNotContain("link/copy");
+    assertThat(first.resolve("state/audit.jsonl")).hasContent(original);
+  }
+
+  @Test
+  void aCopyDoesNotShareTheAnchorOfItsOriginal(@TempDir Path parent) throws Exception {
+    var first = Files.createDirectory(parent.resolve("first"));
+    var own = new OwnConfiguration(first);
+    own.read();
+    var anchored = "audit:\n  anchor: " + parent.resolve("anchor");
+    Files.writeString(own.file(), Files.readString(own.file()).replace("audit:", anchored));
+
+    assertThatThrownBy(new OwnConfiguration(copy(first, parent.resolve("copy")))::read)
+        .hasMessageContaining("would share its state, record or anchor");
+    assertThat(new OwnConfiguration(Files.move(first, parent.resolve("moved"))).read().state())
+        .isEqualTo(parent.resolve("moved/state"));
+  }
+
+  private static Path copy(Path from, Path to) throws Exception {
+    assertThat(new ProcessBuilder("cp", "-a", from.toString(), to.toString()).start().waitFor())
+        .isZero();
+    return to;
+  }
+
+  private static String lumeo(String command, Path folder) {
+    var outcome = LumeoInProcess.run(command, folder);
+    assertThat(outcome.exitCode()).as("%s: %s", command, outcome.output()).isZero();
+    return outcome.output();
+  }
+
+  @Test
   void oneOfSeveralPoolsIsNotGuessed(@TempDir Path folder) throws Exception {
     var own = new OwnConfiguration(folder);
     var text =

@@ -261,7 +261,12 @@ final class PoolCommands {
             clearNeedsCheck
                 ? MetadataTools.clearNeedsCheck(ask.filesOrMetadata(), progress)
                 : MetadataTools.check(ask.filesOrMetadata(), progress);
-    var report = ServedElsewhere.orSaid(ask, () -> session.watched(ask, "checking", check));
+    ServedElsewhere.Work<CheckReport> work =
+        () -> ServedElsewhere.orSaid(ask, () -> session.watched(ask, "checking", check));
+    var report =
+        clearNeedsCheck
+            ? RecordedWork.run(session.chronicle(), ask, "pool.check", work)
+            : work.run();
     session.printer(ask).done(verdict(report, ask), report);
     return (report.isSound() ? ExitCode.OK : ExitCode.DAMAGED).code();
   }

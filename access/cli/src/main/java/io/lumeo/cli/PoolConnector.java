@@ -4,7 +4,6 @@ import io.lumeo.pools.LocalVolumes;
 import io.lumeo.pools.VolumeService;
 import io.lumeo.rest.DirectoryPool;
 import java.io.IOException;
-import java.nio.file.Path;
 
 /// Speaks to the running server of a directory, or opens the pool when there is none.
 public final class PoolConnector implements Connector {
@@ -22,18 +21,18 @@ public final class PoolConnector implements Connector {
 
   @Override
   public VolumeService connect(Where where) throws IOException {
-    return where.isDirectory()
-        ? connect(where.directory())
-        : ServedElsewhere.orSaid(where, () -> LocalVolumes.open(where.files()));
+    VolumeService pool =
+        where.isDirectory()
+            ? new DirectoryPool(where.directory()).connect()
+            : ServedElsewhere.orSaid(where, () -> LocalVolumes.open(where.files()));
+    var home = where.home();
+    return pool instanceof LocalVolumes && home.isPresent()
+        ? new ChronicledVolumes(pool, home.get(), chronicle)
+        : pool;
   }
 
   @Override
   public Chronicle chronicle() {
     return chronicle;
-  }
-
-  private VolumeService connect(Path directory) throws IOException {
-    var pool = new DirectoryPool(directory).connect();
-    return pool instanceof LocalVolumes ? new ChronicledVolumes(pool, directory, chronicle) : pool;
   }
 }

@@ -2,8 +2,6 @@ package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.rest.Difference;
-import io.lumeo.rest.Records;
 import io.lumeo.thin.Progress;
 import io.lumeo.thin.Recovery;
 import io.lumeo.thin.RecoveryReport;
@@ -13,9 +11,7 @@ import io.lumeo.thin.Volumes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /// How `pool repair` and `pool restore` go: build new metadata, show what it lacks, ask, install.
 final class RecoveryDialogue {
@@ -36,9 +32,6 @@ final class RecoveryDialogue {
           Column.number(
               "LENGTH", loss -> loss.lengthBytes() == null ? "to the end" : loss.lengthBytes()),
           Column.text("LOST", loss -> words(loss.kind())));
-
-  /// The pool of a directory, as the audit record calls it.
-  private static final String POOL = "pools/pool";
 
   private final Session session;
   private final RecoveryOptions options;
@@ -114,25 +107,18 @@ final class RecoveryDialogue {
 
   /// A change of the pool goes into its audit record, with what was lost.
   private void install(Recovery recovery, String verb, RecoveryReport report) throws IOException {
-    Chronicle.Ending ending =
-        options.isDirectory() && options.into == null
-            ? session.chronicle().begin(options.directory(), verb, List.of(POOL))
-            : _ -> {};
-    long begunNanos = System.nanoTime();
-    try (var bar = session.bar(options, "installing")) {
-      recovery.install(bar);
-    } catch (IOException | RuntimeException e) {
-      ending.saw(outcome(verb, null, begunNanos, String.valueOf(e.getMessage())));
-      throw e;
+    ServedElsewhere.Work<RecoveryReport> work =
+        () -> {
+          try (var bar = session.bar(options, "installing")) {
+            recovery.install(bar);
+          }
+          return report;
+        };
+    if (options.into == null) {
+      RecordedWork.run(session.chronicle(), options, verb, work);
+    } else {
+      work.run();
     }
-    ending.saw(outcome(verb, report, begunNanos, null));
-  }
-
-  private static List<Chronicle.Doing> outcome(
-      String verb, @Nullable RecoveryReport report, long begunNanos, @Nullable String failure) {
-    var difference = Difference.of(null, Records.toTree(report));
-    var took = Duration.ofNanos(System.nanoTime() - begunNanos);
-    return List.of(new Chronicle.Doing(verb, POOL, "", difference, took, failure));
   }
 
   private <T> T watched(String label, Session.Watched<T> work) throws IOException {

@@ -2,7 +2,9 @@ package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.PoolFiles;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -30,6 +32,18 @@ public class Where {
 
   Path directory() {
     return directory;
+  }
+
+  /// The folder whose record is told of changes: also when its metadata is named as a file.
+  Optional<Path> home() {
+    var metadata = twoFiles.metadata;
+    if (metadata == null) {
+      return Optional.of(directory).filter(Files::isDirectory);
+    }
+    var file = metadata.toAbsolutePath();
+    return Optional.ofNullable(file.getParent())
+        .filter(
+            folder -> Files.isDirectory(folder) && PoolFiles.in(folder).metadata().equals(file));
   }
 
   PoolFiles files() throws StorageException {

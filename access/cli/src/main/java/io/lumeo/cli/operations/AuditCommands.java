@@ -36,6 +36,7 @@ final class AuditCommands {
           Column.text("ACTOR", Line::actor),
           Column.text("SOURCE", Line::source).ifWide(),
           Column.text("VERB", Line::verb),
+          Column.text("OBJECT", line -> object(line.targets())),
           Column.text("RESULT", Line::result),
           Column.text("REASON", Line::reason));
 
@@ -43,6 +44,17 @@ final class AuditCommands {
 
   AuditCommands(OperationsSession session) {
     this.session = session;
+  }
+
+  /// The first target, and how many more there are. A uuid beside a path is the same object.
+  private static @Nullable String object(List<String> targets) {
+    var paths = targets.stream().filter(target -> target.contains("/")).toList();
+    var objects = paths.isEmpty() ? targets : paths;
+    return switch (objects.size()) {
+      case 0 -> null;
+      case 1 -> objects.getFirst();
+      default -> "%s (+%d)".formatted(objects.getFirst(), objects.size() - 1);
+    };
   }
 
   /// A record as programs read it.

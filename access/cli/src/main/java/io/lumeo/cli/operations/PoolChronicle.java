@@ -9,11 +9,9 @@ import io.lumeo.block.TrustedFolder;
 import io.lumeo.cli.Chronicle;
 import io.lumeo.cli.Console;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.HostSettings.LumeoPool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -65,26 +63,55 @@ public record PoolChronicle(Surroundings surroundings, Console console) implemen
     }
   }
 
-  /// That which has the pool among its hosts. One that was moved is known again once it was served.
+  /// The configuration that has the pool among its hosts.
   private Optional<Configuration> about(Path pool) throws IOException {
-    var files = new ArrayList<Path>();
-    try (var folder = TrustedFolder.open(pool)) {
-      if (folder.has(PoolConfiguration.FILE)) {
-        PoolConfiguration.requireOwn(folder);
-        files.add(pool.resolve(PoolConfiguration.FILE)); // one that appears later is unchecked
+    var own = own(pool);
+    if (own.isPresent() && names(own.get(), pool)) {
+      return own;
+    }
+    var file = ConfigurationFile.of(null, surroundings).path();
+    if (Files.isReadable(file)) {
+      var usual = new ConfigurationFile(file).read();
+      if (names(usual, pool)) {
+        return Optional.of(usual);
       }
     }
-    files.add(ConfigurationFile.of(null, surroundings).path());
-    for (var file : files) {
-      if (Files.isReadable(file)) {
-        var configuration = new ConfigurationFile(file).read();
-        if (configuration.hosts().stream()
-            .anyMatch(host -> host.location().equals(new LumeoPool(pool)))) {
-          return Optional.of(configuration);
-        }
-      }
+    if (own.isPresent() && !PoolConfiguration.pools(own.get()).isEmpty()) {
+      console.warn(
+          "this is not recorded: %s does not name its folder among its hosts; add it there"
+              .formatted(pool.resolve(PoolConfiguration.FILE)));
     }
     return Optional.empty();
+  }
+
+  /// The one in the pool's folder. If it has come from elsewhere with its state, it follows.
+  private static Optional<Configuration> own(Path pool) throws IOException {
+    var file = pool.resolve(PoolConfiguration.FILE);
+    try (var folder = TrustedFolder.open(pool)) {
+      if (!folder.has(PoolConfiguration.FILE)) {
+        return Optional.empty();
+      }
+      PoolConfiguration.requireOwn(folder);
+      var configuration = new ConfigurationFile(file).read();
+      boolean hasMoved =
+          !names(configuration, pool)
+              && PoolConfiguration.pools(configuration).stream()
+                  .anyMatch(configuration.state()::startsWith);
+      return Optional.of(
+          hasMoved && PoolConfiguration.follow(folder, pool, configuration)
+              ? new ConfigurationFile(file).read()
+              : configuration);
+    }
+  }
+
+  /// By whatever path: one may lead through a link.
+  private static boolean names(Configuration configuration, Path pool) throws IOException {
+    for (var named : PoolConfiguration.pools(configuration)) {
+      if (Files.exists(named) && Files.isSameFile(named, pool)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static AuditEntry entry(String actor, Doing doing) {

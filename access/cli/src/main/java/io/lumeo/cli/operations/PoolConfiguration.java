@@ -2,8 +2,16 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.HostSettings.LumeoPool;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /// The configuration and the state in a pool's folder, which Lumeo uses without being told to.
 ///
@@ -31,5 +39,55 @@ public final class PoolConfiguration {
         folder.requireOwn(name);
       }
     }
+  }
+
+  /// The folders of the pools that a configuration looks after.
+  public static List<Path> pools(Configuration configuration) {
+    return configuration.hosts().stream()
+        .flatMap(
+            host -> host.location() instanceof LumeoPool(var pool) ? Stream.of(pool) : Stream.of())
+        .toList();
+  }
+
+  /// Rewrites the paths in the main file if its folder was moved or copied: the state, with the
+  /// accounts and the record, has come along.
+  ///
+  /// @param path of `folder`, absolute
+  /// @param configuration as it is read from there
+  /// @return whether the file was rewritten
+  /// @throws StorageException.InvalidArgument if a copy would share a witness of its record with
+  ///   the original, which would break the record of both
+  public static boolean follow(TrustedFolder folder, Path path, Configuration configuration)
+      throws IOException {
+    var pools = pools(configuration);
+    if (pools.size() != 1 || pools.contains(path)) {
+      return false;
+    }
+    var before = pools.getFirst();
+    boolean isCopy = Files.exists(before.resolve(FILE)) && !Files.isSameFile(before, path);
+    if (isCopy && recordsOutside(before, configuration)) {
+      throw new StorageException.InvalidArgument(
+          "%s is a copy of %s and would share its state, record or anchor; write the copy's own folder and places into %s"
+              .formatted(path, before, path.resolve(FILE)));
+    }
+    // What only begins like the old name is another folder.
+    var text =
+        Pattern.compile(Pattern.quote(escaped(before)) + "(?=[/'\"\\s]|$)")
+            .matcher(Files.readString(path.resolve(FILE)))
+            .replaceAll(Matcher.quoteReplacement(escaped(path)));
+    folder.write(FILE, text.getBytes(StandardCharsets.UTF_8), TrustedFolder.READABLE);
+    return true;
+  }
+
+  private static boolean recordsOutside(Path folder, Configuration configuration) {
+    var audit = configuration.audit();
+    return configuration.database().isPresent()
+        || Stream.concat(Stream.of(configuration.state(), audit.file()), audit.anchor().stream())
+            .anyMatch(place -> !place.startsWith(folder));
+  }
+
+  /// A path as it stands between single quotes in YAML.
+  public static String escaped(Path path) {
+    return path.toString().replace("'", "''");
   }
 }

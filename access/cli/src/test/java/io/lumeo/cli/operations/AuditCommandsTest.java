@@ -60,7 +60,9 @@ class AuditCommandsTest {
                   Optional.of("b.vg")));
       lumeo.now = lumeo.now.plus(Duration.ofHours(2));
       log.append(AuditEntry.of("agent", "local", "grow.pool", AuditResult.REFUSED, "no room"));
-      log.append(AuditEntry.of("uid:0", "local", "snapshot.create", AuditResult.DRY_RUN, "asked"));
+      log.append(
+          AuditEntry.of("uid:0", "local", "snapshot.create", AuditResult.DRY_RUN, "asked")
+              .about(List.of("snapshots/a", "uuid-2", "snapshots/b"), ""));
     }
   }
 
@@ -69,7 +71,9 @@ class AuditCommandsTest {
     assertThat(lumeo.json("audit list")).isEqualTo(List.of());
     write();
     assertThat(lumeo.ok("audit list"))
-        .containsPattern("2 +2026-03-01T14:00:00Z +agent +grow.pool +refused +no room");
+        .containsPattern("2 +2026-03-01T14:00:00Z +agent +grow.pool +- +refused +no room")
+        .containsPattern("snapshot.create +uuid-1 +done")
+        .containsPattern("snapshot.create +snapshots/a \\(\\+1\\) +dry-run");
     assertThat(numbers("audit list")).containsExactly(3L, 2L, 1L);
     assertThat(numbers("audit list --limit 1")).containsExactly(3L);
     assertThat(numbers("audit list --since 1h")).containsExactly(3L, 2L);

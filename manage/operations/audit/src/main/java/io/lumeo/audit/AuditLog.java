@@ -34,7 +34,7 @@ public final class AuditLog implements AutoCloseable {
   private static final Pattern MAKES_ROOM =
       Pattern.compile(
           "(.*\\.)?(delete|trash|purge|trim|release)|(pool|volume|snapshot)\\.change"
-              + "|(grow|plan)\\..*|lvm\\.(extend-.*|grow-file-system|add-devices)");
+              + "|pool\\.check|(grow|plan)\\..*|lvm\\.(extend-.*|grow-file-system|add-devices)");
 
   private final AuditPlace place;
   private final Reserve reserve;
