@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
 /// pool has many, and a client that takes the first export must get a volume.
 public final class PoolExports implements Exports {
   /// A client that hung up is gone for us a moment later.
-  private static final Duration FAREWELL = Duration.ofMillis(500);
+  private static final Duration FAREWELL = Duration.ofSeconds(2);
+
+  /// For a connection that has no client any more: closing it may have to wait for the disk.
+  private static final Duration CLOSING = Duration.ofSeconds(30);
 
   private final Volumes volumes;
   private final Map<ThinId, Integer> open = new HashMap<>(); // guarded by this
@@ -106,16 +109,17 @@ public final class PoolExports implements Exports {
   private synchronized void reserve(Volume volume, Function<ThinId, List<String>> clients)
       throws IOException {
     var id = volume.id();
-    long deadline = System.nanoTime() + FAREWELL.toNanos();
+    long begunNanos = System.nanoTime();
     while (open.containsKey(id) || reserved.contains(id)) {
-      long leftMillis = Math.ceilDiv(deadline - System.nanoTime(), 1_000_000L);
+      var patience = open.containsKey(id) && clients.apply(id).isEmpty() ? CLOSING : FAREWELL;
+      long leftMillis = patience.minusNanos(System.nanoTime() - begunNanos).toMillis();
       if (leftMillis <= 0) {
         throw new StorageException.Busy(
             "'%s' is in use by %s; disconnect (or unmount) and try again"
                 .formatted(volume.name(), String.join(", ", named(clients.apply(id)))));
       }
       try {
-        wait(leftMillis);
+        wait(Math.min(leftMillis, FAREWELL.toMillis())); // a client may have arrived meanwhile
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException("interrupted");

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 /// be somebody else's, a file opened by its name could be any file there is. They are gone when it
 /// has started.
 final class FuseProgram {
-  private static final int WAIT_SECONDS = 10;
+  private static final int WAIT_SECONDS = 60;
   private static final long POLL_MILLIS = 20;
 
   private FuseProgram() {}

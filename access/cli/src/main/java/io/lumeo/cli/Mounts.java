@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// one to the server's socket; elsewhere `nbdfuse` shows the volume as a file, and `losetup` makes
 /// a block device of it. Then `mount`.
 final class Mounts {
-  private static final int WAIT_SECONDS = 10;
+  private static final int WAIT_SECONDS = 60;
   private static final long POLL_MILLIS = 20;
   private static final String MOUNT = "mount";
   private static final String UTIL_LINUX = "util-linux";

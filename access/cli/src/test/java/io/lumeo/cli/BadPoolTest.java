@@ -170,7 +170,12 @@ class BadPoolTest {
   @Test
   void aSecondOpenerIsToldOfTheFirst() throws IOException {
     try (var _ = Volumes.open(PoolFiles.in(directory), null)) {
-      refused(7, "pool.meta is in use by this process (" + ProcessHandle.current().pid());
+      var before = onDisk(directory);
+      assertRefused(
+          7,
+          "pool.meta is in use by this process (" + ProcessHandle.current().pid(),
+          lumeo.run("volume", "create", "w", "1G"));
+      assertThat(onDisk(directory)).isEqualTo(before);
       assertRefused(7, "pool.meta is in use", lumeo.run("pool", "check"));
       assertRefused(7, "pool.meta is in use", lumeo.run("pool", "dump"));
     }

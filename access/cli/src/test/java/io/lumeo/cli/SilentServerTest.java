@@ -136,15 +136,21 @@ class SilentServerTest {
     assertThat(Files.readAllBytes(directory.resolve("pool.meta"))).isEqualTo(metadata);
   }
 
-  /// It keeps listening, so that the kernel goes on taking connections for it.
+  /// It is asked twice for its health: to be found, and when it has been silent.
   @Test
-  void oneThatTellsWhoItIsAndIsSilentThenDoesNotAnswer() throws Exception {
+  void oneThatIsSilentAndThenTellsNoHealthDoesNotAnswer() throws Exception {
     try (var listening = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       describe(listening.getLocalPort());
       var told =
           inBackground(() -> {
             try (var asked = listening.accept()) {
               tell(asked);
+            }
+            try (var unanswered = listening.accept()) {
+              try (var probe = listening.accept()) {
+                readRequest(probe);
+              }
+              unanswered.getInputStream().readAllBytes();
             }
           });
 

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /// The pool of a directory: in the server that serves it, else in its files.
 ///
@@ -18,14 +19,22 @@ public record DirectoryPool(Path directory) implements PoolAccess {
 
   @Override
   public VolumeService connect() throws IOException {
-    return Turn.await(this::connectNow);
+    var server = served(); // one that cannot be reached is refused without waiting for a turn
+    return server.isPresent() ? server.get() : Turn.await(this::connectNow);
+  }
+
+  private Optional<VolumeService> served() throws IOException {
+    var server = RunningServer.find(directory);
+    return server.isPresent()
+        ? Optional.of(RemoteVolumes.of(server.get(), Token.read(directory)))
+        : Optional.empty();
   }
 
   /// Looks for the server each time: it may be what has just taken the files.
   private VolumeService connectNow() throws IOException {
-    var server = RunningServer.find(directory);
+    var server = served();
     if (server.isPresent()) {
-      return RemoteVolumes.of(server.get(), Token.read(directory));
+      return server.get();
     }
     var files = PoolFiles.in(directory);
     if (Files.notExists(files.metadata()) && !files.hasLostMetadata()) {

@@ -14,6 +14,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -26,7 +27,6 @@ import org.jspecify.annotations.Nullable;
 /// The token is shown only to a server that has proved to know it; any other is refused with
 /// [StorageException.Denied].
 final class HttpClient {
-  private static final int CONNECT_MILLIS = 2000;
   private static final int MAX_BODY_BYTES = 256 << 20;
 
   private final InetSocketAddress address;
@@ -46,7 +46,7 @@ final class HttpClient {
   /// @throws ConnectException if nothing was sent
   Response send(String method, String path, @Nullable Object body, Patience patience)
       throws IOException {
-    try (var socket = connect()) {
+    try (var socket = connect(patience)) {
       var in = ask(socket, request(method, path, body, "application/json"), patience);
       var head = head(in);
       return new Response(head.status(), content(head, in));
@@ -61,7 +61,7 @@ final class HttpClient {
   Response watch(
       String method, String path, @Nullable Object body, Progress progress, Patience patience)
       throws IOException {
-    try (var socket = connect()) {
+    try (var socket = connect(patience)) {
       var in = ask(socket, request(method, path, body, ProgressLines.MEDIA_TYPE), patience);
       var head = head(in);
       return head.header("content-type").startsWith(ProgressLines.MEDIA_TYPE)
@@ -70,20 +70,21 @@ final class HttpClient {
     }
   }
 
-  private Socket connect() throws IOException {
-    var socket = new Socket();
-    try {
-      socket.connect(address, CONNECT_MILLIS);
-      return socket;
-    } catch (SocketTimeoutException e) {
-      socket.close();
-      var refused =
-          new ConnectException("connecting took more than %d ms".formatted(CONNECT_MILLIS));
-      refused.initCause(e);
-      throw refused;
-    } catch (IOException e) {
-      socket.close();
-      throw e;
+  /// A server whose queue of connections is full is silent, not gone.
+  private Socket connect(Patience patience) throws IOException {
+    long begunNanos = System.nanoTime();
+    while (true) {
+      var socket = new Socket();
+      try {
+        socket.connect(address, Math.toIntExact(patience.step().toMillis()));
+        return socket;
+      } catch (SocketTimeoutException _) {
+        socket.close();
+        patience.bear(Duration.ofNanos(System.nanoTime() - begunNanos));
+      } catch (IOException e) {
+        socket.close();
+        throw e;
+      }
     }
   }
 

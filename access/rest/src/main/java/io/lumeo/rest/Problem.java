@@ -98,7 +98,7 @@ public record Problem(String type, String title, int status, String detail) {
       case UNSUPPORTED -> new StorageException.Unsupported(detail);
       case OUT_OF_SPACE -> new StorageException.OutOfSpace(detail);
       case DAMAGED -> new StorageException.Damaged(detail);
-      case FAILED -> new StorageException.Failed(detail);
+      case FAILED, STILL_RUNNING -> new StorageException.Failed(detail);
       case OUT_OF_RANGE, INVALID_ARGUMENT -> new StorageException.InvalidArgument(detail);
       case IO_ERROR,
           INTERNAL,
@@ -108,7 +108,6 @@ public record Problem(String type, String title, int status, String detail) {
           TOO_LARGE,
           TOO_MANY,
           DEADLINE_EXCEEDED,
-          STILL_RUNNING,
           PROVIDER_UNAVAILABLE,
           CHANGED,
           KEY_REUSED,

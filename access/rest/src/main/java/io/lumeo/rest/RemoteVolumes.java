@@ -36,8 +36,6 @@ import org.jspecify.annotations.Nullable;
 /// server that is silent is asked from time to time whether it lives, which it says at once
 /// whatever it does; only then is work waited for however long it takes.
 public final class RemoteVolumes implements VolumeService {
-  private static final Duration HEALTH_LIMIT = Duration.ofSeconds(5);
-
   /// How much of a long list is asked for at once.
   private static final int PIECE = 5000;
 
@@ -53,23 +51,25 @@ public final class RemoteVolumes implements VolumeService {
 
   /// @param step how long the server may be silent before it is asked whether it lives
   /// @param limit how long it may be silent, living, when it is only to look
-  RemoteVolumes(RunningServer server, Token token, Duration step, Duration limit) {
+  /// @param healthLimit how long it may take to say that it lives
+  RemoteVolumes(
+      RunningServer server, Token token, Duration step, Duration limit, Duration healthLimit) {
     this.server = server;
     this.owner = token.owner();
     this.http = new HttpClient(server.rest(), token);
-    this.looking = new Patience(step, limit, server::requireAlive);
-    this.changing = new Patience(step, null, server::requireAlive);
+    this.looking = new Patience(step, limit, () -> server.requireAlive(healthLimit));
+    this.changing = new Patience(step, null, () -> server.requireAlive(healthLimit));
   }
 
   /// Speaks to the server of a directory.
   public static RemoteVolumes of(RunningServer server, Token token) {
-    return new RemoteVolumes(server, token, Duration.ofSeconds(3), Duration.ofMinutes(2));
+    return new RemoteVolumes(
+        server, token, Duration.ofSeconds(3), Duration.ofMinutes(2), RunningServer.HEALTH_LIMIT);
   }
 
   /// Asks whoever listens there who it is, without showing a token.
-  static HealthView health(InetSocketAddress address) throws IOException {
-    var response =
-        new HttpClient(address, null).send("GET", "/health", null, Patience.of(HEALTH_LIMIT));
+  static HealthView health(InetSocketAddress address, Duration limit) throws IOException {
+    var response = new HttpClient(address, null).send("GET", "/health", null, Patience.of(limit));
     return Records.fromTree(Json.read(response.body()), HealthView.class);
   }
 

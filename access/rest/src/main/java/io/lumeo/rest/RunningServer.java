@@ -9,9 +9,13 @@ import java.net.SocketTimeoutException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +43,13 @@ public record RunningServer(
     @Nullable String networkNamespace) {
   /// The name of the NBD socket in the directory, unless another place is chosen.
   public static final String SOCKET = "nbd.sock";
+
+  /// How long a server may take to say that it lives. One that is gone refuses at once, so only one
+  /// that is stopped or overloaded is waited for.
+  static final Duration HEALTH_LIMIT = Duration.ofMinutes(1);
+
+  /// The field with the inode of the folder. A path would differ in a container.
+  private static final String FOLDER_INODE = "folderInode";
 
   private static final String FILE = "server.json";
   private static final int MAX_BYTES = 1 << 16;
@@ -68,15 +79,20 @@ public record RunningServer(
   }
 
   /// The server of a directory, if one is running. What a killed server left behind is ignored:
-  /// nobody has its port, or not the instance that wrote the file.
+  /// nobody has its port, or not the instance that wrote the file. So is the file in a copy of a
+  /// served folder: that server has the original.
   ///
   /// @throws StorageException.Busy if it runs and does not answer, or runs in another network
   ///   namespace. That is no reason to take it for gone: it has the pool
   /// @throws StorageException.Denied if the file is not trusted
   public static Optional<RunningServer> find(Path directory) throws IOException {
+    return find(directory, HEALTH_LIMIT);
+  }
+
+  static Optional<RunningServer> find(Path directory, Duration healthLimit) throws IOException {
     try (var folder = TrustedFolder.open(directory)) {
-      var written = read(folder);
-      return written.isPresent() && written.get().isAlive(folder, directory)
+      var written = read(folder, directory);
+      return written.isPresent() && written.get().isAlive(folder, directory, healthLimit)
           ? written
           : Optional.empty();
     } catch (NoSuchFileException _) {
@@ -84,26 +100,38 @@ public record RunningServer(
     }
   }
 
-  private static Optional<RunningServer> read(TrustedFolder folder) throws IOException {
+  private static Optional<RunningServer> read(TrustedFolder folder, Path directory)
+      throws IOException {
     try {
-      return Optional.of(
-          Records.fromTree(Json.read(folder.read(FILE, MAX_BYTES)), RunningServer.class));
+      var fields = fields(Json.read(folder.read(FILE, MAX_BYTES)));
+      var inode = fields.remove(FOLDER_INODE);
+      return inode == null || inode.equals(inode(directory))
+          ? Optional.of(Records.fromTree(fields, RunningServer.class))
+          : Optional.empty();
     } catch (StorageException.InvalidArgument _) {
       return Optional.empty(); // as a power cut leaves it
     }
   }
 
+  private static Map<Object, Object> fields(@Nullable Object tree) {
+    return tree instanceof Map<?, ?> fields ? new LinkedHashMap<>(fields) : new LinkedHashMap<>();
+  }
+
+  private static String inode(Path directory) throws IOException {
+    return String.valueOf(Files.getAttribute(directory, "unix:ino"));
+  }
+
   /// It is asked even if there is no such process here: a container numbers its own.
-  private boolean isAlive(TrustedFolder folder, Path directory) throws IOException {
+  private boolean isAlive(TrustedFolder folder, Path directory, Duration limit) throws IOException {
     if (networkNamespace != null && !networkNamespace.equals(NetworkNamespace.OWN)) {
       requireGone(networkNamespace, folder, directory);
       return false;
     }
     try {
-      requireAlive();
+      requireAlive(limit);
       return true;
     } catch (SocketTimeoutException _) {
-      if (ProcessHandle.of(pid).isEmpty()) {
+      if (ProcessHandle.of(pid).isEmpty() && !hasListeningSocket(folder, directory)) {
         return false;
       }
       throw new StorageException.Busy(
@@ -119,7 +147,7 @@ public record RunningServer(
   private void requireGone(String namespace, TrustedFolder folder, Path directory)
       throws IOException {
     boolean isVisible = namespace.equals(NetworkNamespace.of(pid));
-    if (isVisible || (folder.has(SOCKET) && isListening(directory.resolve(SOCKET)))) {
+    if (isVisible || hasListeningSocket(folder, directory)) {
       throw new StorageException.Busy(
           "the server of %s runs in another network namespace and cannot be reached from here; run this command %s"
               .formatted(
@@ -130,8 +158,12 @@ public record RunningServer(
     }
   }
 
-  private static boolean isListening(Path socket) {
-    try (var _ = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
+  private static boolean hasListeningSocket(TrustedFolder folder, Path directory)
+      throws IOException {
+    if (!folder.has(SOCKET)) {
+      return false;
+    }
+    try (var _ = SocketChannel.open(UnixDomainSocketAddress.of(directory.resolve(SOCKET)))) {
       return true;
     } catch (IOException _) {
       return false; // left by a server that was killed
@@ -141,8 +173,8 @@ public record RunningServer(
   /// Asks it whether it lives.
   ///
   /// @throws IOException if nobody answers, or another
-  void requireAlive() throws IOException {
-    if (!RemoteVolumes.health(rest()).instance().equals(instance)) {
+  void requireAlive(Duration limit) throws IOException {
+    if (!RemoteVolumes.health(rest(), limit).instance().equals(instance)) {
       throw new IOException("another server answers in its place");
     }
   }
@@ -164,9 +196,11 @@ public record RunningServer(
   /// Says that the server is there. Whole or not at all: a command may be reading.
   public void write(Path directory) throws IOException {
     try (var folder = TrustedFolder.open(directory)) {
+      var fields = fields(Records.toTree(this));
+      fields.put(FOLDER_INODE, inode(directory));
       folder.write(
           FILE,
-          (Json.pretty(this) + "\n").getBytes(StandardCharsets.UTF_8),
+          (Json.pretty(fields) + "\n").getBytes(StandardCharsets.UTF_8),
           TrustedFolder.READABLE);
     }
   }
@@ -174,7 +208,9 @@ public record RunningServer(
   /// Takes the word back, if it is still ours.
   public void remove(Path directory) throws IOException {
     try (var folder = TrustedFolder.open(directory)) {
-      if (read(folder).filter(written -> written.instance().equals(instance)).isPresent()) {
+      if (read(folder, directory)
+          .filter(written -> written.instance().equals(instance))
+          .isPresent()) {
         folder.delete(FILE);
       }
     } catch (NoSuchFileException _) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.pools.VolumeRequest;
+import io.lumeo.testing.Timeouts;
 import io.lumeo.thin.Progress;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -69,6 +70,11 @@ class RemoteVolumesTest {
   }
 
   private RemoteVolumes client(Script script, Duration limit) throws IOException {
+    return client(script, limit, Timeouts.HANG);
+  }
+
+  private RemoteVolumes client(Script script, Duration limit, Duration healthLimit)
+      throws IOException {
     Thread.ofVirtual().start(() -> serve(script));
     var server =
         new RunningServer(
@@ -81,7 +87,7 @@ class RemoteVolumesTest {
             null,
             "0.1.0",
             Instant.EPOCH);
-    return new RemoteVolumes(server, Token.in(directory), STEP, limit);
+    return new RemoteVolumes(server, Token.in(directory), STEP, limit, healthLimit);
   }
 
   private void serve(Script script) {
@@ -151,12 +157,12 @@ class RemoteVolumesTest {
 
   @Test
   void aServerThatNoLongerSaysThatItLivesDoesNotAnswer() throws Exception {
-    var client = client(_ -> Optional.empty());
+    var client = client(_ -> Optional.empty(), Timeouts.HANG, LIMIT);
 
     assertThatThrownBy(client::list)
         .isInstanceOf(StorageException.Failed.class)
         .hasMessageMatching(
-            "the server does not answer \\(silent for \\d s, and whether it lives: silent for 5 s"
+            "the server does not answer \\(silent for \\d+ s, and whether it lives: silent for \\d+ s"
                 + "\\); see whether it still runs");
   }
 
@@ -167,7 +173,7 @@ class RemoteVolumesTest {
     assertThatThrownBy(client::list)
         .isInstanceOf(StorageException.Failed.class)
         .hasMessageMatching(
-            "the server does not answer \\(silent for \\d s\\); see whether it still runs");
+            "the server does not answer \\(silent for \\d+ s\\); see whether it still runs");
   }
 
   /// Well beyond the time that who looks would wait.

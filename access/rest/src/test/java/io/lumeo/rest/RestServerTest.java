@@ -41,6 +41,7 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -582,7 +583,7 @@ class RestServerTest {
         });
     assertThat(isOver(deleting)).isTrue();
 
-    assertThat(RemoteVolumes.health(server.address()).status()).isEqualTo("ok");
+    assertThat(RemoteVolumes.health(server.address(), Timeouts.HANG).status()).isEqualTo("ok");
 
     asked.countDown();
     deletion.join();
@@ -622,12 +623,24 @@ class RestServerTest {
   void aServerThatRunsAndIsSilentIsNotTakenForGone() throws Exception {
     try (var silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       running("test", silent.getLocalPort()).write(directory);
-      assertThatThrownBy(() -> RunningServer.find(directory))
-          .isInstanceOf(StorageException.Busy.class)
-          .hasMessageContaining(
-              "process %d, runs and does not answer", ProcessHandle.current().pid());
+      // The later ones find its queue of connections full.
+      for (int i = 0; i < 5; i++) {
+        assertThatThrownBy(() -> RunningServer.find(directory, Duration.ofMillis(50)))
+            .isInstanceOf(StorageException.Busy.class)
+            .hasMessageContaining(
+                "process %d, runs and does not answer", ProcessHandle.current().pid());
+      }
     }
     assertThat(RunningServer.find(directory)).isEmpty();
+  }
+
+  /// Or commands for the copy would change the original.
+  @Test
+  void aCopyOfAServedFolderHasNoServer(@TempDir Path copy) throws Exception {
+    running("test").write(directory);
+    Files.copy(directory.resolve("server.json"), copy.resolve("server.json"));
+
+    assertThat(RunningServer.find(copy)).isEmpty();
   }
 
   /// As one in a container that has the network of the host.

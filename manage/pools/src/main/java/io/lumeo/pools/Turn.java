@@ -9,7 +9,7 @@ import java.time.Duration;
 /// agent does at each of its polls: that is over in a moment, and who comes meanwhile need not fail
 /// for it. Who keeps a pool longer, as a server does, is named to whoever waited in vain.
 public final class Turn {
-  private static final Duration PATIENCE = Duration.ofSeconds(3);
+  private static final Duration PATIENCE = Duration.ofSeconds(10);
   private static final Duration PAUSE = Duration.ofMillis(20);
 
   private Turn() {}
@@ -22,7 +22,7 @@ public final class Turn {
 
   /// Opens a pool as soon as nobody else has it.
   ///
-  /// @throws StorageException.Busy if another still has it after three seconds
+  /// @throws StorageException.Busy if another still has it after ten seconds
   public static <T> T await(Opening<T> opening) throws IOException {
     var waiting = new Patience(PATIENCE, PAUSE);
     while (true) {
