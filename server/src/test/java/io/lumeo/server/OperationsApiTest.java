@@ -267,6 +267,10 @@ class OperationsApiTest {
     var day = object(list(preview, "calendar").getFirst());
     assertThat(object(list(day, "kept").getFirst())).containsKeys("at", "until", "reasons");
 
+    var costliest =
+        "{\"schedule\": \"* * * * *\", \"retention\": {\"last\": 100000}, \"days\": 366}";
+    assertThat(one("POST", "/policies/preview", costliest, 200).get("truncatedAt")).isNotNull();
+
     var boundless = "{\"schedule\": \"@daily\", \"retention\": {\"last\": 2000000000}}";
     assertThat(json(send("POST", "/policies/preview", boundless), 400))
         .asString()
