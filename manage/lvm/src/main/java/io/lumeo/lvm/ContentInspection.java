@@ -206,10 +206,7 @@ final class ContentInspection {
             .map(entry -> entry.getKey().label(entry.getValue()))
             .toList();
     return reasons.isEmpty()
-        ? new Finding(
-            check,
-            false,
-            opened.isEmpty() ? "nothing that Lumeo knows is on it" : "it is not there")
+        ? new Finding(check, false, opened.isEmpty() ? Inspection.NOTHING_KNOWN : "it is not there")
         : new Finding(check, Verdict.NOT_VERIFIABLE, String.join("; ", reasons));
   }
 

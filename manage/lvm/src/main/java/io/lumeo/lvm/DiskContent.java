@@ -2,6 +2,7 @@ package io.lumeo.lvm;
 
 import io.lumeo.commands.Command;
 import io.lumeo.commands.Confinement;
+import io.lumeo.storage.Inspection;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
 import java.util.ArrayList;
@@ -14,10 +15,13 @@ import org.jspecify.annotations.Nullable;
 /// @param type as `blkid` calls it; empty if it recognises nothing
 /// @param writeable whether the device may be written to
 record DiskContent(String device, @Nullable Partition partition, String type, boolean writeable) {
+  /// What `blkid` calls a GPT of which neither copy can be read.
+  private static final String PROTECTIVE_MBR = "PMBR";
+
   /// One for each partition of a device; without partitions, one for the whole of it.
   static List<DiskContent> of(HostCommands host, String device, BlockProbe whole, boolean writeable)
       throws StorageFailure {
-    if (!whole.usage().equals("partitiontable")) {
+    if (!whole.usage().equals("partitiontable") || whole.type().equals(PROTECTIVE_MBR)) {
       return List.of(new DiskContent(device, null, whole.type(), writeable));
     }
     var all = new ArrayList<DiskContent>();
@@ -29,6 +33,10 @@ record DiskContent(String device, @Nullable Partition partition, String type, bo
         ? List.of(
             new DiskContent(device, null, "an empty or unreadable partition table", writeable))
         : all;
+  }
+
+  boolean isProtectiveMbrOnly() {
+    return type.equals(PROTECTIVE_MBR);
   }
 
   boolean isExt() {
@@ -54,7 +62,7 @@ record DiskContent(String device, @Nullable Partition partition, String type, bo
 
   String whyUnsupported() {
     return type.isEmpty()
-        ? "nothing that Lumeo knows is on it"
+        ? Inspection.NOTHING_KNOWN
         : "it holds %s, which Lumeo cannot look into".formatted(Words.printable(type));
   }
 

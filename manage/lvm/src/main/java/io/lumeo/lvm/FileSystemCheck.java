@@ -27,9 +27,7 @@ record FileSystemCheck(
 
   Finding run() throws StorageFailure {
     if (!content.isSupported()) {
-      return hasLostItsSuperblock()
-          ? found(Verdict.FAILED, "it holds an ext file system whose superblock is destroyed")
-          : found(Verdict.NOT_VERIFIABLE, content.whyUnsupported());
+      return judgeUnsupported();
     }
     try {
       place.mountOnce(content, progress.atMost(Step.LONG));
@@ -37,6 +35,20 @@ record FileSystemCheck(
       return judgeUnmounted(e, runChecker());
     }
     return judge(runChecker());
+  }
+
+  private Finding judgeUnsupported() throws StorageFailure {
+    if (content.isProtectiveMbrOnly()) {
+      return found(
+          Verdict.FAILED, "its partition table is destroyed; only the protective MBR is left");
+    }
+    var unknown = found(Verdict.NOT_VERIFIABLE, content.whyUnsupported());
+    return content.type().isEmpty()
+        ? new LostSignature(host, content, progress)
+            .find()
+            .map(damage -> found(Verdict.FAILED, damage))
+            .orElse(unknown)
+        : unknown;
   }
 
   /// `mount` says "wrong fs type" both of damage and of a feature that the kernel lacks. The
@@ -55,11 +67,6 @@ record FileSystemCheck(
               .formatted(checker(), host.host()));
     }
     return failure;
-  }
-
-  /// `e2fsck` begins its passes only if it finds a backup of the superblock.
-  private boolean hasLostItsSuperblock() throws StorageFailure {
-    return content.type().isEmpty() && runChecker().stdout().contains("Pass 1");
   }
 
   private String checker() {

@@ -7,6 +7,9 @@ import java.util.List;
 /// @param findings each check made, in order
 /// @param copied the files that were copied out
 public record Inspection(List<Finding> findings, List<String> copied) {
+  /// The detail of a check that found no signature: raw data, or what has lost its own.
+  public static final String NOTHING_KNOWN = "nothing that Lumeo knows is on it";
+
   /// How a check ended.
   public enum Verdict {
     PASSED,
@@ -41,6 +44,12 @@ public record Inspection(List<Finding> findings, List<String> copied) {
       return Verdict.FAILED;
     }
     return with(Verdict.PASSED).isEmpty() ? Verdict.NOT_VERIFIABLE : Verdict.PASSED;
+  }
+
+  /// Whether there were checks, and none of them found anything that has a signature.
+  public boolean recognisedNothing() {
+    return !findings.isEmpty()
+        && findings.stream().allMatch(finding -> finding.detail().equals(NOTHING_KNOWN));
   }
 
   /// Whether there were checks, and every one of them was made and passed.

@@ -95,6 +95,7 @@ final class MemoryStore {
     boolean open;
     boolean readable = true;
     boolean verifiable = true;
+    boolean raw;
     SortedSet<String> tags = new TreeSet<>();
 
     /// What stands in which block of a thin volume, as far as that is played.

@@ -234,6 +234,11 @@ public final class MemorySystem implements StorageSystem {
     content(uuid).verifiable = false;
   }
 
+  /// A snapshot holds nothing with a signature.
+  public synchronized void setRaw(String uuid) {
+    content(uuid).raw = true;
+  }
+
   /// The system extends a pool by itself, or does not.
   public synchronized void setSelfExtension(String pool, Pool.@Nullable SelfExtension rule) {
     poolNamed(pool).selfExtension = rule;
@@ -509,9 +514,9 @@ public final class MemorySystem implements StorageSystem {
     if (snapshot == null) {
       throw new StorageFailure.NotFound("there is no snapshot " + request.snapshot());
     }
-    if (!snapshot.verifiable) {
-      var finding =
-          new Inspection.Finding("look", Inspection.Verdict.NOT_VERIFIABLE, "it holds ntfs");
+    if (!snapshot.verifiable || snapshot.raw) {
+      var detail = snapshot.raw ? Inspection.NOTHING_KNOWN : "it holds ntfs";
+      var finding = new Inspection.Finding("look", Inspection.Verdict.NOT_VERIFIABLE, detail);
       return new Inspection(List.of(finding), List.of());
     }
     var findings = new ArrayList<Inspection.Finding>();

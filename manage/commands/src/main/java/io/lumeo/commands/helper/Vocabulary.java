@@ -163,12 +163,14 @@ public final class Vocabulary {
       e2fsck -fn {CONTENT}
       e2fsck -f -p {DEVICE}
       xfs_repair -n {CONTENT}
+      wipefs --no-act --noheadings --output TYPE {DEVICE}
       stat -L -c {STAT} -- {DEVICE}+
       test -b {DEVICE}
       blockdev --getsize64 {DEVICE}
       lsblk --json --inverse --paths --output NAME,KNAME,TYPE,RO,STATE -- {DEVICE}+
       grep -H -s . -- {DEVICE_STATE}+
       dmsetup status --target multipath
+      grep -H -s -i -e uuid -e label -- /etc/fstab /etc/crypttab /proc/cmdline
       pgrep -x dmeventd
       pidof dmeventd
       cat /proc/diskstats

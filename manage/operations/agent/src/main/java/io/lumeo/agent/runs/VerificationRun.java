@@ -56,10 +56,14 @@ public final class VerificationRun {
         .filter(snapshot ->
             terms.id().equals(snapshot.owner())
                 && volume.equals(snapshot.volume())
-                && snapshot.createdAt() != null
-                && !snapshot.states().contains(SnapshotFacts.State.MERGING)
-                && !snapshot.states().contains(SnapshotFacts.State.INVALID))
+                && isUsable(snapshot))
         .max(Comparator.comparing(VerificationRun::createdAt));
+  }
+
+  private static boolean isUsable(SnapshotFacts snapshot) {
+    return snapshot.createdAt() != null
+        && !snapshot.states().contains(SnapshotFacts.State.MERGING)
+        && !snapshot.states().contains(SnapshotFacts.State.INVALID);
   }
 
   private static Instant createdAt(SnapshotFacts snapshot) {
@@ -142,7 +146,7 @@ public final class VerificationRun {
     return upshot;
   }
 
-  private static Upshot looked(
+  private Upshot looked(
       HostSetup host,
       String uuid,
       String name,
@@ -166,8 +170,65 @@ public final class VerificationRun {
       }
     }
     var request = new InspectionRequest(uuid, true, sentinels, sums, List.of(), null);
-    findings.addAll(host.system().inspect(request, progress).findings());
+    var inspection = host.system().inspect(request, progress);
+    findings.addAll(inspection.findings());
+    if (inspection.recognisedNothing() && inspection.verdict() != Verdict.FAILED) {
+      lostSinceEarlier(host, uuid, progress).ifPresent(findings::add);
+    }
     return judged(name, new Inspection(findings, List.of()));
+  }
+
+  /// Raw data and a destroyed signature look alike, but not if the volume had a signature before.
+  /// The snapshot before this one tells, and the oldest for damage that several have by now.
+  private Optional<Finding> lostSinceEarlier(HostSetup host, String uuid, Progress progress)
+      throws StorageFailure {
+    var earlier = earlier(host.system().outline(), uuid);
+    var witnesses = earlier.size() > 2 ? List.of(earlier.getFirst(), earlier.getLast()) : earlier;
+    for (var witness : witnesses.reversed()) {
+      if (hasSignature(host, witness.uuid(), progress)) {
+        return Optional.of(
+            new Finding(
+                "compare with " + witness.name(),
+                false,
+                "that snapshot has a file system, a partition table or another signature, and this one has lost it; if the volume was wiped on purpose, delete its earlier snapshots"));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /// The usable snapshots of the same volume that were taken before one, oldest first.
+  private static List<SnapshotFacts> earlier(Inventory inventory, String uuid) {
+    var all =
+        Holdings.snapshots(inventory, Set.of()).stream()
+            .filter(VerificationRun::isUsable)
+            .sorted(Comparator.comparing(VerificationRun::createdAt))
+            .toList();
+    return all.stream()
+        .filter(snapshot -> snapshot.uuid().equals(uuid) && snapshot.volume() != null)
+        .flatMap(snapshot ->
+            all.stream()
+                .filter(other ->
+                    Objects.equals(other.volume(), snapshot.volume())
+                        && createdAt(other).isBefore(createdAt(snapshot))))
+        .toList();
+  }
+
+  private boolean hasSignature(HostSetup host, String uuid, Progress progress)
+      throws StorageFailure {
+    // Any path will do: whether it is there or not, the answer says if something was recognised.
+    var request = new InspectionRequest(uuid, false, List.of("/etc"), Map.of(), List.of(), null);
+    boolean isNotedHere = inspected.add(uuid);
+    try {
+      return !host.system().inspect(request, progress).recognisedNothing();
+    } catch (StorageFailure.Unsupported encrypted) {
+      return true;
+    } catch (StorageFailure.NotFound | StorageFailure.Busy noWitness) {
+      return false;
+    } finally {
+      if (isNotedHere) {
+        inspected.remove(uuid);
+      }
+    }
   }
 
   private static Upshot judged(String name, Inspection inspection) {

@@ -15,6 +15,7 @@ import io.lumeo.agent.Workplace;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.TrashSettings;
+import io.lumeo.storage.Change;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inspection;
 import io.lumeo.storage.InspectionRequest;
@@ -36,11 +37,14 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Verifications and trims of one host.
 class UpkeepTest {
@@ -193,6 +197,24 @@ class UpkeepTest {
     assertThat(lastVerification().result()).isEqualTo(RunRecord.Result.REFUSED);
     assertThat(lastVerification().detail()).contains("is not verifiable", "it holds ntfs");
     assertThat(place.results("snapshot.verify")).containsExactly(AuditResult.REFUSED);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, REFUSED, is not verifiable", "false, FAILED, has lost it"})
+  void rawDataIsDamageOnlyIfAnEarlierSnapshotHasASignature(
+      boolean wasRaw, RunRecord.Result result, String detail) throws Exception {
+    var earlier = new Change.CreateSnapshot(home, "earlier", null, false, true, new TreeSet<>());
+    system.apply(system.plan(earlier), Progress.none());
+    var configuration = verified("");
+    untilVerification(configuration);
+    Holdings.snapshotVolumes(system.inventory())
+        .filter(snapshot -> wasRaw || !snapshot.name().equals("earlier"))
+        .forEach(snapshot -> system.setRaw(snapshot.uuid()));
+    upkeep().round(terms(configuration), configuration.trim());
+
+    assertThat(lastVerification().result()).isEqualTo(result);
+    assertThat(lastVerification().detail()).contains(detail);
+    assertThat(inspected).isEmpty();
   }
 
   @Test
