@@ -182,7 +182,7 @@ record BlockProbe(Map<String, String> values, boolean ambivalent) {
     };
   }
 
-  private static Command command(List<String> devices) {
+  static Command command(List<String> devices) {
     return command(BLKID, devices);
   }
 

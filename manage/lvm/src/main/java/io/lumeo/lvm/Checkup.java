@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// @param devices physical volumes, free ones too
 /// @param faults what is wrong with them or below them
 /// @param warnings what the host's tools complain of
+/// @param ambiguousAtBoot by the uuid of a volume, the UUID or label that the host finds it by at
+///   boot and where that is written, if a snapshot or clone with the same one is active then
 public record Checkup(
     Inventory inventory,
     String version,
@@ -29,7 +31,8 @@ public record Checkup(
     Map<String, LogicalVolume> volumes,
     List<PhysicalVolume> devices,
     List<DeviceFault> faults,
-    List<LvmWarning> warnings) {
+    List<LvmWarning> warnings,
+    Map<String, String> ambiguousAtBoot) {
 
   public Checkup {
     groups = Map.copyOf(groups);
@@ -38,6 +41,7 @@ public record Checkup(
     devices = List.copyOf(devices);
     faults = List.copyOf(faults);
     warnings = List.copyOf(warnings);
+    ambiguousAtBoot = Map.copyOf(ambiguousAtBoot);
   }
 
   public Optional<Group> group(String uuid) {

@@ -4,6 +4,7 @@ import io.lumeo.storage.OwnTags;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -21,8 +22,10 @@ final class CheckupMapping {
       HostState state,
       Checkup.Backups backups,
       List<Checkup.DeviceFault> faults,
-      List<LvmWarning> warnings) {
-    return new CheckupMapping(state).checkup(system, version, backups, faults, warnings);
+      List<LvmWarning> warnings,
+      Map<String, String> ambiguousAtBoot) {
+    return new CheckupMapping(state)
+        .checkup(system, version, backups, faults, warnings, ambiguousAtBoot);
   }
 
   private Checkup checkup(
@@ -30,7 +33,8 @@ final class CheckupMapping {
       LvmVersion version,
       Checkup.Backups backups,
       List<Checkup.DeviceFault> faults,
-      List<LvmWarning> warnings) {
+      List<LvmWarning> warnings,
+      Map<String, String> ambiguousAtBoot) {
     var groups = new HashMap<String, Checkup.Group>();
     var pools = new HashMap<String, Checkup.ThinPool>();
     var volumes = new HashMap<String, Checkup.LogicalVolume>();
@@ -58,7 +62,8 @@ final class CheckupMapping {
         volumes,
         devices(),
         faults,
-        warnings);
+        warnings,
+        ambiguousAtBoot);
   }
 
   private Checkup.Group group(LvmReport.Group group) {

@@ -171,7 +171,7 @@ final class ContentReader {
 
   /// One that a user sees and that answers: reading a suspended one would wait for its resumption,
   /// an invalid one gives errors only.
-  private static boolean canBeLookedAt(VolumeRow volume) {
+  static boolean canBeLookedAt(VolumeRow volume) {
     return volume.path() != null
         && volume.active()
         && !volume.isThinPool()

@@ -24,7 +24,7 @@ final class CopyPlans {
     Guards.isAPool(pool);
     Guards.poolAdmits(site, pool);
     zeroesNewBlocks(pool);
-    Guards.nameIsFree(site, change.name());
+    Guards.snapshotNameIsFree(site, change.name());
     Names.checkTagsOfNew(change.tags());
     draft.backUp();
     var base = change.base();

@@ -2,6 +2,7 @@ package io.lumeo.lvm;
 
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Health.State;
+import io.lumeo.storage.OwnTags;
 import org.jspecify.annotations.Nullable;
 
 /// How something is, in a sentence that a person can act on: what is wrong with what, what it means
@@ -12,7 +13,7 @@ final class Diagnosis {
   private static final String RECHECK =
       "activate it again with `lvchange -ay --config"
           + " 'global/thin_check_options=[\"-q\",\"--clear-needs-check-flag\"]' %s`, which has it"
-          + " checked and takes the mark away; only if that fails run `lvconvert --repair %s` once";
+          + " checked and takes the mark away; only if that fails run `lumeo lvm pool repair %s`";
 
   private Diagnosis() {}
 
@@ -37,7 +38,7 @@ final class Diagnosis {
       return new Health(
           State.DEGRADED,
           ("%d of the devices of group %s are missing and what lies on them cannot be read; bring"
-                  + " them back and run `vgck %s`, and do not remove them from the group (one that is"
+                  + " them back and run `lumeo lvm maintain metadata %s`, and do not remove them from the group (one that is"
                   + " there may be missing in LVM's list: `lvmdevices --check`)")
               .formatted(Math.max(1, group.missingDevices()), name, name));
     }
@@ -55,8 +56,8 @@ final class Diagnosis {
       case TargetStatus.Failed failed ->
           new Health(
               State.FAILED,
-              ("the kernel has given up pool %s (%s); deactivate it, keep a copy of its metadata,"
-                      + " then run `lvconvert --repair %s` once")
+              ("the kernel has given up pool %s (%s); deactivate it,"
+                      + " then run `lumeo lvm pool repair %s`")
                   .formatted(name, failed.word(), name));
       case TargetStatus.ThinPool pooled -> ofRunning(pool, pooled);
       case null, default -> ofReported(pool);
@@ -98,8 +99,7 @@ final class Diagnosis {
       case "failed", "error" ->
           new Health(
               State.FAILED,
-              ("pool %s has failed; deactivate it, keep a copy of its metadata, then run `lvconvert"
-                      + " --repair %s` once")
+              "pool %s has failed; deactivate it, then run `lumeo lvm pool repair %s`"
                   .formatted(name, name));
       case "out_of_data" ->
           new Health(
@@ -118,8 +118,8 @@ final class Diagnosis {
               ? checked(pool)
               : new Health(
                   State.UNKNOWN,
-                  "pool %s is inactive, so nobody knows how full it is; `lvchange -ay %s` shows it"
-                      .formatted(name, name));
+                  "pool %s is inactive, so nobody knows how full it is; activate one of its volumes with `lumeo lvm volume activate`"
+                      .formatted(name));
     };
   }
 
@@ -145,9 +145,9 @@ final class Diagnosis {
     if (status instanceof TargetStatus.InvalidSnapshot || volume.snapshotInvalid()) {
       return new Health(
           State.INVALID,
-          ("snapshot %s has overflowed and its content is lost; remove it with `lvremove %s` and"
+          ("snapshot %s has overflowed and its content is lost; %s, and"
                   + " give the next one a larger store")
-              .formatted(name, name));
+              .formatted(name, removal(volume)));
     }
     if (status instanceof TargetStatus.Failed failed) {
       return new Health(
@@ -173,6 +173,13 @@ final class Diagnosis {
               .formatted(name));
     }
     return ofRedundancy(volume);
+  }
+
+  /// Lumeo removes only what it has made.
+  private static String removal(VolumeRow volume) {
+    return volume.tags().contains(OwnTags.MANAGED)
+        ? "remove it with `lumeo lvm volume remove %s --keep-for 0s`".formatted(volume.fullName())
+        : "remove it as lvremove(8) says";
   }
 
   static boolean isMerging(VolumeRow volume) {

@@ -2,6 +2,7 @@ package io.lumeo.lvm;
 
 import io.lumeo.lvm.HostState.Content;
 import io.lumeo.lvm.TargetStatus.ThinPool;
+import io.lumeo.storage.LvmNameRules;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure.Busy;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
@@ -134,7 +135,25 @@ final class Guards {
   // --- names
 
   static void nameIsFree(Site site, String name) throws Refused {
-    Names.checkVolume(site.groupName(), name);
+    nameIsFree(site, name, LvmNameRules.LONGEST_DEVICE_NAME);
+  }
+
+  /// The same for a snapshot or a thin volume, whose name may be longer.
+  static void snapshotNameIsFree(Site site, String name) throws Refused {
+    nameIsFree(site, name, LvmNameRules.LONGEST_SNAPSHOT_DEVICE_NAME);
+  }
+
+  /// The same for another name of a volume that exists.
+  static void newNameIsFree(Site site, VolumeRow volume, String name) throws Refused {
+    if (volume.isThin() || volume.isClassicSnapshot()) {
+      snapshotNameIsFree(site, name);
+    } else {
+      nameIsFree(site, name);
+    }
+  }
+
+  private static void nameIsFree(Site site, String name, int longest) throws Refused {
+    Names.checkVolume(site.groupName(), name, longest);
     if (site.group().volume(name).isPresent()) {
       throw new Refused(
           "there is a volume %s already; choose another name".formatted(site.in(name)));
@@ -158,7 +177,7 @@ final class Guards {
     }
     if (hasMerge(volume)) {
       throw new Refused(
-          "%s has a merge to come or going on; let it end first (unmount, lvchange --refresh %s)"
+          "%s has a merge to come or going on; let it end first (unmount, then: lumeo lvm volume activate %s)"
               .formatted(volume.fullName(), volume.fullName()));
     }
     if (volume.mergeFailed()) {

@@ -21,7 +21,7 @@ final class InspectionPlans {
 
   static Draft<Step> cloneOf(String system, Site site, VolumeRow snapshot) throws StorageFailure {
     var name = cloneName(site.id());
-    Guards.nameIsFree(site, name);
+    Guards.snapshotNameIsFree(site, name);
     var pool = site.group().volume(snapshot.pool());
     if (pool.isPresent()) {
       Guards.poolAdmits(site, pool.get());

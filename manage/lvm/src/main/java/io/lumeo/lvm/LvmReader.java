@@ -146,6 +146,11 @@ final class LvmReader {
         before.warnings());
   }
 
+  /// Where the host names volumes for its next boot.
+  BootReferences bootReferences() {
+    return new BootReferences(answers);
+  }
+
   /// The version of the host's LVM.
   LvmVersion version() throws StorageFailure {
     // Where the kernel has no device mapper it fails, after it has said what is asked for.

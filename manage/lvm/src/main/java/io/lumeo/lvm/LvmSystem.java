@@ -156,7 +156,8 @@ public final class LvmSystem implements StorageSystem {
         state,
         new BackupReader(host).read(),
         faults,
-        LvmWarning.in(messages));
+        LvmWarning.in(messages),
+        reader.bootReferences().ambiguous(state));
   }
 
   @Override
@@ -291,10 +292,20 @@ public final class LvmSystem implements StorageSystem {
       case Change.CreateVolume c when c.keyFile() != null -> toEncrypt(c.keyFile());
       case Change.Unlock c -> toEncrypt(c.keyFile());
       case Change.Lock _ -> toEncrypt(null);
-      case Change.CreateSnapshot c when hasCacheVolume(c.volume(), state) ->
-          new Surroundings(Map.of(), Set.of(), Map.of(), reader.version());
+      case Change.CreateSnapshot c -> toSnapshot(c.volume(), state);
+      case Change.RollBack c when c.safetySnapshot() != null -> toSnapshot(c.volume(), state);
       default -> Surroundings.NONE;
     };
+  }
+
+  private Surroundings toSnapshot(String uuid, HostState state) throws StorageFailure {
+    var thick = state.report().volume(uuid).filter(volume -> !volume.isThin());
+    return new Surroundings(
+        Map.of(),
+        Set.of(),
+        Map.of(),
+        hasCacheVolume(uuid, state) ? reader.version() : null,
+        thick.isEmpty() ? null : reader.bootReferences().of(thick.get()).orElse(null));
   }
 
   private static boolean hasCacheVolume(String uuid, HostState state) throws StorageFailure {

@@ -47,7 +47,9 @@ final class Names {
   }
 
   /// Guards the name of a volume that is to be in a group of that name.
-  static void checkVolume(String group, String name) throws Refused {
+  ///
+  /// @param longest what its device's name may take: one of the limits of [LvmNameRules]
+  static void checkVolume(String group, String name, int longest) throws Refused {
     if (name.isEmpty()) {
       throw new Refused("a volume needs a name");
     }
@@ -71,10 +73,10 @@ final class Names {
       }
     }
     int length = LvmNameRules.deviceNameLength(group, name);
-    if (length > LvmNameRules.LONGEST_DEVICE_NAME) {
+    if (length > longest) {
       throw new Refused(
           "'%s' is too long a name: with its group it takes %d characters in the kernel, of %d"
-              .formatted(Words.printable(name), length, LvmNameRules.LONGEST_DEVICE_NAME));
+              .formatted(Words.printable(name), length, longest));
     }
   }
 

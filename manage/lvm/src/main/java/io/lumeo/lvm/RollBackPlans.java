@@ -46,7 +46,7 @@ final class RollBackPlans {
   private static void safety(
       Site site, Drafting draft, VolumeRow volume, VolumeRow snapshot, String name)
       throws StorageFailure {
-    Guards.nameIsFree(site, name);
+    Guards.snapshotNameIsFree(site, name);
     if (snapshot.isThin()) {
       var pool = site.group().volume(volume.pool());
       if (pool.isPresent()) {
@@ -59,6 +59,7 @@ final class RollBackPlans {
       // What the merge overwrites is what the merging snapshot holds, so as much room is enough.
       long extents = site.extents(snapshot.sizeBytes());
       site.checkRoom(extents, List.of());
+      SnapshotPlans.warnOfBoot(site, draft, volume);
       draft.step(SnapshotPlans.classicSnapshot(site, volume, name, extents, false, List.of()));
     }
     draft.expect("%s keeps what %s holds now", site.in(name), volume.fullName());
@@ -72,7 +73,7 @@ final class RollBackPlans {
               .formatted(snapshot.fullName()));
     }
     var merging = MERGING_NAME + site.id().brief();
-    Guards.nameIsFree(site, merging);
+    Guards.snapshotNameIsFree(site, merging);
     var tags = new TreeSet<>(OwnTags.without(snapshot.tags()));
     var createdAt = snapshot.createdAt();
     if (createdAt != null) {
@@ -122,7 +123,7 @@ final class RollBackPlans {
 
   /// What brings a delayed merge about.
   static String completion(String volume) {
-    return "the merge into %1$s waits until %1$s is not in use: unmount it, then lvchange --refresh %1$s, or activate it anew"
+    return "the merge into %1$s waits until %1$s is not in use: unmount it, then run: lumeo lvm volume activate %1$s"
         .formatted(volume);
   }
 }

@@ -28,7 +28,7 @@ final class SnapshotPlans {
   static Draft<Step> create(Site site, Drafting draft, CreateSnapshot change)
       throws StorageFailure {
     var origin = originOf(site, change.volume());
-    Guards.nameIsFree(site, change.name());
+    Guards.snapshotNameIsFree(site, change.name());
     Names.checkTagsOfNew(change.tags());
     if (change.store() != null) {
       return classic(site, draft, change, origin, change.store());
@@ -141,6 +141,7 @@ final class SnapshotPlans {
     if (!change.active()) {
       draft.note("a classic snapshot is active whenever its origin is");
     }
+    warnOfBoot(site, draft, origin);
     if (extents == store.largestExtents()) {
       draft.note("the store holds all of the origin, so it cannot overflow");
     }
@@ -157,6 +158,16 @@ final class SnapshotPlans {
             "while it exists, %s can be extended only when inactive; if its store fills, the snapshot is lost",
             origin.fullName())
         .finished();
+  }
+
+  /// Warns if the host could take a classic snapshot for its origin: see [BootReferences].
+  static void warnOfBoot(Site site, Drafting draft, VolumeRow origin) {
+    var reference = site.around().bootReference();
+    if (reference != null) {
+      draft.note(
+          "%s will match the snapshot too, which may be used in place of %s at boot; write %s there",
+          reference, origin.fullName(), site.device(origin.name()));
+    }
   }
 
   /// The step that makes a classic snapshot.
@@ -211,7 +222,7 @@ final class SnapshotPlans {
 
   static Draft<Step> cloneOf(Site site, Drafting draft, CreateClone change) throws StorageFailure {
     var source = originOf(site, change.source());
-    Guards.nameIsFree(site, change.name());
+    Guards.snapshotNameIsFree(site, change.name());
     Names.checkTagsOfNew(change.tags());
     if (!source.isThin()) {
       throw new Unsupported(
@@ -222,7 +233,7 @@ final class SnapshotPlans {
     tags.add(OwnTags.CLONE);
     return thin(site, draft, source, change.name(), change.active(), false, tags, "clone")
         .note(
-            "a file system on it has the UUID of its source; to have it at boot, give it a new UUID, then: lvchange -kn %s",
+            "a file system on it has the UUID of its source; to have it at boot, give it a new UUID, then: lumeo lvm maintain autoactivate %s",
             site.in(change.name()))
         .finished();
   }

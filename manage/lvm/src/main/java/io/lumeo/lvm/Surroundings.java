@@ -11,11 +11,14 @@ import org.jspecify.annotations.Nullable;
 /// @param missingTools those of the programs it would run that the host does not have
 /// @param backups the text of the backups that the change names, by name
 /// @param version of the host's LVM; null where the change does not depend on it
+/// @param bootReference how the host finds the origin of a classic snapshot at boot, if that is by
+///   its UUID or label
 record Surroundings(
     Map<String, Content> devices,
     Set<String> missingTools,
     Map<String, String> backups,
-    @Nullable LvmVersion version) {
+    @Nullable LvmVersion version,
+    @Nullable String bootReference) {
 
   static final Surroundings NONE = new Surroundings(Map.of(), Set.of(), Map.of());
 
@@ -27,6 +30,6 @@ record Surroundings(
 
   Surroundings(
       Map<String, Content> devices, Set<String> missingTools, Map<String, String> backups) {
-    this(devices, missingTools, backups, null);
+    this(devices, missingTools, backups, null, null);
   }
 }

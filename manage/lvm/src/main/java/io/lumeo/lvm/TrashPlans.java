@@ -76,7 +76,7 @@ final class TrashPlans {
       Guards.nameIsFree(site, full);
       return full;
     } catch (Refused tooLong) {
-      Guards.nameIsFree(site, brief);
+      Guards.newNameIsFree(site, volume, brief);
       return brief;
     }
   }
@@ -91,7 +91,7 @@ final class TrashPlans {
             .orElseThrow(() -> new Refused("%s is not in the trash".formatted(volume.fullName())));
     draft.touching(volume).backUp();
     if (!volume.name().equals(name)) {
-      Guards.nameIsFree(site, name);
+      Guards.newNameIsFree(site, volume, name);
       draft.step(VolumePlans.renaming(site, volume, name));
     }
     draft.step(VolumePlans.tagging(volume, name, new TreeSet<>(), trashTags(volume)));

@@ -209,7 +209,7 @@ final class VolumePlans {
     if (volume.name().equals(change.newName())) {
       return draft.alreadySo("%s is called so already".formatted(volume.fullName()));
     }
-    Guards.nameIsFree(site, change.newName());
+    Guards.newNameIsFree(site, volume, change.newName());
     return draft
         .backUp()
         .step(renaming(site, volume, change.newName()))

@@ -54,7 +54,10 @@ class DiagnosisTest {
 
   @Test
   void aPoolThatIsNotActiveIsNotKnown() {
-    assertSays(Diagnosis.ofPool(volume(Map.of("lv_name", "p")), null), State.UNKNOWN, "lvchange");
+    assertSays(
+        Diagnosis.ofPool(volume(Map.of("lv_name", "p")), null),
+        State.UNKNOWN,
+        "lumeo lvm volume activate");
     assertSays(
         Diagnosis.ofPool(
             volume(

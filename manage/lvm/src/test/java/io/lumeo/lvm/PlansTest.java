@@ -475,8 +475,8 @@ class PlansTest {
     assertThat(outcome.result()).isEqualTo(Result.DELAYED);
     assertThat(outcome.pending())
         .containsExactly(
-            "the merge into vg/data waits until vg/data is not in use: unmount it, then lvchange"
-                + " --refresh vg/data, or activate it anew");
+            "the merge into vg/data waits until vg/data is not in use: unmount it, then run:"
+                + " lumeo lvm volume activate vg/data");
     assertThatThrownBy(() -> apply(new Change.Activate(data.uuid, true)))
         .isInstanceOf(StorageFailure.Busy.class);
     data.mount = "";

@@ -32,6 +32,10 @@ public final class LvmNameRules {
   /// appends, such as `_tdata_rimage_12-real`.
   public static final int LONGEST_DEVICE_NAME = 127 - 22;
 
+  /// The same for a snapshot or a thin clone, which has no parts. The most that is appended to its
+  /// name is `-crypt`.
+  public static final int LONGEST_SNAPSHOT_DEVICE_NAME = 127 - 6;
+
   private LvmNameRules() {}
 
   /// The characters in the name of a volume's mapped device, where dashes are doubled.

@@ -2,6 +2,7 @@ package io.lumeo.storage;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -9,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// Makes the names that Lumeo chooses for snapshots safe in one pool. A safe name stays as it is.
 ///
 /// - One that is too long loses its middle to a hash. A time at its end stays and is not hashed, so
-///   the snapshots of one volume and policy still sort by time.
+///   the snapshots of one volume and policy still sort by time. At worst only these two are left.
 /// - One with a part that LVM reserves gets dots for its underscores, and the hash.
 /// - One that begins as LVM's own or Proxmox VE's do gets `lumeo-` in front. Proxmox takes every
 ///   thin volume named `vm-ID-…` for a disk of that guest, and may delete it with the guest.
@@ -23,6 +24,12 @@ public final class SnapshotNames {
   /// Room for what tells equal names apart: the id of an installation, the number of a copy.
   private static final String LONGEST_SUFFIX = "-0000";
 
+  /// Up to this length of a group's name, names keep to the limit of all volumes.
+  private static final int LONGEST_USUAL_GROUP = 68;
+
+  /// With this length, the hash and the time just fit.
+  private static final int LONGEST_GROUP = 89;
+
   /// The volume group; null in a pool of Lumeo's own.
   private final @Nullable String group;
 
@@ -30,8 +37,27 @@ public final class SnapshotNames {
     this.group = group;
   }
 
-  /// The name to use in place of `wanted`, always the same one. Only in a group whose own name
-  /// takes more than 68 characters may it still be too long.
+  /// Why no snapshot can be named in a volume group of that name; empty if there is room.
+  public static Optional<String> whyNoRoomIn(String group) {
+    int length = lengthOf(group);
+    return length <= LONGEST_GROUP
+        ? Optional.empty()
+        : Optional.of(
+            "the group's name leaves no room for the names of snapshots, as it takes %d characters (dashes count twice) of at most %d"
+                .formatted(length, LONGEST_GROUP));
+  }
+
+  /// Why no snapshot can be named here; empty if there is room.
+  public Optional<String> whyNoRoom() {
+    return group == null ? Optional.empty() : whyNoRoomIn(group);
+  }
+
+  private static int lengthOf(String group) {
+    return LvmNameRules.deviceNameLength(group, "") - 1;
+  }
+
+  /// The name to use in place of `wanted`, always the same one. It fits unless there is [no
+  /// room][#whyNoRoom].
   ///
   /// @param wanted of letters, digits and `+_.-`
   public String safe(String wanted) {
@@ -51,9 +77,13 @@ public final class SnapshotNames {
 
   private boolean fits(String name) {
     var longest = name + LONGEST_SUFFIX;
-    return group == null
-        ? longest.length() <= LONGEST_IN_OWN_POOL
-        : LvmNameRules.deviceNameLength(group, longest) <= LvmNameRules.LONGEST_DEVICE_NAME;
+    if (group == null) {
+      return longest.length() <= LONGEST_IN_OWN_POOL;
+    }
+    return LvmNameRules.deviceNameLength(group, longest)
+        <= (lengthOf(group) <= LONGEST_USUAL_GROUP
+            ? LvmNameRules.LONGEST_DEVICE_NAME
+            : LvmNameRules.LONGEST_SNAPSHOT_DEVICE_NAME);
   }
 
   private String hashed(String name) {
@@ -66,6 +96,6 @@ public final class SnapshotNames {
       result =
           plain.substring(0, kept) + hash + "." + plain.substring(plain.length() - kept) + time;
     }
-    return result;
+    return fits(result) ? result : hash.substring(1) + time.replace('-', '.');
   }
 }

@@ -45,6 +45,22 @@ class SnapshotNamesTest {
   }
 
   @Test
+  void thereAreNamesInEveryGroupThatIsSaidToHaveRoom() {
+    for (int length = 1; length <= 127; length++) {
+      var group = "g".repeat(length);
+      var names = new SnapshotNames(group);
+      var made =
+          List.of(names.safe("a-" + RUN), names.safe("b" + RUN), names.safe("-".repeat(99) + RUN));
+      assertThat(made).doesNotHaveDuplicates().allMatch(name -> name.endsWith("20260329T010000Z"));
+      assertThat(
+              made.stream()
+                  .allMatch(name -> LvmNameRules.deviceNameLength(group, name + "-ab12") <= 121))
+          .as(group)
+          .isEqualTo(names.whyNoRoom().isEmpty());
+    }
+  }
+
+  @Test
   void aShortenedNameKeepsBothEndsAndTheOrderOfTime() {
     var wanted = "customer-" + "x".repeat(110) + "-disk-0" + RUN;
     for (var names : List.of(onLvm, inOwnPool)) {

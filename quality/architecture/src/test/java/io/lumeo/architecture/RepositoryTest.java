@@ -37,6 +37,13 @@ class RepositoryTest {
   private static final Pattern NULL_MARKED =
       Pattern.compile("(?m)^@NullMarked\\s+(?:@.*\\s+)*(?:(?:open )?module|package) ");
 
+  private static final Pattern STRING = Pattern.compile("\"(?:[^\"\\\\\\n]|\\\\.)*+\"");
+
+  /// A program that changes volumes or file systems, with its first argument.
+  private static final Pattern RAW_COMMAND =
+      Pattern.compile(
+          "\\b(?:(?:lv|vg|pv)(?:create|extend|resize|reduce|remove|rename|change|convert|ck|move|import|cfgrestore)|resize2fs|xfs_growfs) (?:-ay --config|[-%/][-\\w$]*)");
+
   private static final Pattern LINK = Pattern.compile("\\]\\(([^)#\\s]+)(#[^)\\s]*)?\\)");
 
   @Test
@@ -47,6 +54,38 @@ class RepositoryTest {
   @Test
   void noFileHoldsAPathOfOneMachine() throws IOException {
     assertThat(linesMatching(MACHINE_PATH)).isEmpty();
+  }
+
+  /// A command of LVM's goes around the guards, so a message quotes one only where Lumeo has none.
+  @Test
+  void messagesQuoteOnlyTheCommandsThatLumeoLacks() throws IOException {
+    var quoted = new TreeSet<String>();
+    for (var file : files()) {
+      var name = Production.ROOT.relativize(file).toString();
+      if (PRODUCTION.matcher(name).find() && !name.startsWith("quality/")) {
+        var joined = text(file).replaceAll("(?m)^\\s*//.*", "").replaceAll("\"\\s*\\+ \"", "");
+        STRING
+            .matcher(joined)
+            .results()
+            .flatMap(string -> RAW_COMMAND.matcher(string.group()).results())
+            .forEach(command -> quoted.add(file.getFileName() + ": " + command.group()));
+      }
+    }
+    assertThat(quoted)
+        .containsExactlyInAnyOrder(
+            "CopyPlans.java: lvchange --zero",
+            "Diagnosis.java: lvchange --refresh", // of a RAID
+            "Diagnosis.java: lvchange --syncaction",
+            "Diagnosis.java: lvchange -ay --config",
+            "Diagnosis.java: lvconvert --repair", // of a RAID
+            "Diagnosis.java: vgimport %s",
+            "Found.java: lvchange -ky",
+            "Guards.java: lvchange --alloc",
+            "Guards.java: lvconvert --uncache",
+            "Guards.java: vgcfgrestore --list",
+            "Guards.java: vgchange -p",
+            "Guards.java: vgrename %s",
+            "PoolPlans.java: lvconvert --repair"); // without a spare
   }
 
   @Test

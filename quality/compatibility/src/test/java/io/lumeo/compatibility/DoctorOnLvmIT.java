@@ -89,6 +89,7 @@ class DoctorOnLvmIT {
       case GROUP_METADATA_DAMAGED -> "/dev/loop13";
       case GROUP_METADATA_STALE -> "/dev/loop8";
       case GROUP_METADATA_FULL -> "wordy";
+      case GROUP_NAME_TOO_LONG -> "0".repeat(90);
       case GROUP_NAME_DUPLICATE -> "twin";
       case GROUP_NOT_USABLE -> "away";
       case MOVE_UNFINISHED -> "moving";
@@ -101,7 +102,7 @@ class DoctorOnLvmIT {
       case TOO_MANY_CLASSIC_SNAPSHOTS -> "vg/origin";
       case FILE_SYSTEM_FULL -> "vg/full";
       case FILE_SYSTEM_BEHIND -> "vg/behind";
-      case EXTENSION_BLOCKED -> "vg/blocked";
+      case EXTENSION_BLOCKED, AMBIGUOUS_AT_BOOT -> "vg/blocked";
       case VOLUME_SUSPENDED -> "vg/stuck";
       case ACTIVATION_SKIPPED -> "vg/skipped";
       case SIGNATURES_AMBIGUOUS -> "vg/twofold";

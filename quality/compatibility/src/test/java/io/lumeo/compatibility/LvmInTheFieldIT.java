@@ -70,6 +70,32 @@ class LvmInTheFieldIT {
     assertThat(doctor())
         .contains("file-system-full", "/mnt/vm")
         .doesNotContain("activation-skipped");
+
+    snapshotsHaveNamesInTheLongestGroup();
+  }
+
+  private void snapshotsHaveNamesInTheLongestGroup() {
+    var group = "g".repeat(89);
+    type(
+        """
+        umount /mnt/vm /mnt/container
+        lvremove -y -S origin=vm-200-disk-0
+        lvrename vg vm-200-disk-0 vm-2
+        vgchange -an vg
+        vgrename vg %1$s
+        vgchange -ay %1$s
+        lumeo policy run disks
+        """
+            .formatted(group));
+    var snapshot = type("lvs --noheadings -o lv_full_name -S origin=vm-2").strip();
+    assertThat(snapshot).matches("g+/\\p{XDigit}{8}\\.\\d{8}T\\d{6}Z.*");
+    type(
+        """
+        lumeo snapshot verify %1$s
+        lumeo lvm volume remove %1$s --yes
+        lumeo lvm trash restore %1$s
+        """
+            .formatted(snapshot));
   }
 
   @Test
@@ -86,8 +112,31 @@ class LvmInTheFieldIT {
 
     type("lumeo lvm volume activate vg/what-if\ntune2fs -U random /dev/vg/what-if");
     assertThat(doctor()).contains("activation-skipped");
-    type("lvchange -kn vg/what-if");
+    type("lumeo lvm maintain autoactivate vg/what-if");
     assertThat(activeAfterBoot()).containsExactly("web", "what-if");
+
+    aClassicSnapshotIsWarnedOfWhereItCouldBeMistaken();
+  }
+
+  /// LVM cannot keep a classic snapshot from coming up. If this fails there, Lumeo should use that.
+  private void aClassicSnapshotIsWarnedOfWhereItCouldBeMistaken() {
+    type(
+        """
+        lvcreate -L 8M -n data vg
+        mkfs.ext4 -q -L data /dev/vg/data
+        echo '/dev/vg/data /srv ext4 defaults # not LABEL=database' >/run/fstab
+        mount --bind /run/fstab /etc/fstab
+        """);
+    assertThat(type("lumeo lvm snapshot create vg/data old --store 4M")).doesNotContain("at boot");
+    assertThat(doctor()).doesNotContain("ambiguous-at-boot");
+    type("lvchange -ky vg/old || true");
+    activeAfterBoot();
+    type("test -b /dev/vg/old");
+
+    type("echo 'LABEL=data /srv ext4 defaults' >/run/fstab");
+    assertThat(type("lumeo lvm snapshot create vg/data new --store 4M --dry-run"))
+        .contains("LABEL=data in /etc/fstab will match the snapshot too", "write /dev/vg/data");
+    assertThat(doctor()).contains("ambiguous-at-boot");
   }
 
   @Test

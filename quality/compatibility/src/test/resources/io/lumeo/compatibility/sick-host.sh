@@ -73,6 +73,8 @@ volumes() {
   mounted full
   mounted blocked
   lvcreate -s -L 1M -n blocking vg/blocked
+  echo "UUID=$(blkid -p -o value -s UUID /dev/vg/blocked) /mnt/blocked ext4 defaults" >fstab
+  mount --bind fstab /etc/fstab
   for name in behind machine; do
     plain vg $name 32M
     mkfs.ext4 -q "/dev/vg/$name" 2M
@@ -132,6 +134,9 @@ groups() {
   tags=$(seq -f '--addtag %01000g' 27)
   # shellcheck disable=SC2086 # they are many words
   vgcreate --metadatasize 60k --dataalignment 64k $tags wordy /dev/loop5
+
+  disk 25
+  vgcreate "$(printf %090d 0)" /dev/loop25
 
   vgcreate away /dev/loop6
   vgexport away

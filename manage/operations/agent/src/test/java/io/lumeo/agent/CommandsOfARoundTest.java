@@ -85,6 +85,7 @@ class CommandsOfARoundTest {
         .containsExactly(
             "lvm fullreport", // What is due?
             "lvm fullreport", // Of what is it taken, and may it be?
+            "grep", // Is it found by its UUID at boot?
             "lvm fullreport",
             "lvm vgcfgbackup",
             "lvm lvcreate",

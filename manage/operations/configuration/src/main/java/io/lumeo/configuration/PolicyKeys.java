@@ -4,6 +4,7 @@ import static io.lumeo.configuration.RetentionSettings.MAX_KEPT;
 
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.MinimumFree;
+import io.lumeo.storage.SnapshotNames;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -275,7 +276,8 @@ final class PolicyKeys {
                       PING_FILE)),
               PolicyKeys::policy)
           .atMostOneOf(PING, PING_FILE)
-          .checked(PolicyKeys::copiesAreElsewhere);
+          .checked(PolicyKeys::copiesAreElsewhere)
+          .checked(PolicyKeys::groupsLeaveRoomForNames);
 
   private PolicyKeys() {}
 
@@ -312,6 +314,18 @@ final class PolicyKeys {
     var copies = values.find(COPIES).orElse(List.of());
     values.find(ID).ifPresent(id -> CopyClaim.check(id, copies, reading));
     values.find(VOLUMES).ifPresent(volumes -> reading.copy(volumes, copies));
+  }
+
+  private static void groupsLeaveRoomForNames(Values values, Reading reading) {
+    for (var selector : values.find(VOLUMES).orElse(List.of())) {
+      var shortestGroup = selector.pool().text().replaceFirst("/.*", "").replace("*", "");
+      SnapshotNames.whyNoRoomIn(shortestGroup)
+          .ifPresent(reason ->
+              reading.mistake(
+                  values.place(VOLUMES),
+                  Section.join(values.path(), VOLUMES.name()),
+                  reason + "; give the group a shorter name, or name a thin pool as GROUP/POOL"));
+    }
   }
 
   private static RetentionSettings retention(Values values) {

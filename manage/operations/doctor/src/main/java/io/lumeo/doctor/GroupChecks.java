@@ -6,6 +6,7 @@ import static io.lumeo.storage.Words.quoted;
 
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.SnapshotNames;
 import io.lumeo.storage.Volume;
 import java.util.List;
 
@@ -18,6 +19,7 @@ record GroupChecks(Host host, Findings findings) {
         health(pool);
         room(pool);
         metadata(pool);
+        name(pool);
       }
     }
   }
@@ -97,5 +99,16 @@ record GroupChecks(Host host, Findings findings) {
               manual(
                   "Remove volumes you can spare, or move the record to a device with a larger metadata area; see --metadatasize in pvcreate(8) and --metadataignore in pvchange(8).")));
     }
+  }
+
+  private void name(Pool group) {
+    SnapshotNames.whyNoRoomIn(group.name())
+        .ifPresent(reason ->
+            findings.warning(
+                Trouble.GROUP_NAME_TOO_LONG,
+                group.name(),
+                reason,
+                "No policy can take a snapshot in it.",
+                List.of(manual("Give the group a shorter name; see vgrename(8)."))));
   }
 }

@@ -1,6 +1,7 @@
 package io.lumeo.doctor;
 
 import static io.lumeo.storage.Advice.look;
+import static io.lumeo.storage.Advice.manual;
 import static io.lumeo.storage.Words.quoted;
 
 import io.lumeo.lvm.Checkup;
@@ -12,6 +13,7 @@ import io.lumeo.storage.Volume;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 
 /// What can be wrong with snapshots.
 record SnapshotChecks(Host host, Findings findings) {
@@ -28,6 +30,9 @@ record SnapshotChecks(Host host, Findings findings) {
       } else {
         tooMany(volume);
       }
+      host.lvm()
+          .flatMap(checkup -> Optional.ofNullable(checkup.ambiguousAtBoot().get(volume.uuid())))
+          .ifPresent(reference -> ambiguous(volume, reference));
     }
   }
 
@@ -141,6 +146,17 @@ record SnapshotChecks(Host host, Findings findings) {
   }
 
   // --- all snapshots
+
+  private void ambiguous(Volume origin, String reference) {
+    var name = host.name(origin);
+    findings.warning(
+        Trouble.AMBIGUOUS_AT_BOOT,
+        name,
+        "%s matches both %s and a snapshot or clone that is activated at boot"
+            .formatted(reference, name),
+        "The host may mount that one in its place, with the data of an earlier time.",
+        List.of(manual("Name the volume there by its path, /dev/%s.".formatted(name))));
+  }
 
   private void age(Volume snapshot) {
     var created = snapshot.createdAt();

@@ -323,6 +323,12 @@ class DoctorTest {
             host -> host.volume(SampleHost.classicOf("data", "thick", 0.1, 1)),
             "a classic snapshot of the thin volume vg/data"),
         row(
+            Trouble.AMBIGUOUS_AT_BOOT,
+            WARNING,
+            "vg/root",
+            host -> host.ambiguousAtBoot("root", "LABEL=root in /etc/fstab"),
+            "LABEL=root in /etc/fstab matches both vg/root and a snapshot"),
+        row(
             Trouble.TOO_MANY_CLASSIC_SNAPSHOTS,
             WARNING,
             "vg/root",
@@ -552,6 +558,12 @@ class DoctorTest {
             host -> host.groupFree(0).device("/dev/sdb", "", GIB, GIB, GIB, true, false),
             "no extent free",
             "lumeo lvm group extend vg /dev/sdb"),
+        row(
+            Trouble.GROUP_NAME_TOO_LONG,
+            WARNING,
+            "g".repeat(90),
+            host -> host.groupNamed("g".repeat(90)),
+            "leaves no room"),
         row(
             Trouble.GROUP_METADATA_FULL,
             WARNING,

@@ -36,6 +36,7 @@ final class SampleHost {
   private final List<Checkup.DeviceFault> faults = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
   private final Map<String, Checkup.LogicalVolume> facts = new HashMap<>();
+  private final Map<String, String> ambiguousAtBoot = new HashMap<>();
   private Checkup.Watching watching = new Checkup.Watching(true, true, 70);
   private Checkup.Backups backups =
       new Checkup.Backups(true, "/etc/lvm/backup", Map.of("vg", 7L), "/etc/lvm/archive", 12);
@@ -158,6 +159,28 @@ final class SampleHost {
   SampleHost pool(UnaryOperator<Pool> change) {
     pools.set(1, change.apply(pools.get(1)));
     return this;
+  }
+
+  SampleHost ambiguousAtBoot(String volume, String reference) {
+    ambiguousAtBoot.put(volume, reference);
+    return this;
+  }
+
+  SampleHost groupNamed(String name) {
+    return group(g ->
+        new Pool(
+            g.uuid(),
+            name,
+            g.kind(),
+            null,
+            g.data(),
+            g.metadata(),
+            g.unitBytes(),
+            g.sequence(),
+            null,
+            g.tags(),
+            g.health(),
+            g.capabilities()));
   }
 
   SampleHost groupFree(long bytes) {
@@ -433,7 +456,8 @@ final class SampleHost {
         facts,
         physical,
         faults,
-        LvmWarning.in(warnings));
+        LvmWarning.in(warnings),
+        ambiguousAtBoot);
   }
 
   Examination examine() {

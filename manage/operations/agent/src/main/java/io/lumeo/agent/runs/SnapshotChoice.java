@@ -103,6 +103,10 @@ sealed interface SnapshotChoice {
       if (pool.isEmpty()) {
         return new Refused("nobody knows what %s draws from".formatted(volume.name()));
       }
+      var noRoom = question.inventory().snapshotNames(volume.pool()).whyNoRoom();
+      if (noRoom.isPresent()) {
+        return new Refused(noRoom.get() + "; give the group a shorter name");
+      }
       var thin = volume.can(Capability.THIN_SNAPSHOT);
       return switch (settings.kind()) {
         case AUTO -> thin ? thin(pool.get()) : classic(pool.get());
