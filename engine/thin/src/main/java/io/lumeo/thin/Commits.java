@@ -3,7 +3,7 @@ package io.lumeo.thin;
 import io.lumeo.persistentdata.FreedBlocks;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
+import java.time.Instant;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +18,10 @@ import org.jspecify.annotations.Nullable;
 /// **Group commit.** The first to want the next commit leads it, and is the only one who waits for
 /// the commit lock. All who come before it begins wait for its end instead. Queued on the lock,
 /// they would be overtaken, and would sit through later commits although their writes are durable.
+///
+/// **Gathering.** Those whom a commit answers often flush again at once, just too late for the next
+/// one: two halves take turns, and each pays for three syncs. So after a commit of metadata the
+/// leader waits a little.
 final class Commits {
   private static final System.Logger LOG = System.getLogger(Pool.class.getName());
 
@@ -28,13 +32,19 @@ final class Commits {
   /// started early may be slow, and what it writes is in memory as well until it is done.
   static final int MOST_DIRTY_BLOCKS = MAX_DIRTY_BLOCKS + MAX_DIRTY_BLOCKS / 2;
 
+  /// The longest that a leader waits for others; the default of ext4's `max_batch_time`.
+  private static final Duration MAX_GATHERING = Duration.ofMillis(15);
+
   private final PoolState pool;
   private final SpaceQueue space;
   private final PoolClock clock;
 
-  /// The commit that has a leader and has not begun. It ends with whether it succeeded.
-  private final AtomicReference<@Nullable CompletableFuture<Boolean>> next =
-      new AtomicReference<>();
+  /// The commit that has a leader and has not begun.
+  private final AtomicReference<@Nullable CommitGroup> next = new AtomicReference<>();
+
+  // Under the commit lock: how many the next leader waits for, and until when.
+  private int expectedCallers;
+  private Instant gatherUntil = Instant.EPOCH;
 
   private volatile boolean dataDirty;
 
@@ -126,7 +136,7 @@ final class Commits {
 
   /// As [#commit], for those who hold stripes, under which no listener may be called.
   void makeDurable() throws IOException {
-    var own = new CompletableFuture<Boolean>();
+    var own = new CommitGroup();
     while (true) {
       var joined = next.compareAndExchange(null, own);
       if (joined == null) {
@@ -140,30 +150,55 @@ final class Commits {
     }
   }
 
-  private void lead(CompletableFuture<Boolean> group) throws IOException {
+  private void lead(CommitGroup group) throws IOException {
     Freed freed = null;
     boolean durable = false;
     pool.commitLock.lock();
     try {
-      next.set(null); // what is written from here on may miss this commit
-      freed = commitLocked();
+      gather(group);
+      var begun = clock.now();
+      var sealed = seal();
+      freed = commitLocked(sealed);
+      expectAgain(group, sealed == null ? Duration.ZERO : Duration.between(begun, clock.now()));
       pool.requireCommitted();
       durable = true;
     } finally {
       pool.commitLock.unlock();
-      group.complete(durable);
+      group.end(durable);
       if (freed != null) {
         giveBack(freed);
       }
     }
   }
 
+  private void gather(CommitGroup group) {
+    try {
+      group.gather(expectedCallers, bounded(Duration.between(clock.now(), gatherUntil)), clock);
+    } finally {
+      next.set(null); // what is written from here on may miss this commit
+    }
+  }
+
+  /// Those who are answered now and those who wait already may share the next commit. Waiting for
+  /// them is worth half the time of this one.
+  ///
+  /// @param took zero for a flush of the data alone: one sync is too little to wait for
+  private void expectAgain(CommitGroup answered, Duration took) {
+    var waiting = next.get();
+    expectedCallers = answered.size() + (waiting == null ? 0 : waiting.size());
+    gatherUntil = clock.now().plus(bounded(took.dividedBy(2)));
+  }
+
+  /// Also where the time of day was set meanwhile.
+  private static Duration bounded(Duration wait) {
+    return wait.compareTo(MAX_GATHERING) < 0 ? wait : MAX_GATHERING;
+  }
+
   /// Data blocks that a durable transaction freed and that are to be punched before they are used
   /// again.
   private record Freed(PoolMetadata owner, FreedBlocks blocks) {}
 
-  private @Nullable Freed commitLocked() throws IOException {
-    var sealed = seal();
+  private @Nullable Freed commitLocked(PoolMetadata.@Nullable Sealed sealed) throws IOException {
     try {
       if (dataDirty) {
         dataDirty = false;

@@ -16,10 +16,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// What goes on beside what: commits, provisioning, overwrites, reads, closing.
 class PoolCommitTest {
@@ -119,6 +122,57 @@ class PoolCommitTest {
       }
       assertThat(superblocks.operations(Operation.WRITE)).isEqualTo(2);
       assertThat(scenario.usedBlocks()).isEqualTo(17);
+    }
+  }
+
+  /// The first commit takes 10 ms, so the second waits up to 5 ms for the first writer to be back.
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aWriterWhoIsBackInTimeSharesTheNextCommit(boolean comesBack) throws IOException {
+    try (var scenario = new ScenarioPool(64)) {
+      var device = scenario.create(0, 64);
+      device.write(0, bytes(1, BLOCK));
+      var gate = new Gate(Operation.FLUSH);
+      scenario.data.inject(gate);
+      var first = Background.run(device::flush);
+      gate.awaitArrival();
+      device.write(BLOCK, bytes(2, BLOCK));
+      var second = Background.run(device::flush);
+      awaitBlocked(second);
+      scenario.clock.advance(Duration.ofMillis(10));
+      gate.open();
+      first.join();
+      while (!second.isDone() && !isIn(CompletableFuture.class, "join", second.thread())) {
+        LockSupport.parkNanos(100_000);
+      }
+      var traffic = new Traffic();
+      scenario.metadata.inject(traffic);
+
+      if (comesBack) {
+        device.write(2L * BLOCK, bytes(3, BLOCK));
+        assertThat(second.isDone()).isFalse();
+        device.flush();
+      } else {
+        scenario.clock.advance(Duration.ofMillis(5));
+      }
+      second.join();
+
+      assertThat(traffic.operations(Operation.FLUSH)).isEqualTo(2);
+      assertThat(dirtyBlocks(scenario)).isZero();
+    }
+  }
+
+  /// The clock stands still between the commits, so a wait would not end.
+  @Test
+  void aLoneWriterWaitsForNobody() throws IOException {
+    try (var scenario = new ScenarioPool(64)) {
+      var device = scenario.create(0, 64);
+      scenario.data.inject((_, _, _) -> scenario.clock.advance(Duration.ofMillis(10)));
+      for (long block = 0; block < 3; block++) {
+        device.write(block * BLOCK, bytes(1, BLOCK));
+        Background.run(device::flush).join();
+      }
+      assertThat(dirtyBlocks(scenario)).isZero();
     }
   }
 
