@@ -29,7 +29,6 @@ public final class Accounts {
   static final Duration IDLE = Duration.ofHours(12);
   static final Duration LINK = Duration.ofMinutes(10);
 
-  private static final int COST = 11;
   private static final String TOKEN_PREFIX = "lumeo_";
 
   /// Begins with a letter or digit, and can be written anywhere.
@@ -50,9 +49,12 @@ public final class Accounts {
     this.passwords = passwords;
   }
 
-  /// The accounts in a state file that is open for writing.
+  /// The accounts in a state file that is open for writing. New passwords are hashed with the cost
+  /// that the system property `lumeo.passwordCost` names: 4 to 31, by default 11.
+  ///
+  /// @throws IllegalArgumentException if the property is no such number
   public static Accounts open(Database database, InstantSource clock) throws StateException {
-    return open(database, clock, COST);
+    return open(database, clock, Passwords.cost(System.getProperty("lumeo.passwordCost")));
   }
 
   /// @param cost of hashing a password

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// all processors either.
 final class Passwords {
   private static final int SHORTEST = 10;
+  private static final int DEFAULT_COST = 11;
 
   /// Bcrypt looks at no more than that.
   private static final int LONGEST_BYTES = 72;
@@ -29,6 +30,18 @@ final class Passwords {
     this.function = BcryptFunction.getInstance(Bcrypt.B, cost);
     // Of no password that is known; to make one would cost every start the time of a log-in.
     this.nobodys = "$2b$%02d$%s".formatted(cost, ".".repeat(HASH_CHARACTERS));
+  }
+
+  /// The cost that a setting names, within bcrypt's range.
+  static int cost(@Nullable String setting) {
+    if (setting == null) {
+      return DEFAULT_COST;
+    }
+    if (!setting.matches("[4-9]|[12][0-9]|3[01]")) {
+      throw new IllegalArgumentException(
+          "lumeo.passwordCost is '%s'; set it to a number from 4 to 31".formatted(setting));
+    }
+    return Integer.parseInt(setting);
   }
 
   /// Refuses what is too easy, or longer than what is looked at.
@@ -48,10 +61,11 @@ final class Passwords {
   /// Whether it is the password of which this is the hash. Takes as long when there is none, or the
   /// time would tell which users there are.
   synchronized boolean matches(String password, @Nullable String hash) {
+    var stored = hash == null ? nobodys : hash;
     var isRight =
         !password.isEmpty()
-            && preemptibly(
-                () -> Password.check(password, hash == null ? nobodys : hash).with(function));
+            && preemptibly(() ->
+                Password.check(password, stored).with(BcryptFunction.getInstanceFromHash(stored)));
     return isRight && hash != null;
   }
 

@@ -1,0 +1,32 @@
+package io.lumeo.accounts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// The cost of hashes, which all other tests set as low as it goes.
+class PasswordsTest {
+  private static final String PASSWORD = "correct horse battery";
+
+  @Test
+  void aHashHasTheDefaultCostAndStaysValidWhenAnotherIsSet() {
+    var hash = new Passwords(Passwords.cost(null)).hash(PASSWORD);
+    var later = new Passwords(Passwords.cost("5"));
+
+    assertThat(hash).startsWith("$2b$11$");
+    assertThat(later.hash(PASSWORD)).startsWith("$2b$05$");
+    assertThat(later.matches(PASSWORD, hash)).isTrue();
+    assertThat(later.matches("another password", hash)).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "3", "32", "-11", "high"})
+  void aCostOutOfRangeIsRefused(String setting) {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> Passwords.cost(setting))
+        .withMessageContaining("from 4 to 31");
+  }
+}
