@@ -98,10 +98,8 @@
     <maven-dependency-plugin.version>3.11.0</maven-dependency-plugin.version>
     <exec-maven-plugin.version>3.6.4</exec-maven-plugin.version>
 
-    <!-- `./dev format` applies, CI checks: formatting is never a conversation. -->
-    <spotless.goal>apply</spotless.goal>
     <analysis.skip>false</analysis.skip>
-    <!-- When static analysis and the coverage rule run. -->
+    <!-- When static analysis, the coverage rule and the tests of the server run. -->
     <checks.phase>verify</checks.phase>
     <!-- The share of lines a module's own tests must reach. Modules without one set jacoco.skip: to count lines costs time. -->
     <coverage.minimum>0.00</coverage.minimum>
@@ -470,6 +468,7 @@
               <seeds>${seeds}</seeds>
               <rewrite>${rewrite}</rewrite>
               <nightly>${nightly}</nightly>
+              <lumeo.passwordCost>4</lumeo.passwordCost>
               <lumeo.root>${maven.multiModuleProjectDirectory}</lumeo.root>
             </systemPropertyVariables>
           </configuration>
@@ -532,9 +531,10 @@
         <artifactId>spotless-maven-plugin</artifactId>
         <executions>
           <execution>
+            <!-- A build formats, ./dev check only checks: formatting is never a conversation. -->
             <phase>process-sources</phase>
             <goals>
-              <goal>${spotless.goal}</goal>
+              <goal>apply</goal>
             </goals>
           </execution>
         </executions>

@@ -23,12 +23,13 @@ export const test = base.extend<{ browser: Browser }>({
 });
 
 async function startBrowser(): Promise<Browser> {
-  const path = (process.env['PATH'] ?? '')
-    .split(':')
-    .flatMap((each) => ['chromium', 'chromium-browser', 'google-chrome'].map((name) => join(each, name)))
+  // The headless shell has the same engine, and does not draw a browser's window around each page.
+  const folders = (process.env['PATH'] ?? '').split(':');
+  const path = ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome']
+    .flatMap((name) => folders.map((folder) => join(folder, name)))
     .find(existsSync);
   if (!path) {
-    throw new Error('needs chromium on the path; install the package chromium');
+    throw new Error('needs Chromium on the path; install the package chromium-headless-shell');
   }
   return chromium.launch({
     executablePath: path,

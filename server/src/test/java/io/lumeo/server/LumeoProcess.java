@@ -2,9 +2,8 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.block.StorageException;
 import io.lumeo.rest.DirectoryPool;
-import io.lumeo.rest.RunningServer;
+import io.lumeo.testing.Launcher;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
@@ -128,23 +127,36 @@ final class LumeoProcess implements AutoCloseable {
   }
 
   private static ProcessBuilder command(List<String> words) {
-    return command(Main.class, words);
+    return started(
+        List.of(
+            "JAVA_HOME=" + System.getProperty("java.home"),
+            Launcher.OPTIONS_VARIABLE + "=" + Launcher.SHORT_LIVED,
+            Launcher.path()),
+        words);
   }
 
+  /// Without the launcher and its caches, on the class path of the tests.
   private static ProcessBuilder command(Class<?> main, List<String> words) {
-    var line = new ArrayList<String>();
+    return started(
+        List.of(
+            ProcessHandle.current().info().command().orElseThrow(),
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+UseSerialGC",
+            // Else a JVM warns, amid its output, when another has locked its file in /tmp.
+            "-XX:-UsePerfData",
+            "--enable-native-access=ALL-UNNAMED",
+            "-ea",
+            "-cp",
+            System.getProperty("java.class.path"),
+            main.getName()),
+        words);
+  }
+
+  private static ProcessBuilder started(List<String> program, List<String> words) {
     // Tests that run in the background of a script, or under nohup, inherit an ignored SIGINT or
     // SIGHUP, which a JVM respects.
-    line.addAll(List.of("env", "--default-signal=INT,HUP"));
-    line.add(ProcessHandle.current().info().command().orElseThrow());
-    // None lives long enough for the second compiler to be of use.
-    line.addAll(
-        List.of("-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=10", "-XX:+UseSerialGC"));
-    // Else a JVM warns, amid its output, when one that starts beside it has locked its file in
-    // /tmp.
-    line.add("-XX:-UsePerfData");
-    line.addAll(List.of("--enable-native-access=ALL-UNNAMED", "-ea"));
-    line.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
+    var line = new ArrayList<>(List.of("env", "--default-signal=INT,HUP"));
+    line.addAll(program);
     line.addAll(words);
     return new ProcessBuilder(line).redirectErrorStream(true);
   }
@@ -161,7 +173,7 @@ final class LumeoProcess implements AutoCloseable {
 
   /// The same, telling in a file which classes were loaded for it.
   static Outcome runIn(Path workingDirectory, Path classes, String... words) throws Exception {
-    var command = in(workingDirectory, command(List.of(words)));
+    var command = in(workingDirectory, command(Main.class, List.of(words)));
     command.environment().put("JDK_JAVA_OPTIONS", "-Xlog:class+load:file=" + classes);
     return run(command);
   }
@@ -180,18 +192,6 @@ final class LumeoProcess implements AutoCloseable {
       assertThat(process.waitFor(10, TimeUnit.MILLISECONDS)).as(log()).isFalse();
       assertThat(System.nanoTime()).as(log()).isLessThan(deadline);
     }
-  }
-
-  /// Waits until it has answered once. Its first answer loads much code, which on a busy machine
-  /// takes longer than a command waits for a sign of life.
-  void awaitAnswer() throws Exception {
-    awaitTrue(() -> {
-      try {
-        return RunningServer.find(directory).isPresent();
-      } catch (StorageException.Busy _) {
-        return false;
-      }
-    });
   }
 
   /// Waits until it has noticed that its NBD clients have hung up.

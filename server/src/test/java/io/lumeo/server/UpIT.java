@@ -64,7 +64,6 @@ class UpIT {
     try (var up = LumeoProcess.upIn(scratch)) {
       assertThat(up.log()).contains("Made a pool of ", " in lumeo-data.\n");
       assertThat(scratch.resolve("lumeo-data/pool.meta")).exists();
-      up.awaitAnswer();
       assertThat(RunningServer.find(scratch.resolve("lumeo-data")).orElseThrow().nbdPort())
           .as("NBD over TCP, which nobody asked for")
           .isNull();
@@ -87,7 +86,6 @@ class UpIT {
   @Test
   void theCommandsSpeakToItAndWorkWithoutItAllTheSame() throws Exception {
     try (var up = LumeoProcess.up(directory)) {
-      up.awaitAnswer();
       write(up, 1);
       ok("snapshot create vol0 before", "snapshot 'before' taken");
       write(up, 2);

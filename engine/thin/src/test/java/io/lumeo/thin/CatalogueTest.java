@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.testing.Repetitions;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -147,7 +148,7 @@ class CatalogueTest {
   void cutAfterAnyByteItSaysWhatWasSaidBefore(Random random) throws IOException {
     var states = new TreeMap<Long, Map<ThinId, Catalogue.Entry>>();
     try (var catalogue = open()) {
-      for (int step = 0; step < 60; step++) {
+      for (int step = 0; step < Repetitions.of(25, 60); step++) {
         int id = random.nextInt(12);
         switch (random.nextInt(4)) {
           case 0 -> catalogue.drop(List.of(new ThinId(id)));

@@ -2,16 +2,16 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.testing.Launcher;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -19,18 +19,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// `bin/lumeo` in a fresh checkout: it has Maven build what it runs, once, and again when a source
 /// of what it runs has changed; and what it built starts from an AOT cache.
 ///
 /// The checkout is a copy. But for one test its Maven is a script that counts its calls and brings
 /// what the real one built before; and where only builds are counted, so is its Java a script.
+@Order(9)
 @Tag("bin")
 class FirstUseOfACheckoutIT {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
@@ -83,14 +88,18 @@ class FirstUseOfACheckoutIT {
             .formatted(calls, BUILT));
   }
 
+  /// Its caches are not made: the next test looks at those of this checkout, made the same way.
   @Test
-  void theRealMavenBuildsWhatItRunsWhichStartsFromItsAotCache() throws IOException {
+  void theRealMavenBuildsWhatServes() throws IOException {
     var console = Path.of("access/console/node_modules"); // what npm has brought once
     Files.createSymbolicLink(checkout.resolve(console), ROOT.resolve(console));
+    var app = Files.createDirectories(checkout.resolve("server/target/lumeo"));
+    var triedAlready = Files.createFile(app.resolve("aot-%s.log".formatted(Runtime.version())));
+    Files.setLastModifiedTime(triedAlready, FileTime.from(Instant.now().plus(Duration.ofDays(1))));
     var lumeo =
         Tool.of(List.of(checkout.resolve("bin/lumeo").toString()))
             .with("JAVA_HOME", System.getProperty("java.home"))
-            .with("MAVEN_OPTS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC")
+            .with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED)
             .within(Timeouts.LONG_JOB);
 
     assertThat(lumeo.run("--version").expectSuccess().stdout()).startsWith("lumeo ");
@@ -101,17 +110,53 @@ class FirstUseOfACheckoutIT {
     assertThat(checkout.resolve("access/console/target/classes/io/lumeo/console/index.html"))
         .exists();
 
-    var cache = only(".aot", "commands-");
-    assertThat(Files.size(cache)).isGreaterThan(1 << 20);
-    var strict = lumeo.with("JDK_JAVA_OPTIONS", "-XX:AOTMode=on");
-    strict.run("volume", "--help").expectSuccess();
-    strict.run("up", "--help").expectSuccess();
-
-    // So the two above ran with it.
-    try (var channel = FileChannel.open(cache, StandardOpenOption.WRITE)) {
-      channel.truncate(1 << 20);
+    var pool = scratch.resolve("pool");
+    try (var server = lumeo.start("up", pool, "--rest", "0")) {
+      server.await(() -> server.output().contains("Ctrl-C stops it."));
     }
-    assertThat(strict.run("volume", "--help").exit()).isNotZero();
+  }
+
+  /// With `AOTMode=on` a JVM refuses to start unless it can use the cache that it is given.
+  @ParameterizedTest
+  @CsvSource({
+    "volume --help, commands",
+    "up --help, server",
+    "agent --help, agent",
+    "policy list --help, agent",
+    "snapshot list --host here --help, agent"
+  })
+  void itStartsFromTheCacheForItsCommand(String command, String cache) {
+    var said =
+        Tool.of(LumeoUp.command())
+            .with("JAVA_HOME", System.getProperty("java.home"))
+            .with(Launcher.OPTIONS_VARIABLE, "-XX:AOTMode=on -Xlog:aot")
+            .run((Object[]) command.split(" ", -1))
+            .expectSuccess();
+
+    assertThat(said.stdout()).contains("Opened AOT cache %s/%s-".formatted(BUILT, cache), "Usage:");
+  }
+
+  @Test
+  void ofTwoFirstRunsAtOnceOneMakesTheCaches() throws Exception {
+    buildWithoutTraining();
+    var trainings = scratch.resolve("trainings");
+    var lumeo = counting();
+    // The first to train goes on only when the other waits for it.
+    script(
+        scratch.resolve("java/bin/java"),
+        """
+        #!/bin/sh
+        case $* in *RecentClasses*) ;; *) exit 0 ;; esac
+        echo once >>%1$s
+        until [ "$(wc -l <%1$s)" -gt 1 ] || grep -q -- "-> FLOCK .*:$(stat -c %%i %2$s) " /proc/locks; do :; done
+        """
+            .formatted(trainings, checkout.resolve("server/target/lumeo")));
+
+    var other = CompletableFuture.supplyAsync(() -> lumeo.run("--version"));
+    lumeo.run("--version").expectSuccess();
+    other.get().expectSuccess();
+
+    assertThat(trainings).hasContent("once");
   }
 
   /// The web console needs npm to be built; everything else does not need the console.

@@ -1,7 +1,7 @@
 package io.lumeo.compatibility;
 
 import io.lumeo.server.WholeCommand;
-import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.Launcher;
 import io.lumeo.testing.Tool;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,23 +35,12 @@ final class LumeoUp implements AutoCloseable {
 
   /// `lumeo` for a server that is soon over, so that what the second compiler makes would not pay.
   static Tool brief() {
-    return Tool.of(command())
-        .with("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=10");
+    return Tool.of(command()).with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED);
   }
 
   /// How `lumeo` is run, as words: what is built here, which starts fast.
   static List<String> command() {
-    return Built.COMMAND;
-  }
-
-  /// Its first start makes its AOT cache, which takes a while; all others use that.
-  private static final class Built {
-    private static final List<String> COMMAND =
-        List.of(Path.of(System.getProperty("lumeo.root"), "bin", "lumeo").toString());
-
-    static {
-      Tool.of(COMMAND).within(Timeouts.LONG_JOB).run("--version").expectSuccess();
-    }
+    return List.of(Launcher.path());
   }
 
   /// Runs a command, such as `volume create v 1G`, on the directory.

@@ -3,6 +3,7 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.lumeo.testing.Launcher;
 import io.lumeo.testing.OwnMounts;
 import io.lumeo.testing.Timeouts;
 import java.io.File;
@@ -117,12 +118,12 @@ record PageRunner(Path scratch) {
           """
           #!/usr/bin/env bash
           if [ "$1" = up ]; then
-            export JDK_JAVA_OPTIONS="-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=10" # the page is soon read
+            export %2$s="%3$s"
             exec %1$s "$@" >up.log
           fi
           exec %1$s "$@"
           """
-              .formatted(LumeoUp.command().getFirst()));
+              .formatted(Launcher.path(), Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED));
       Files.setPosixFilePermissions(lumeo, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
     return bin;

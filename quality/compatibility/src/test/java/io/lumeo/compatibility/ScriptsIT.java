@@ -335,7 +335,7 @@ class ScriptsIT {
     assertThat(change.stderr().lines()).containsExactly("second", "untracked");
     assertThat(change.stdout())
         .contains(
-            "-Dspotless.goal=check",
+            " spotless:check\n",
             "-Dtest=io/lumeo/persistentdata/**/*Test,",
             "-Dtest=io/lumeo/compatibility/ReadmeIT ",
             "-Danalysis.sources=persistent-data/src/main/java/**/*.java ");
@@ -353,12 +353,13 @@ class ScriptsIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"persistentdata", "analysis.sources", "ReadmeIT"})
+  @ValueSource(
+      strings = {"spotless:check", "package", "persistentdata", "analysis.sources", "ReadmeIT"})
   void aCheckFailsWhicheverOfItsMavensDoes(String argument) throws IOException {
     var script = devInARepository();
     program(programs.resolve("mvn"), "[[ $* != *" + argument + "* ]]");
     assertThat(run(script, javaHome(), "check").expectExit(1).stdout())
-        .endsWith("check: FAILED at: static analysis, tests\n");
+        .containsPattern("check: FAILED at: (formatting, compiling|static analysis, tests)\n$");
   }
 
   @Test
