@@ -1,5 +1,6 @@
 package io.lumeo.thin;
 
+import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -8,7 +9,7 @@ import java.util.concurrent.TimeoutException;
 
 /// Something that runs beside the test, and fails it when it fails.
 final class Background implements AutoCloseable {
-  private static final long PATIENCE_SECONDS = 120;
+  private static final long PATIENCE_SECONDS = Timeouts.HANG.toSeconds();
 
   /// What is run.
   @FunctionalInterface

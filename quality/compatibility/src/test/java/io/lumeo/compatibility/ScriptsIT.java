@@ -344,6 +344,28 @@ class ScriptsIT {
   }
 
   @Test
+  void pastChangesAreTimedWithTheFilesThatTheyChanged() throws IOException {
+    devInARepository();
+    var path = Path.of("quality/check/time-changes");
+    var script = Files.copy(Repository.path(path), scratch.resolve(path));
+    for (var program : List.of("bash", "comm", "cut", "seq", "touch", "wc", "xargs")) {
+      real(program);
+    }
+    commit("second");
+    commit("third");
+
+    assertThat(run(script, javaHome(), 1).expectSuccess().stdout())
+        .matches("\\| 1 \\| third \\| 1 \\| 1 \\| \\d+ s \\|\n");
+    assertThat(Files.readAllLines(scratch.resolve("target/time-changes.log")))
+        .contains("third", "check: passed")
+        .doesNotContain("second");
+    assertThat(run(script, javaHome()).expectSuccess().stdout()).hasLineCount(3);
+    assertThat(run(script, javaHome(), 4).expectExit(2).stderr()).contains("from 1 to 3");
+    program(programs.resolve("mvn"), "exit 1");
+    assertThat(run(script, javaHome(), 1).expectExit(1).stderr()).contains("failed; see target/");
+  }
+
+  @Test
   void aCheckRefusesWhatItDoesNotUnderstand() throws IOException {
     var script = devInARepository();
     assertThat(run(script, javaHome(), "check", "--change", "nowhere").expectExit(1).stderr())
