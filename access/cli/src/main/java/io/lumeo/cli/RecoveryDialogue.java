@@ -19,6 +19,7 @@ final class RecoveryDialogue {
       List.of(
           Column.number("ROOT", Candidate::block),
           Column.text("IN SUPERBLOCK", candidate -> candidate.inSuperblock() ? "yes" : "no"),
+          Column.text("NOTED AT CLOSE", candidate -> candidate.noted() ? "yes" : "no"),
           Column.number("CONFLICTS", Candidate::conflicts),
           Column.number("TIME", Candidate::time),
           Column.number("MAPPINGS", Candidate::mappedBlocks),
@@ -128,7 +129,9 @@ final class RecoveryDialogue {
   private void show(RecoveryReport report) {
     if (!report.candidates().isEmpty()) {
       printer.line(
-          "the root was searched for, and may be of an earlier commit; the first is taken, --root takes another:");
+          report.candidates().getFirst().noted()
+              ? "the root is known: the catalogue noted it when the pool was last closed; the first is taken, --root takes another:"
+              : "the root was searched for, and may be of an earlier commit; the first is taken, --root takes another:");
       printer.table(report.candidates(), CANDIDATES);
     }
     if (report.candidateCount() > report.candidates().size()) {
@@ -154,9 +157,12 @@ final class RecoveryDialogue {
     return volumes == 0 ? "no known loss" : known;
   }
 
-  /// Only the superblock proves that a root is the last, even if no other was found.
+  /// Only the superblock or the closing note shows that a root is the last, even if no other was
+  /// found.
   private static boolean isRootUncertain(RecoveryReport report) {
-    return !report.candidates().isEmpty() && !report.candidates().getFirst().inSuperblock();
+    return report.candidates().stream()
+        .limit(1)
+        .anyMatch(taken -> !taken.inSuperblock() && !taken.noted());
   }
 
   private static String words(Loss.Kind kind) {

@@ -182,6 +182,8 @@ class PoolCheckTest {
 
   @Test
   void aRootThatNothingProvesIsNotCalledLossless() throws IOException {
+    var catalogue = PoolFiles.in(directory).catalogue();
+    byte[] crashed;
     try (var volumes = Volumes.open(PoolFiles.in(directory), null);
         var device = volumes.open("v");
         var arena = Arena.ofConfined()) {
@@ -189,8 +191,13 @@ class PoolCheckTest {
         device.write(block * 65536, arena.allocate(1).fill((byte) 7));
         device.flush();
       }
+      crashed = Files.readAllBytes(catalogue);
     }
     zeroTheSuperblock();
+    assertThat(lumeo.run("pool", "repair", "--dry-run").out())
+        .contains("the root is known", "no known loss")
+        .doesNotContain("after a discard");
+    Files.write(catalogue, crashed);
 
     assertThat(ok("pool", "repair", "--yes"))
         .contains("only 10 of ", "after a discard", "flushed writes may be lost")

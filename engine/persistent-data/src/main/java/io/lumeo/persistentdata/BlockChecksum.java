@@ -59,10 +59,15 @@ public final class BlockChecksum {
     }
   }
 
+  /// The checksum in a block's header, whether it is right or not.
+  public static int stored(MemorySegment block) {
+    return block.get(U32, CHECKSUM);
+  }
+
   /// What a block holds, told by the salt in its checksum; null if the checksum fits no kind. This
   /// is how a repair finds nodes that nothing refers to any more.
   public static @Nullable BlockKind kindOf(MemorySegment block) {
-    int salt = block.get(U32, CHECKSUM) ^ crc(block);
+    int salt = stored(block) ^ crc(block);
     for (var kind : BlockKind.values()) {
       if (kind.salt() == salt) {
         return kind;

@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -28,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -54,12 +56,16 @@ import org.jspecify.annotations.Nullable;
 /// Opening writes nothing; the first change puts the file in order, and one of version 1, which
 /// knew neither semicolons nor rollbacks, in this version's.
 ///
-/// Not for many threads: [Volumes] guards it.
+/// The last line may be `closed` with a [ClosingNote]. It is no change and no part of the journal:
+/// the next change or commit cuts it off.
+///
+/// Not for many threads: [Volumes] guards it. Only [#withdrawNote] is called without that guard.
 final class Catalogue implements Closeable {
   private static final int MAX_BYTES = 1 << 30;
   private static final System.Logger LOG = System.getLogger(Catalogue.class.getName());
   private static final String HEADER = "lumeo-catalogue 2";
   private static final String FIRST_HEADER = "lumeo-catalogue 1";
+  private static final String NOTE = "closed";
 
   /// Where the record begins in a line: after the checksum and a space.
   private static final int RECORD = 9;
@@ -110,6 +116,18 @@ final class Catalogue implements Closeable {
 
   /// Devices that are gone for their users, and not yet for the pool.
   private final Set<ThinId> deletions = new LinkedHashSet<>();
+
+  /// Devices whose entry the file said was dropped when it was read.
+  private final Set<ThinId> dropped = new HashSet<>();
+
+  /// Whether the file had every change of the pool's life when it was read.
+  private boolean wholeHistory;
+
+  /// The note that may be in the file after [#end]. Under the monitor, as is the next field.
+  private @Nullable ClosingNote note;
+
+  /// Whether the catalogue or the metadata was changed since the opening or the last note.
+  private boolean noteDue;
 
   private PoolOptions options = PoolOptions.DEFAULT;
 
@@ -192,6 +210,7 @@ final class Catalogue implements Closeable {
         stop++;
       }
       next = stop + 1;
+      note = null; // it counts only as the last line
       if (stop == content.length || !isWhole(content, begin, stop)) {
         requireCatalogue(begin > 0, content);
         damaged++;
@@ -199,7 +218,7 @@ final class Catalogue implements Closeable {
       }
       take(new String(content, begin + RECORD, stop - begin - RECORD, StandardCharsets.UTF_8));
       unordered = damaged > 0;
-      end = next;
+      end = note == null ? next : begin;
     }
     if (end == 0) {
       unordered = true;
@@ -242,7 +261,7 @@ final class Catalogue implements Closeable {
       for (var part : record.split(TOGETHER, -1)) {
         takeRecord(part);
       }
-      if (!isHeader(record)) {
+      if (!isHeader(record) && note == null) {
         changeCount++;
       }
     } catch (IllegalArgumentException | DateTimeException | IndexOutOfBoundsException e) {
@@ -265,7 +284,16 @@ final class Catalogue implements Closeable {
         var entry = entry(fields(record, space));
         keep(entry);
       }
-      case "drop" -> forget(new ThinId(Integer.parseInt(record.substring(space + 1))));
+      case "drop" -> {
+        var id = new ThinId(Integer.parseInt(record.substring(space + 1)));
+        if (entries.containsKey(id)) {
+          dropped.add(id);
+        } else {
+          dropped.remove(id); // this is also written when a message creates a device
+        }
+        forget(id);
+      }
+      case NOTE -> note = parseNote(fields(record, space));
       case "delete" -> deletions.add(new ThinId(Integer.parseInt(record.substring(space + 1))));
       case "rollback" -> {
         var fields = fields(record, space);
@@ -278,6 +306,7 @@ final class Catalogue implements Closeable {
         var changes = fields.get("changes");
         if (changes != null) {
           changeCount = Long.parseLong(changes) - 1;
+          wholeHistory |= changeCount < 0;
         }
         if (fields.containsKey("uuid")) {
           uuid = UUID.fromString(required(fields, "uuid"));
@@ -332,6 +361,23 @@ final class Catalogue implements Closeable {
   /// Whether the device with this id was being deleted when that was last written down.
   boolean isBeingDeleted(ThinId id) {
     return deletions.contains(id);
+  }
+
+  /// For a repair: whether a device without an entry is one that was deleted, rather than one that
+  /// others made. Where history is forgotten, that is assumed.
+  boolean countsAsDeleted(ThinId id) {
+    return dropped.contains(id) || (!wholeHistory && !entries.isEmpty());
+  }
+
+  /// The note of the last close, unless it was withdrawn. Others may have changed the pool since.
+  synchronized @Nullable ClosingNote note() {
+    return note;
+  }
+
+  /// Whether the pool was changed, and the file takes a note. One that is missing, damaged or old
+  /// is not written anew for that.
+  synchronized boolean isNoteDue() {
+    return noteDue && !unordered && !old;
   }
 
   PoolOptions options() {
@@ -414,7 +460,48 @@ final class Catalogue implements Closeable {
     setOptions(first);
   }
 
-  private void write(List<String> records) throws IOException {
+  /// Puts the note after the journal, if it [is due][#isNoteDue]. A part of it is no note, and does
+  /// no harm.
+  synchronized void writeNote(ClosingNote closing) throws IOException {
+    noteDue = false;
+    note = closing;
+    var bytes = line(record(closing)).getBytes(StandardCharsets.UTF_8);
+    replaceTail(bytes);
+  }
+
+  /// Cuts the note off before a commit makes it stale; that takes no space. Any thread may call it.
+  ///
+  /// A failure does not stop the commit, which voids the note as one of the kernel's does.
+  synchronized void withdrawNote() {
+    noteDue = true;
+    if (note == null) {
+      return;
+    }
+    try {
+      replaceTail(new byte[0]);
+      note = null;
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "the note of the last close could not be removed from {0}; check that the file is there and can be written: {1}",
+          file,
+          e.getMessage());
+    }
+  }
+
+  /// Replaces what follows the journal, durably.
+  private void replaceTail(byte[] bytes) throws IOException {
+    toItsEnd(() -> {
+      try (var folder = TrustedFolder.around(file);
+          var to = folder.openFile(fileName(), StandardOpenOption.WRITE)) {
+        to.truncate(end);
+        writeFully(to, bytes, end);
+        to.force(false);
+      }
+    });
+  }
+
+  private synchronized void write(List<String> records) throws IOException {
     var text = new StringBuilder();
     records.forEach(record -> text.append(line(record)));
     var bytes = text.toString().getBytes(StandardCharsets.UTF_8);
@@ -428,6 +515,8 @@ final class Catalogue implements Closeable {
         }
       });
       changeCount += records.size();
+      note = null;
+      noteDue = true;
     } catch (StorageException e) {
       throw e;
     } catch (IOException e) {
@@ -608,6 +697,31 @@ final class Catalogue implements Closeable {
     var fields = fields(rollback.entry());
     fields.put("at", Integer.toString(rollback.snapshotTime()));
     return "rollback" + join(fields);
+  }
+
+  private static String record(ClosingNote note) {
+    var checksums = new StringJoiner(",");
+    new TreeMap<>(note.checksums())
+        .forEach((block, checksum) -> checksums.add(block + ":" + Integer.toHexString(checksum)));
+    var fields = new TreeMap<String, String>();
+    fields.put("mapping-root", Long.toString(note.mappingRoot()));
+    fields.put("details-root", Long.toString(note.detailsRoot()));
+    fields.put("checksums", checksums.toString());
+    return NOTE + join(fields);
+  }
+
+  private static ClosingNote parseNote(Map<String, String> fields) {
+    var checksums = new HashMap<Long, Integer>();
+    for (var pair : required(fields, "checksums").split(",", -1)) {
+      int colon = pair.indexOf(':');
+      checksums.put(
+          Long.parseLong(pair.substring(0, colon)),
+          Integer.parseUnsignedInt(pair.substring(colon + 1), 16));
+    }
+    return new ClosingNote(
+        Long.parseLong(required(fields, "mapping-root")),
+        Long.parseLong(required(fields, "details-root")),
+        checksums);
   }
 
   private static Map<String, String> fields(Entry entry) {

@@ -48,6 +48,9 @@ final class Commits {
 
   private volatile boolean dataDirty;
 
+  /// Null once it has run.
+  private volatile @Nullable Runnable beforeFirstCommit;
+
   // Under the metadata lock.
   private boolean scheduled;
   private boolean scheduledEarly;
@@ -56,6 +59,11 @@ final class Commits {
     this.pool = pool;
     this.space = space;
     this.clock = clock;
+  }
+
+  /// Runs `action` once, under the commit lock, before the next commit writes any metadata.
+  void beforeFirstCommit(Runnable action) {
+    beforeFirstCommit = action;
   }
 
   /// Notes that the data device has something to flush.
@@ -205,6 +213,7 @@ final class Commits {
         pool.data.flush();
       }
       if (sealed != null) {
+        announceFirstCommit();
         sealed.write();
       }
       return sealed == null ? null : complete(sealed);
@@ -213,6 +222,14 @@ final class Commits {
       dataDirty = true;
       pool.fail(e);
       throw e;
+    }
+  }
+
+  private void announceFirstCommit() {
+    var action = beforeFirstCommit;
+    if (action != null) {
+      beforeFirstCommit = null;
+      action.run();
     }
   }
 

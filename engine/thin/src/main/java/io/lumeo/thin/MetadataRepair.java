@@ -157,7 +157,12 @@ final class MetadataRepair {
     var named =
         catalogue.entries().stream().map(entry -> entry.volume().id()).collect(Collectors.toSet());
     var evidence =
-        new RootSearch.Evidence(Superblock.uncheckedMappingRoot(firstBlock), lastDetails, named);
+        new RootSearch.Evidence(
+            Superblock.uncheckedMappingRoot(firstBlock),
+            validNote(),
+            lastDetails,
+            named,
+            catalogue::countsAsDeleted);
     var ranked = new RootSearch(source, progress).run(evidence);
     if (ranked.isEmpty()) {
       throw nothingLeft();
@@ -181,6 +186,12 @@ final class MetadataRepair {
     if (taken.detailsRoot() != 0) {
       recorded.putAll(trees.details(taken.detailsRoot()).devices());
     }
+  }
+
+  /// A superblock that can be read knows better than any note.
+  private @Nullable ClosingNote validNote() {
+    var note = catalogue.note();
+    return superblock == null && note != null && note.matches(source) ? note : null;
   }
 
   private static StorageException nothingLeft() {

@@ -971,6 +971,17 @@ public final class Pool implements Closeable {
     commits.commit();
   }
 
+  /// Runs `action` before the first commit writes any metadata. It must not call the pool, nor wait
+  /// for anybody who does.
+  void beforeFirstCommit(Runnable action) {
+    commits.beforeFirstCommit(action);
+  }
+
+  /// The last commit of a pool that was closed without a failure.
+  ClosingNote closingNote() throws IOException {
+    return metadata().closingNote(state.metadataDevice);
+  }
+
   /// Whether a range of the data device is known to read as zeroes, so that a new block there need
   /// not be zeroed.
   boolean isZeroed(long offset, long lengthBytes) throws IOException {

@@ -870,6 +870,19 @@ final class PoolMetadata {
     dataMap.release(freed);
   }
 
+  /// For when all is committed to `device`, and nothing will follow.
+  ClosingNote closingNote(BlockDevice device) throws IOException {
+    var free = new ArrayList<Long>();
+    for (long block = 1;
+        block < metadataBlocks() && free.size() < ClosingNote.FREE_BLOCKS;
+        block++) {
+      if (transaction.count(block) == 0) {
+        free.add(block);
+      }
+    }
+    return ClosingNote.of(device, topLevelRoot, detailsRoot, free);
+  }
+
   // Transactions
 
   /// Ends the running transaction in memory and begins the next.

@@ -29,6 +29,8 @@ public record RecoveryReport(
   ///
   /// @param block its metadata block
   /// @param inSuperblock whether what is left of the superblock points to it
+  /// @param noted whether the catalogue noted it when the pool was last closed, and nothing shows a
+  ///   change since
   /// @param conflicts how often it contradicts the catalogue, the device details or itself
   /// @param time the latest tick of the snapshot clock in its mappings
   /// @param mappedBlocks of all its devices together, as far as they can be read
@@ -36,6 +38,7 @@ public record RecoveryReport(
   public record Candidate(
       long block,
       boolean inSuperblock,
+      boolean noted,
       long conflicts,
       int time,
       int deviceCount,

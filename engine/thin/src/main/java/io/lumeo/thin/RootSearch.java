@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +28,8 @@ final class RootSearch {
   private static final Comparator<Found> BEST_FIRST =
       Comparator.comparing(
               Found::candidate,
-              Comparator.comparing(Candidate::inSuperblock)
+              Comparator.comparing(Candidate::noted)
+                  .thenComparing(Candidate::inSuperblock)
                   .thenComparingLong(candidate -> -candidate.conflicts())
                   .thenComparingInt(Candidate::time)
                   .thenComparingLong(Candidate::mappedBlocks)
@@ -44,10 +46,16 @@ final class RootSearch {
   /// What is known of the last commit.
   ///
   /// @param mappingRoot what the superblock says, though it be damaged
+  /// @param note of the last close; null if there is none that still holds
   /// @param details its device details; null if they are not whole
   /// @param named the devices of the catalogue
+  /// @param deleted whether a device that is not among them was deleted
   record Evidence(
-      long mappingRoot, @Nullable Map<ThinId, DeviceDetails> details, Set<ThinId> named) {}
+      long mappingRoot,
+      @Nullable ClosingNote note,
+      @Nullable Map<ThinId, DeviceDetails> details,
+      Set<ThinId> named,
+      Predicate<ThinId> deleted) {}
 
   /// What lies under a node.
   ///
@@ -106,6 +114,10 @@ final class RootSearch {
     for (int root : details.stream().toArray()) {
       tick(1, root);
       indexDetails(root);
+    }
+    var note = evidence.note();
+    if (note != null && isIn(whole, note.mappingRoot())) {
+      topLevel.set((int) note.mappingRoot()); // if empty, it looks like a volume's tree
     }
     var found = new ArrayList<Found>();
     for (int root : topLevel.stream().toArray()) {
@@ -199,13 +211,27 @@ final class RootSearch {
     }
     var paired = detailsByFingerprint.get(fingerprint);
     long damaged = all.damaged() + listing.damage().size();
-    long conflicts =
-        all.reused() + conflicts(devices, evidence) + (paired == null && damaged == 0 ? 1 : 0);
+    boolean unconfirmed = paired == null && damaged == 0 && !devices.isEmpty();
+    long conflicts = all.reused() + conflicts(devices, evidence) + (unconfirmed ? 1 : 0);
     boolean inSuperblock = root == evidence.mappingRoot() && listing.isWhole();
+    var note = evidence.note();
+    long detailsRoot = paired == null ? 0 : paired.root();
+    boolean noted = false;
+    if (note != null && note.mappingRoot() == root && listing.isWhole() && all.reused() == 0) {
+      noted = true;
+      detailsRoot = note.detailsRoot();
+    }
     return new Found(
         new Candidate(
-            root, inSuperblock, conflicts, all.time(), devices.size(), all.mapped(), damaged),
-        paired == null ? 0 : paired.root(),
+            root,
+            inSuperblock,
+            noted,
+            conflicts,
+            all.time(),
+            devices.size(),
+            all.mapped(),
+            damaged),
+        detailsRoot,
         all.timeSum());
   }
 
@@ -218,7 +244,8 @@ final class RootSearch {
       var details = recorded == null ? null : recorded.get(device.getKey());
       var found = device.getValue();
       if (details == null) {
-        conflicts += expected.isEmpty() || expected.contains(device.getKey()) ? 0 : 1;
+        boolean gone = recorded != null || evidence.deleted().test(device.getKey());
+        conflicts += gone && !expected.contains(device.getKey()) ? 1 : 0;
       } else if (found.damaged() == 0 && found.mapped() != details.mappedBlocks()) {
         conflicts++;
       }

@@ -105,6 +105,7 @@ public final class Volumes implements Closeable {
     this.catalogue = catalogue;
     this.clock = clock;
     pool.holdEventsWhile(lock::isHeldByCurrentThread);
+    pool.beforeFirstCommit(catalogue::withdrawNote);
   }
 
   /// Lets go of the lock; listeners hear what has happened under it.
@@ -334,8 +335,25 @@ public final class Volumes implements Closeable {
         catalogue;
         externalOrigins) {
       pool.close();
+      noteLastCommit();
     } finally {
       unlock();
+    }
+  }
+
+  /// Only who has changed the pool writes a note. After a failure the last commit is in doubt.
+  private void noteLastCommit() {
+    if (!catalogue.isNoteDue() || mode() == PoolMode.READ_ONLY || mode() == PoolMode.FAIL) {
+      return;
+    }
+    try {
+      catalogue.writeNote(pool.closingNote());
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "the last commit could not be noted in {0}, so a repair without the superblock would have to guess it: {1}",
+          files.catalogue(),
+          e.getMessage());
     }
   }
 

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -271,6 +272,54 @@ class CatalogueTest {
       }
     }
     assertThat(Files.readAllLines(file)).hasSizeLessThan(600);
+  }
+
+  @Test
+  void aNoteIsNoChangeAndIsCutOffByTheNextChangeOrCommit() throws IOException {
+    var note = new ClosingNote(5, 6, Map.of(5L, -1, 6L, 7));
+    String journal;
+    try (var catalogue = open()) {
+      catalogue.put(List.of(entry(1, "v")));
+      journal = Files.readString(file);
+      catalogue.writeNote(note);
+    }
+    var noted = journal + line("closed checksums=5:ffffffff,6:7 details-root=6 mapping-root=5");
+    assertThat(file).content().isEqualTo(noted);
+    try (var catalogue = open()) {
+      assertThat(catalogue.note()).isEqualTo(note);
+      assertThat(catalogue.changeCount()).isOne();
+      assertThat(catalogue.isNoteDue()).isFalse();
+      catalogue.withdrawNote();
+      assertThat(file).content().isEqualTo(journal);
+      catalogue.writeNote(note);
+    }
+    try (var catalogue = open()) {
+      catalogue.drop(List.of(new ThinId(1)));
+      catalogue.withdrawNote();
+      assertThat(file).content().isEqualTo(journal + line("drop 1"));
+    }
+    for (var more : List.of(line("drop 1"), "cut")) {
+      Files.writeString(file, noted + more);
+      try (var catalogue = open()) {
+        assertThat(catalogue.note()).isNull();
+      }
+    }
+  }
+
+  @Test
+  void whereHistoryIsForgottenAnUnknownDeviceCountsAsDeleted() throws IOException {
+    try (var catalogue = open()) {
+      catalogue.put(List.of(entry(1, "v"), entry(2, "w")));
+      catalogue.drop(List.of(new ThinId(2)));
+    }
+    try (var catalogue = open()) {
+      assertThat(catalogue.countsAsDeleted(new ThinId(2))).isTrue();
+      assertThat(catalogue.countsAsDeleted(new ThinId(3))).isFalse();
+      catalogue.put(Collections.nCopies(300, entry(1, "v")));
+    }
+    try (var catalogue = open()) {
+      assertThat(catalogue.countsAsDeleted(new ThinId(2))).isTrue();
+    }
   }
 
   /// A Lumeo that knows version 1 alone would take what stands together for one entry.

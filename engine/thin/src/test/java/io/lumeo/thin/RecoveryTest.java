@@ -8,10 +8,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.testing.CrashingDisk;
+import io.lumeo.testing.Fault;
 import io.lumeo.testing.MetadataFile;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.ThinTools;
 import io.lumeo.testing.Tool;
+import io.lumeo.thin.RecoveryReport.Candidate;
 import io.lumeo.thin.RecoveryReport.Loss;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -97,6 +100,166 @@ class RecoveryTest {
     assertThat(report.losses()).isEmpty();
     assertSameMappings();
     assertServes();
+  }
+
+  /// Each session begins at the lowest free block, so block numbers tell no order.
+  @SeededTest(seeds = 3, nightly = 30)
+  void afterAnyHistoryTheRootOfTheLastCloseIsKnown(Random random) throws IOException {
+    for (int session = 0; session < 8; session++) {
+      try (var volumes = Volumes.open(files, null)) {
+        for (int step = random.nextInt(6); step >= 0; step--) {
+          change(volumes, random, "s" + session + "-" + step);
+        }
+      }
+      image = MetadataImage.of(files.metadata());
+      long last = image.u64(0, MAPPING_ROOT);
+      var best = bestWithoutSuperblock();
+      assertThat(best.block()).isEqualTo(last);
+      assertThat(best.noted()).isTrue();
+    }
+    dump = ThinDump.ours(files.metadata());
+    wipe(0);
+
+    assertThat(repair(0, 0).losses()).isEmpty();
+    assertSameMappings();
+  }
+
+  private static void change(Volumes volumes, Random random, String newName) throws IOException {
+    var others = volumes.list().stream().filter(volume -> !volume.name().equals("db")).toList();
+    long block = random.nextInt(WRITTEN);
+    switch (random.nextInt(5)) {
+      case 0 -> volumes.createSnapshot(newName, "db", Set.of());
+      case 1 -> write(volumes, "db", block, block + 1 + random.nextInt(5), 4);
+      case 2 -> {
+        if (!others.isEmpty()) {
+          volumes.delete(others.get(random.nextInt(others.size())).name(), Progress.NONE);
+        }
+      }
+      default -> discard(volumes, block, 1 + random.nextInt(40));
+    }
+  }
+
+  @Test
+  void aDiscardAndADeviceThatTheCatalogueLacksSurviveTheLossOfTheSuperblock() throws IOException {
+    try (var volumes = Volumes.open(files, null)) {
+      volumes.message("create_thin 7");
+      discard(volumes, 10, 300);
+    }
+    image = MetadataImage.of(files.metadata());
+    dump = ThinDump.ours(files.metadata());
+    wipe(0);
+
+    assertThat(repair(0, 0).losses()).isEmpty();
+    assertSameMappings();
+    assertServes();
+  }
+
+  @Test
+  void deletedVolumesDoNotComeBack() throws IOException {
+    try (var volumes = Volumes.open(files, null)) {
+      for (var name : List.of("monday", "db", "logs")) {
+        volumes.delete(name, Progress.NONE);
+      }
+    }
+    image = MetadataImage.of(files.metadata());
+    wipe(0);
+
+    assertThat(repair(0, 0).deviceCount()).isZero();
+  }
+
+  @Test
+  void afterACrashADeletedVolumeStaysAwayAndOneThatOthersMadeStays() throws IOException {
+    byte[] crashed;
+    try (var volumes = Volumes.open(files, null)) {
+      volumes.delete("monday", Progress.NONE);
+      volumes.message("create_thin 7");
+      crashed = Files.readAllBytes(files.catalogue());
+    }
+    Files.write(files.catalogue(), crashed);
+    image = MetadataImage.of(files.metadata());
+
+    var best = bestWithoutSuperblock();
+
+    assertThat(best.block()).isEqualTo(image.u64(0, MAPPING_ROOT));
+    assertThat(best.noted()).isFalse();
+  }
+
+  @Test
+  void theNoteIsLeftAloneByReadersAndGoneBeforeACommitWrites() throws IOException {
+    var noted = Files.readString(files.catalogue());
+    try (var volumes = Volumes.open(files, null)) {
+      read(volumes, "db", 0);
+      volumes.flush();
+    }
+    assertThat(files.catalogue()).content().contains(" closed ").isEqualTo(noted);
+
+    var metadata = new CrashingDisk(2 << 20);
+    metadata.write(0, MemorySegment.ofArray(Files.readAllBytes(files.metadata())));
+    var data = new ForgetfulDevice(3000 * BLOCK);
+    try (var volumes = Volumes.open(files, metadata, data, null, new SimulatedPoolClock())) {
+      metadata.inject((operation, _, _) -> {
+        if (operation != Fault.Operation.READ) {
+          assertThat(files.catalogue()).content().doesNotContain(" closed ");
+        }
+      });
+      discard(volumes, 0, 1);
+    }
+    assertThat(files.catalogue()).content().containsOnlyOnce(" closed ");
+  }
+
+  @Test
+  void aCatalogueThatIsLostFailsNeitherACommitNorTheClose() throws IOException {
+    try (var volumes = Volumes.open(files, null)) {
+      Files.delete(files.catalogue());
+      discard(volumes, 0, 1);
+    }
+    try (var volumes = Volumes.open(files, null)) {
+      volumes.message("set_transaction_id 0 1");
+    }
+    assertThat(files.catalogue()).doesNotExist();
+  }
+
+  /// As by the kernel: one commit leaves the noted roots as they are.
+  @Test
+  void theNoteIsNotBelievedAfterACommitByOthers() throws IOException {
+    try (var volumes = Volumes.open(files.withCatalogue(folder.resolve("other")), null)) {
+      volumes.message("create_snap 7 0");
+    }
+    image = MetadataImage.of(files.metadata());
+
+    var best = bestWithoutSuperblock();
+
+    assertThat(best.noted()).isFalse();
+    assertThat(best.block()).isEqualTo(image.u64(0, MAPPING_ROOT));
+  }
+
+  @Test
+  void theNoteIsNotBelievedAfterThinRestoreWroteOverTheMetadata() throws IOException {
+    var xml = Files.writeString(folder.resolve("dump.xml"), dump);
+    Tool.named("thin_restore").run("-i", xml, "-o", files.metadata()).expectSuccess();
+    image = MetadataImage.of(files.metadata());
+
+    assertThat(bestWithoutSuperblock().noted()).isFalse();
+  }
+
+  /// What a repair of [#image] would take.
+  private Candidate bestWithoutSuperblock() throws IOException {
+    try (var device = new MemoryDevice(image.blocks() * MetadataImage.BLOCK);
+        var catalogue = Catalogue.open(files.catalogue())) {
+      for (long block = 1; block < image.blocks(); block++) {
+        device.write(block * MetadataImage.BLOCK, image.block(block));
+      }
+      return new MetadataRepair(device, catalogue, 3000 * BLOCK, 0, Progress.NONE)
+          .findDevices(0)
+          .getFirst();
+    }
+  }
+
+  private static void discard(Volumes volumes, long block, long count) throws IOException {
+    try (var db = volumes.open("db")) {
+      db.discard(block * BLOCK, count * BLOCK);
+      db.flush();
+    }
   }
 
   @Test

@@ -1012,6 +1012,9 @@ class VolumesTest {
 
   /// As a power cut leaves it just before a rollback would be written down as done.
   private void forgetTheLastChange() throws IOException {
+    try (var catalogue = Catalogue.open(files.catalogue())) {
+      catalogue.withdrawNote();
+    }
     var lines = Files.readAllLines(files.catalogue());
     Files.write(files.catalogue(), lines.subList(0, lines.size() - 1));
   }

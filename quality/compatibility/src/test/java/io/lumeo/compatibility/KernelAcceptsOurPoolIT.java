@@ -16,6 +16,7 @@ import io.lumeo.thin.Pool;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.Progress;
+import io.lumeo.thin.Recovery;
 import io.lumeo.thin.ThinId;
 import io.lumeo.thin.Volume;
 import io.lumeo.thin.Volumes;
@@ -121,6 +122,19 @@ class KernelAcceptsOurPoolIT {
       assertThat(Contents.sha256(device)).isEqualTo(atTheirSnapshot);
     }
     assertThat(Volumes.check(files, Progress.NONE).isSound()).isTrue();
+    expectRepairToFindTheKernelsSnapshot(files);
+  }
+
+  /// The closing note is from before the kernel's commits, and the catalogue lacks its snapshot.
+  private static void expectRepairToFindTheKernelsSnapshot(PoolFiles files) throws IOException {
+    try (var metadata = FileDevice.open(files.metadata(), FileDevice.Access.READ_WRITE)) {
+      metadata.writeZeroes(0, 4 * KIB, ZeroMode.KEEP_ALLOCATED);
+    }
+    try (var recovery = new Recovery(files, null, 0)) {
+      var report = recovery.repair(0, 0, Progress.NONE);
+      assertThat(report.deviceCount()).isEqualTo(3);
+      assertThat(report.candidates().getFirst().noted()).isFalse();
+    }
   }
 
   /// As the guest changed the file system.

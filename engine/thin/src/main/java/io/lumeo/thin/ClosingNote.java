@@ -1,0 +1,63 @@
+package io.lumeo.thin;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.persistentdata.BlockChecksum;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/// The roots of the last commit before a pool was closed, for a repair without the superblock.
+///
+/// Others change a pool without a word to the catalogue, and may leave the old roots as they are.
+/// So the note also has the checksums of the blocks that they write first: a commit takes the
+/// lowest free blocks, and a restore or repair begins after the superblock.
+///
+/// @param checksums by metadata block
+record ClosingNote(long mappingRoot, long detailsRoot, Map<Long, Integer> checksums) {
+  /// More than a small commit writes.
+  static final int FREE_BLOCKS = 16;
+
+  private static final int FIRST_BLOCKS = 8;
+
+  ClosingNote {
+    checksums = Map.copyOf(checksums);
+  }
+
+  /// @param freeBlocks the lowest [#FREE_BLOCKS] that the commit leaves free
+  static ClosingNote of(
+      BlockDevice device, long mappingRoot, long detailsRoot, Collection<Long> freeBlocks)
+      throws IOException {
+    var blocks = new TreeSet<>(freeBlocks);
+    blocks.addAll(List.of(mappingRoot, detailsRoot));
+    for (long block = 1; block <= FIRST_BLOCKS; block++) {
+      blocks.add(block);
+    }
+    return new ClosingNote(mappingRoot, detailsRoot, read(device, blocks));
+  }
+
+  /// Whether the blocks are still what was noted.
+  boolean matches(BlockDevice device) {
+    try {
+      return checksums.equals(read(device, checksums.keySet()));
+    } catch (IOException _) {
+      return false; // a block that cannot be read may have been changed
+    }
+  }
+
+  private static Map<Long, Integer> read(BlockDevice device, Collection<Long> blocks)
+      throws IOException {
+    var content = MemorySegment.ofArray(new byte[Superblock.BLOCK_BYTES]);
+    var found = new TreeMap<Long, Integer>();
+    for (long block : blocks) {
+      if (block > 0 && block < PoolMetadata.usableBlocks(device)) {
+        device.read(block * Superblock.BLOCK_BYTES, content);
+        found.put(block, BlockChecksum.stored(content));
+      }
+    }
+    return found;
+  }
+}
