@@ -62,11 +62,18 @@ final class Passwords {
   /// time would tell which users there are.
   synchronized boolean matches(String password, @Nullable String hash) {
     var stored = hash == null ? nobodys : hash;
-    var isRight =
-        !password.isEmpty()
-            && preemptibly(() ->
-                Password.check(password, stored).with(BcryptFunction.getInstanceFromHash(stored)));
+    var isRight = !password.isEmpty() && preemptibly(() -> padded(password, stored));
     return isRight && hash != null;
+  }
+
+  /// A hash from before the cost was raised must not be checked sooner than nobody's. One more at
+  /// each cost in between makes up for the difference, as each doubles the work.
+  private boolean padded(String password, String hash) {
+    var own = BcryptFunction.getInstanceFromHash(hash);
+    for (int cost = own.getLogarithmicRounds(); cost < function.getLogarithmicRounds(); cost++) {
+      Password.hash(password).with(BcryptFunction.getInstance(Bcrypt.B, cost));
+    }
+    return Password.check(password, hash).with(own);
   }
 
   /// On a platform thread: a virtual one would keep its carrier from all other requests meanwhile.

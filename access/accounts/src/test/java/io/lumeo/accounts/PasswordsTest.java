@@ -20,6 +20,7 @@ class PasswordsTest {
     assertThat(later.hash(PASSWORD)).startsWith("$2b$05$");
     assertThat(later.matches(PASSWORD, hash)).isTrue();
     assertThat(later.matches("another password", hash)).isFalse();
+    assertThat(later.matches(PASSWORD, new Passwords(4).hash(PASSWORD))).isTrue();
   }
 
   @ParameterizedTest
