@@ -113,7 +113,7 @@ final class Commits {
       return;
     }
     try {
-      commit();
+      commit(Leader.AT_ONCE); // a clock's thread must not wait for its clock
     } catch (IOException e) {
       // Closing commits by itself; a commit that comes just after it is refused and not missed.
       if (!pool.isClosed()) {
@@ -127,8 +127,18 @@ final class Commits {
 
   /// Makes everything durable that was done before the call: data and metadata.
   void commit() throws IOException {
+    commit(Leader.GATHERS);
+  }
+
+  /// What a caller does who comes to lead a commit.
+  private enum Leader {
+    GATHERS,
+    AT_ONCE
+  }
+
+  private void commit(Leader leader) throws IOException {
     try {
-      makeDurable();
+      makeDurable(leader);
     } finally {
       pool.events.deliver();
     }
@@ -144,11 +154,15 @@ final class Commits {
 
   /// As [#commit], for those who hold stripes, under which no listener may be called.
   void makeDurable() throws IOException {
+    makeDurable(Leader.GATHERS);
+  }
+
+  private void makeDurable(Leader leader) throws IOException {
     var own = new CommitGroup();
     while (true) {
       var joined = next.compareAndExchange(null, own);
       if (joined == null) {
-        lead(own);
+        lead(own, leader);
         return;
       }
       if (joined.join()) {
@@ -158,12 +172,12 @@ final class Commits {
     }
   }
 
-  private void lead(CommitGroup group) throws IOException {
+  private void lead(CommitGroup group, Leader leader) throws IOException {
     Freed freed = null;
     boolean durable = false;
     pool.commitLock.lock();
     try {
-      gather(group);
+      gather(group, leader == Leader.GATHERS ? expectedCallers : 1);
       var begun = clock.now();
       var sealed = seal();
       freed = commitLocked(sealed);
@@ -179,9 +193,9 @@ final class Commits {
     }
   }
 
-  private void gather(CommitGroup group) {
+  private void gather(CommitGroup group, int callers) {
     try {
-      group.gather(expectedCallers, bounded(Duration.between(clock.now(), gatherUntil)), clock);
+      group.gather(callers, bounded(Duration.between(clock.now(), gatherUntil)), clock);
     } finally {
       next.set(null); // what is written from here on may miss this commit
     }
