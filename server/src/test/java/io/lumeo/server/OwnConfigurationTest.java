@@ -17,8 +17,10 @@ class OwnConfigurationTest {
     var before = Files.createDirectory(parent.resolve("it's here"));
     var file = new OwnConfiguration(before).file();
     new OwnConfiguration(before).read();
-    var neighbour = "# as " + parent.resolve("it''s here-too");
+    var neighbour = "# as %1$s/it''s here-too and /backup%1$s/it''s here".formatted(parent);
     Files.writeString(file, Files.readString(file) + neighbour);
+    var ownerOnly = PosixFilePermissions.fromString("rw-------");
+    Files.setPosixFilePermissions(file, ownerOnly);
 
     var after = Files.move(before, parent.resolve("$1 there"));
 
@@ -27,6 +29,8 @@ class OwnConfigurationTest {
     assertThat(Files.readString(after.resolve(OwnConfiguration.NAME)))
         .contains("state: '" + after.resolve("state") + "'")
         .endsWith(neighbour);
+    assertThat(Files.getPosixFilePermissions(after.resolve(OwnConfiguration.NAME)))
+        .isEqualTo(ownerOnly);
     assertThat(Files.getPosixFilePermissions(after.resolve("state")))
         .as("where whoever can open a file could lock it")
         .isEqualTo(PosixFilePermissions.fromString("rwx------"));
@@ -67,6 +71,24 @@ class OwnConfigurationTest {
         .hasMessageContaining("would share its state, record or anchor");
     assertThat(new OwnConfiguration(Files.move(first, parent.resolve("moved"))).read().state())
         .isEqualTo(parent.resolve("moved/state"));
+  }
+
+  @Test
+  void aCopyWhoseStateIsElsewhereIsNotChangedUnrecorded(@TempDir Path parent) throws Exception {
+    var first = parent.resolve("first");
+    lumeo("pool create --dir DIR/first --data-size 8M --meta-size 1M", parent);
+    var own = new OwnConfiguration(first);
+    own.read();
+    var elsewhere = Files.createDirectory(parent.resolve("state"));
+    var text = Files.readString(own.file());
+    Files.writeString(own.file(), text.replace(first + "/state", elsewhere.toString()));
+    copy(first, parent.resolve("copy"));
+
+    var outcome = LumeoInProcess.run("volume create a 1M --dir DIR/copy", parent);
+
+    assertThat(outcome.exitCode()).isNotZero();
+    assertThat(outcome.output()).contains("does not name its folder");
+    assertThat(lumeo("volume list --output json --dir DIR/copy", parent)).doesNotContain("\"a\"");
   }
 
   private static Path copy(Path from, Path to) throws Exception {

@@ -7,7 +7,6 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -38,7 +37,7 @@ final class Bulkheads {
   private static final Logger LOG = System.getLogger(Bulkheads.class.getName());
 
   private final Map<Key, Semaphore> slots = new ConcurrentHashMap<>();
-  private final Set<CountDownLatch> changes = ConcurrentHashMap.newKeySet();
+  private final Map<PendingAnswer, CountDownLatch> changes = new ConcurrentHashMap<>();
 
   private enum Lane {
     READ,
@@ -82,21 +81,23 @@ final class Bulkheads {
     var leave = enter(route, caller, Lane.CHANGE);
     exchange.onClose(leave);
     var over = new CountDownLatch(1);
-    changes.add(over);
+    changes.put(pending, over);
     Runnable ended =
         () -> {
-          changes.remove(over);
+          changes.remove(pending);
           over.countDown();
           leave.run();
         };
     return pending.await(Workers.start(() -> pending.run(change), ended));
   }
 
-  /// Waits a minute at most for the changes under way, whose pool and record are closed next.
-  void awaitChanges() {
+  /// Asks the changes under way to stop, and waits a minute at most: their pool and record are
+  /// closed next.
+  void stopChanges() {
+    changes.keySet().forEach(PendingAnswer::stop);
     long endNanos = System.nanoTime() + STOP_GRACE.toNanos();
     try {
-      for (var over : changes) {
+      for (var over : changes.values()) {
         if (!over.await(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
           LOG.log(Level.WARNING, "a change has not ended; 'lumeo audit verify' names it");
         }

@@ -87,7 +87,7 @@ final class PendingAnswer implements Progress {
       } catch (ExecutionException e) {
         throw Workers.unwrap(e);
       } catch (InterruptedException _) {
-        isStopping = true;
+        stop();
         leave();
         throw Workers.stopping();
       } catch (TimeoutException _) {
@@ -96,6 +96,11 @@ final class PendingAnswer implements Progress {
         }
       }
     }
+  }
+
+  /// The server stops: the change ends at its next safe point, also if its caller has left.
+  void stop() {
+    isStopping = true;
   }
 
   /// Returns whether the change has begun.

@@ -345,7 +345,7 @@ public final class RestServer implements AutoCloseable {
     certificates.ifPresent(CertificateWatch::close);
     server.stop();
     connections.closeAll();
-    bulkheads.awaitChanges();
+    bulkheads.stopChanges();
     deadline.close();
   }
 

@@ -48,7 +48,7 @@ public record RunningServer(
   /// that is stopped or overloaded is waited for.
   static final Duration HEALTH_LIMIT = Duration.ofMinutes(1);
 
-  /// The field with the inode of the folder. A path would differ in a container.
+  /// The field with the device and inode of the folder. A path would differ in a container.
   private static final String FOLDER_INODE = "folderInode";
 
   private static final String FILE = "server.json";
@@ -118,7 +118,8 @@ public record RunningServer(
   }
 
   private static String inode(Path directory) throws IOException {
-    return String.valueOf(Files.getAttribute(directory, "unix:ino"));
+    var numbers = Files.readAttributes(directory, "unix:dev,ino");
+    return numbers.get("dev") + ":" + numbers.get("ino");
   }
 
   /// It is asked even if there is no such process here: a container numbers its own.

@@ -183,6 +183,23 @@ class HttpLimitsTest {
   }
 
   @Test
+  void aChangeThatOutlastedItsCallerEndsWhenTheServerStops() throws Exception {
+    var ended = new CountDownLatch(1);
+    Route.Action endless =
+        call -> {
+          await().until(() -> !call.isAt(0, 1));
+          ended.countDown();
+          return Answer.nothing();
+        };
+    serve(PATIENT, Route.of("POST", "/api/v1/things", "", endless).within(Duration.ofMillis(100)));
+    await().until(() -> api.own("POST", "/api/v1/things", "").statusCode() == 504);
+
+    api.server.close();
+
+    assertThat(ended.getCount()).isZero();
+  }
+
+  @Test
   void changesOfOneAccountHoldUpNoOther() throws Exception {
     var begun = new Semaphore(0);
     var end = new Semaphore(0);

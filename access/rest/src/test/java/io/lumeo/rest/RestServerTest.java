@@ -15,6 +15,7 @@ import io.lumeo.pools.VolumeRequest;
 import io.lumeo.pools.VolumeService;
 import io.lumeo.pools.VolumeView;
 import io.lumeo.testing.Repository;
+import io.lumeo.testing.SmallDisk;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolFiles;
@@ -641,6 +642,21 @@ class RestServerTest {
     Files.copy(directory.resolve("server.json"), copy.resolve("server.json"));
 
     assertThat(RunningServer.find(copy)).isEmpty();
+  }
+
+  /// The roots of two file systems have the same inode, and so have a folder and its snapshot.
+  @Test
+  void norHasACopyOnAnotherFileSystem(@TempDir Path one, @TempDir Path other) throws Exception {
+    try (var _ = SmallDisk.mount(one, 1);
+        var _ = SmallDisk.mount(other, 1)) {
+      assertThat(Files.getAttribute(other, "unix:ino"))
+          .isEqualTo(Files.getAttribute(one, "unix:ino"));
+      running("test").write(one);
+      Files.copy(one.resolve("server.json"), other.resolve("server.json"));
+
+      assertThat(RunningServer.find(one)).isPresent();
+      assertThat(RunningServer.find(other)).isEmpty();
+    }
   }
 
   /// As one in a container that has the network of the host.

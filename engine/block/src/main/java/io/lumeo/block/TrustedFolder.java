@@ -190,14 +190,16 @@ public final class TrustedFolder implements Closeable {
     }
   }
 
-  /// Replaces a file in one step, by way of `<name>.new`. It is not flushed.
+  /// Replaces a file in one step, by way of `<name>.new`. A power cut leaves the old content or the
+  /// new.
   ///
   /// @param permissions as `ls` writes them, before the umask
   public void write(String name, byte[] content, String permissions) throws IOException {
     var scratch = name + ".new";
-    try (var out = Channels.newOutputStream(create(scratch, permissions));
+    try (var file = create(scratch, permissions);
         var _ = (Closeable) () -> delete(scratch)) {
-      run(name, _ -> out.write(content));
+      run(name, _ -> Channels.newOutputStream(file).write(content));
+      run(name, _ -> file.force(false));
       rename(scratch, name);
     }
   }

@@ -77,8 +77,8 @@ public record PoolChronicle(Surroundings surroundings, Console console) implemen
       }
     }
     if (own.isPresent() && !PoolConfiguration.pools(own.get()).isEmpty()) {
-      console.warn(
-          "this is not recorded: %s does not name its folder among its hosts; add it there"
+      throw new StorageException.InvalidArgument(
+          "%s does not name its folder among its hosts, as if it were a copy; write the folder and places of its own there"
               .formatted(pool.resolve(PoolConfiguration.FILE)));
     }
     return Optional.empty();

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -70,12 +71,13 @@ public final class PoolConfiguration {
           "%s is a copy of %s and would share its state, record or anchor; write the copy's own folder and places into %s"
               .formatted(path, before, path.resolve(FILE)));
     }
-    // What only begins like the old name is another folder.
+    // What only begins or ends like the old name is something else.
     var text =
-        Pattern.compile(Pattern.quote(escaped(before)) + "(?=[/'\"\\s]|$)")
+        Pattern.compile("(?<=^|[\\s'\"\\[,])" + Pattern.quote(escaped(before)) + "(?=[/'\"\\s]|$)")
             .matcher(Files.readString(path.resolve(FILE)))
             .replaceAll(Matcher.quoteReplacement(escaped(path)));
-    folder.write(FILE, text.getBytes(StandardCharsets.UTF_8), TrustedFolder.READABLE);
+    var permissions = PosixFilePermissions.toString(folder.check(FILE).permissions());
+    folder.write(FILE, text.getBytes(StandardCharsets.UTF_8), permissions);
     return true;
   }
 
