@@ -142,6 +142,10 @@ class DoctorOnLvmIT {
               .toList();
 
       theGuardsHold(findings, alerts);
+      assertThat(findings)
+          .flatExtracting(Finding::problem, Finding::consequence)
+          .as("commands that were not planned")
+          .noneMatch(text -> text.toString().contains("`"));
       everyChangeIsPlannedAsTyped(new HostShell(guest.rig, folder).through(unchanged), advice);
       mend(guest, findings);
 

@@ -96,6 +96,7 @@ final class MemoryStore {
     boolean readable = true;
     boolean verifiable = true;
     boolean raw;
+    boolean tooSlow;
     SortedSet<String> tags = new TreeSet<>();
 
     /// What stands in which block of a thin volume, as far as that is played.

@@ -239,6 +239,11 @@ public final class MemorySystem implements StorageSystem {
     content(uuid).raw = true;
   }
 
+  /// Inspections of this snapshot time out.
+  public synchronized void setTooSlow(String uuid) {
+    content(uuid).tooSlow = true;
+  }
+
   /// The system extends a pool by itself, or does not.
   public synchronized void setSelfExtension(String pool, Pool.@Nullable SelfExtension rule) {
     poolNamed(pool).selfExtension = rule;
@@ -513,6 +518,9 @@ public final class MemorySystem implements StorageSystem {
     var snapshot = store.volumes.get(request.snapshot());
     if (snapshot == null) {
       throw new StorageFailure.NotFound("there is no snapshot " + request.snapshot());
+    }
+    if (snapshot.tooSlow) {
+      throw new StorageFailure.TimedOut("the inspection took too long");
     }
     if (!snapshot.verifiable || snapshot.raw) {
       var detail = snapshot.raw ? Inspection.NOTHING_KNOWN : "it holds ntfs";

@@ -222,7 +222,10 @@ public final class VerificationRun {
       return !host.system().inspect(request, progress).recognisedNothing();
     } catch (StorageFailure.Unsupported encrypted) {
       return true;
-    } catch (StorageFailure.NotFound | StorageFailure.Busy noWitness) {
+    } catch (StorageFailure.Cancelled e) {
+      throw e;
+    } catch (StorageFailure noWitness) {
+      // That an earlier snapshot cannot be looked at says nothing against this one.
       return false;
     } finally {
       if (isNotedHere) {

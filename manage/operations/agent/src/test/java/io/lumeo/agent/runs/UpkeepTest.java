@@ -200,9 +200,13 @@ class UpkeepTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"true, REFUSED, is not verifiable", "false, FAILED, has lost it"})
+  @CsvSource({
+    "true, false, REFUSED, is not verifiable",
+    "false, false, FAILED, has lost it",
+    "false, true, REFUSED, is not verifiable"
+  })
   void rawDataIsDamageOnlyIfAnEarlierSnapshotHasASignature(
-      boolean wasRaw, RunRecord.Result result, String detail) throws Exception {
+      boolean wasRaw, boolean timesOut, RunRecord.Result result, String detail) throws Exception {
     var earlier = new Change.CreateSnapshot(home, "earlier", null, false, true, new TreeSet<>());
     system.apply(system.plan(earlier), Progress.none());
     var configuration = verified("");
@@ -210,6 +214,9 @@ class UpkeepTest {
     Holdings.snapshotVolumes(system.inventory())
         .filter(snapshot -> wasRaw || !snapshot.name().equals("earlier"))
         .forEach(snapshot -> system.setRaw(snapshot.uuid()));
+    Holdings.snapshotVolumes(system.inventory())
+        .filter(snapshot -> timesOut && snapshot.name().equals("earlier"))
+        .forEach(snapshot -> system.setTooSlow(snapshot.uuid()));
     upkeep().round(terms(configuration), configuration.trim());
 
     assertThat(lastVerification().result()).isEqualTo(result);
