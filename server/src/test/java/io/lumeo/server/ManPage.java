@@ -252,6 +252,7 @@ final class ManPage {
     head("ENVIRONMENT");
     item("LUMEO_DIR", "The pool's directory.");
     item("LUMEO_CONFIG", "The configuration.");
+    item("LUMEO_JAVA_OPTIONS", "Options for the JVM, separated by spaces.");
     item("LUMEO_STATE", "Where plans and locks are kept.");
   }
 
