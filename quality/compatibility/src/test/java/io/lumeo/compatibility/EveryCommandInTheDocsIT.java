@@ -13,6 +13,8 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /// Runs every command of `docs`, page by page.
 @Order(6)
@@ -28,7 +30,9 @@ class EveryCommandInTheDocsIT {
 
   @TempDir Path scratch = Path.of("");
 
+  /// Side by side: in a row they would outlast all else in the check of a change.
   @TestFactory
+  @Execution(ExecutionMode.CONCURRENT)
   Stream<DynamicTest> everyPageDoesWhatItSays() throws IOException {
     var documents = documents();
     assertThat(documents).hasSizeGreaterThan(10);

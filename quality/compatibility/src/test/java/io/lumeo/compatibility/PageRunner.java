@@ -95,7 +95,7 @@ record PageRunner(Path scratch) {
     var builder = new ProcessBuilder(line).directory(folder.toFile()).redirectError(errors);
     builder
         .environment()
-        .put("PATH", launcher() + ":" + System.getenv("PATH") + ":/usr/sbin:/sbin");
+        .put("PATH", launcher(folder) + ":" + System.getenv("PATH") + ":/usr/sbin:/sbin");
     builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
     var process = builder.start();
     process.getOutputStream().close();
@@ -108,24 +108,21 @@ record PageRunner(Path scratch) {
   }
 
   /// A folder with a `lumeo` that keeps what a server prints apart from what the page prints.
-  private Path launcher() throws IOException {
-    var bin = scratch.resolve("bin");
-    if (!Files.exists(bin)) {
-      Files.createDirectory(bin);
-      var lumeo = bin.resolve("lumeo");
-      Files.writeString(
-          lumeo,
-          """
-          #!/usr/bin/env bash
-          if [ "$1" = up ]; then
-            export %2$s="%3$s"
-            exec %1$s "$@" >up.log
-          fi
-          exec %1$s "$@"
-          """
-              .formatted(Launcher.path(), Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED));
-      Files.setPosixFilePermissions(lumeo, PosixFilePermissions.fromString("rwxr-xr-x"));
-    }
+  private Path launcher(Path page) throws IOException {
+    var bin = Files.createDirectory(page.resolveSibling(page.getFileName() + ".bin"));
+    var lumeo = bin.resolve("lumeo");
+    Files.writeString(
+        lumeo,
+        """
+        #!/usr/bin/env bash
+        if [ "$1" = up ]; then
+          export %2$s="%3$s"
+          exec %1$s "$@" >up.log
+        fi
+        exec %1$s "$@"
+        """
+            .formatted(Launcher.path(), Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED));
+    Files.setPosixFilePermissions(lumeo, PosixFilePermissions.fromString("rwxr-xr-x"));
     return bin;
   }
 }
