@@ -32,11 +32,11 @@ class TuningIT {
   private static final boolean REWRITE = System.getProperty("rewrite", "").equals("true");
   private static final Effort EFFORT =
       REWRITE
-          ? new Effort(64 << 20, Duration.ofSeconds(3), 3)
+          ? new Effort(128 << 20, Duration.ofSeconds(3), 15)
           : new Effort(8 << 20, Duration.ofSeconds(1), 1);
   private static final List<Long> CHUNKS =
       REWRITE
-          ? List.of(64L << 10, 128L << 10, 256L << 10, 512L << 10, 1L << 20)
+          ? List.of(64L << 10, 128L << 10, 256L << 10, 512L << 10)
           : List.of(64L << 10, 512L << 10);
 
   @TempDir Path folder;
@@ -89,7 +89,8 @@ class TuningIT {
   /// Runs a study, which must keep its results and leave the host as it was.
   private Study study(Measurement measurement, String name, Function<Study, String> table)
       throws IOException, StorageFailure {
-    try (var guest = LvmGuest.boot(folder, 500, 200, 200, 200);
+    int scale = REWRITE ? 2 : 1;
+    try (var guest = LvmGuest.boot(folder, 500 * scale, 200 * scale, 200 * scale, 200 * scale);
         var database = Database.open(folder.resolve("state.db"))) {
       guest.shell("lvcreate -q -y -L 16M -n precious vg; sha256sum /dev/vg/precious >/run/sum");
       var baseline = TuningResults.open(database);
