@@ -4,6 +4,7 @@ import static org.jetbrains.lincheck.datastructures.ManagedStrategyGuaranteeKt.f
 
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Repetitions;
+import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -103,6 +104,7 @@ public final class BlockCacheLincheckTest {
   @Nightly
   void everyInterleavingReadsCurrentBytes() {
     new ModelCheckingOptions()
+        .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // its own is 20 s
         .iterations(12)
         .invocationsPerIteration(300)
         .threads(3)
@@ -117,6 +119,7 @@ public final class BlockCacheLincheckTest {
   @Test
   void manyThreadsReadCurrentBytes() {
     new StressOptions()
+        .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // its own is 20 s
         .iterations(Repetitions.of(2, 5))
         .invocationsPerIteration(500)
         .threads(3)

@@ -5,6 +5,7 @@ import static org.jetbrains.lincheck.datastructures.ManagedStrategyGuaranteeKt.f
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Repetitions;
+import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
@@ -136,6 +137,7 @@ public final class LookUpLincheckTest {
   @Nightly
   void everyInterleavingOfLookUpsAndAChangeIsRight() {
     new ModelCheckingOptions()
+        .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // its own is 20 s
         .iterations(6)
         .invocationsPerIteration(40)
         .threads(2)
@@ -158,6 +160,7 @@ public final class LookUpLincheckTest {
   @Test
   void manyThreadsLookUpWhileATreeChanges() {
     new StressOptions()
+        .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // its own is 20 s
         .iterations(Repetitions.of(2, 6))
         .invocationsPerIteration(100)
         .threads(3)

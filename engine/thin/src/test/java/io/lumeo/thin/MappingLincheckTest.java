@@ -2,6 +2,7 @@ package io.lumeo.thin;
 
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.testing.Repetitions;
+import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.util.List;
 import java.util.TreeMap;
@@ -100,6 +101,7 @@ public final class MappingLincheckTest {
   @Test
   void aLookUpAnswersWhatWasSoAtOneMoment() {
     new StressOptions()
+        .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // its own is 20 s
         .iterations(Repetitions.of(3, 10))
         .invocationsPerIteration(300)
         .threads(3)
