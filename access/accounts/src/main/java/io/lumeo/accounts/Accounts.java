@@ -52,7 +52,7 @@ public final class Accounts {
   /// The accounts in a state file that is open for writing. New passwords are hashed with the cost
   /// that the system property `lumeo.passwordCost` names: 4 to 31, by default 11.
   ///
-  /// @throws IllegalArgumentException if the property is no such number
+  /// @throws StateException also if the property is no such number
   public static Accounts open(Database database, InstantSource clock) throws StateException {
     return open(database, clock, Passwords.cost(System.getProperty("lumeo.passwordCost")));
   }

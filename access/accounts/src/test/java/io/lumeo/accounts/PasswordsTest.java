@@ -1,8 +1,9 @@
 package io.lumeo.accounts;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.lumeo.state.StateException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -12,7 +13,7 @@ class PasswordsTest {
   private static final String PASSWORD = "correct horse battery";
 
   @Test
-  void aHashHasTheDefaultCostAndStaysValidWhenAnotherIsSet() {
+  void aHashHasTheDefaultCostAndStaysValidWhenAnotherIsSet() throws StateException {
     var hash = new Passwords(Passwords.cost(null)).hash(PASSWORD);
     var later = new Passwords(Passwords.cost("5"));
 
@@ -26,7 +27,7 @@ class PasswordsTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "3", "32", "-11", "high"})
   void aCostOutOfRangeIsRefused(String setting) {
-    assertThatIllegalArgumentException()
+    assertThatExceptionOfType(StateException.class)
         .isThrownBy(() -> Passwords.cost(setting))
         .withMessageContaining("from 4 to 31");
   }
