@@ -22,6 +22,7 @@ final class MetadataRepair {
   private static final int CANDIDATES_SHOWN = 10;
 
   private final BlockDevice source;
+  private final BlockDevice data;
   private final Catalogue catalogue;
   private final Progress progress;
   private final DeviceTrees trees;
@@ -44,12 +45,12 @@ final class MetadataRepair {
   private long copied;
   private long toCopy;
 
-  /// @param dataBytes the size of the data device
+  /// @param data asked for its size and its holes only
   /// @param givenBlockBytes the size of a data block as the user says it, or 0
   MetadataRepair(
       BlockDevice source,
       Catalogue catalogue,
-      long dataBytes,
+      BlockDevice data,
       long givenBlockBytes,
       Progress progress)
       throws IOException {
@@ -58,6 +59,7 @@ final class MetadataRepair {
       throw nothingLeft();
     }
     this.source = source;
+    this.data = data;
     this.catalogue = catalogue;
     this.progress = progress;
     this.trees = new DeviceTrees(source, blocks);
@@ -70,7 +72,7 @@ final class MetadataRepair {
                 ? catalogue.dataBlockBytes()
                 : (long) superblock.dataBlockSectors() * DataBlocks.SECTOR_BYTES,
             givenBlockBytes);
-    long room = dataBytes / dataBlockBytes;
+    long room = data.sizeBytes() / dataBlockBytes;
     long claimed = superblock == null ? 0 : superblock.dataMap().blockCount();
     this.dataBlocks = claimed > 0 && claimed < room ? claimed : room;
     this.losses = new Losses(catalogue, dataBlockBytes);
@@ -163,7 +165,8 @@ final class MetadataRepair {
             lastDetails,
             named,
             catalogue::countsAsDeleted);
-    var ranked = new RootSearch(source, progress).run(evidence);
+    var ranked =
+        new RootSearch(source, new DataHoles(data, dataBlockBytes), progress).run(evidence);
     if (ranked.isEmpty()) {
       throw nothingLeft();
     }

@@ -62,11 +62,11 @@ public final class Recovery implements Closeable {
       throws IOException {
     var source = lock(files.metadata(), FileDevice.Access.READ_ONLY);
     var kept = placeToKeep(".damaged");
-    long dataBytes = lock(files.data(), FileDevice.Access.READ_ONLY).sizeBytes();
+    var data = lock(files.data(), FileDevice.Access.READ_ONLY);
     var catalogue = hold(Catalogue.open(files.catalogue()));
-    var repair = new MetadataRepair(source, catalogue, dataBytes, dataBlockBytes, progress);
+    var repair = new MetadataRepair(source, catalogue, data, dataBlockBytes, progress);
     var candidates = repair.findDevices(root);
-    long sizeBytes = sizeLike(repair.metadataBytes(), repair.dataBlockBytes(), dataBytes);
+    long sizeBytes = sizeLike(repair.metadataBytes(), repair.dataBlockBytes(), data.sizeBytes());
     return build(repair::writeTo, sizeBytes, kept, candidates, repair.candidateCount(), progress);
   }
 
@@ -137,8 +137,12 @@ public final class Recovery implements Closeable {
     // Two names of one file are left by a crash just before the new one took its place.
     if (exists(kept) && (Files.isSymbolicLink(kept) || !Files.isSameFile(kept, files.metadata()))) {
       throw new StorageException.AlreadyExists(
-          "this was done before, and %s is the original from then; to begin again move it back, and %s to %s, or move both away if they are needed no more"
-              .formatted(kept, PoolFiles.of(kept, files.data()).catalogue(), files.catalogue()));
+          "this was done before, and %s and %s are from then; move them away to go on from the pool as it is now. Only if nothing was written since, you can put them back as %s and %s and begin again"
+              .formatted(
+                  kept,
+                  PoolFiles.of(kept, files.data()).catalogue(),
+                  files.metadata(),
+                  files.catalogue()));
     }
     return kept;
   }

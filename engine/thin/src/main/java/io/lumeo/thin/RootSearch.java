@@ -31,9 +31,10 @@ final class RootSearch {
               Comparator.comparing(Candidate::noted)
                   .thenComparing(Candidate::inSuperblock)
                   .thenComparingLong(candidate -> -candidate.conflicts())
-                  .thenComparingInt(Candidate::time)
-                  .thenComparingLong(Candidate::mappedBlocks)
-                  .thenComparingInt(Candidate::deviceCount))
+                  .thenComparingInt(Candidate::time))
+          .thenComparingLong(found -> found.candidate().mappedBlocks() - found.mappedHoles())
+          .thenComparingInt(found -> found.candidate().deviceCount())
+          .thenComparingLong(found -> -found.mappedHoles())
           .thenComparingLong(Found::timeSum)
           .thenComparingLong(found -> -found.candidate().damagedNodes())
           .thenComparingLong(found -> found.candidate().block())
@@ -41,7 +42,8 @@ final class RootSearch {
 
   /// @param detailsRoot of a details tree that counts the same mappings; 0 if there is none
   /// @param timeSum of all mappings: it grows with each block that is unshared
-  record Found(Candidate candidate, long detailsRoot, long timeSum) {}
+  /// @param mappedHoles mappings to blocks that are holes in the data file
+  record Found(Candidate candidate, long detailsRoot, long timeSum, long mappedHoles) {}
 
   /// What is known of the last commit.
   ///
@@ -62,16 +64,24 @@ final class RootSearch {
   /// @param reused pointers to blocks that are whole and hold something else: a later commit has
   ///   taken them
   private record Summary(
-      long firstKey, long lastKey, long mapped, int time, long timeSum, long damaged, long reused) {
-    static final Summary EMPTY = new Summary(Long.MAX_VALUE, -1, 0, 0, 0, 0, 0);
-    static final Summary DAMAGED = new Summary(Long.MAX_VALUE, -1, 0, 0, 0, 1, 0);
-    static final Summary REUSED = new Summary(Long.MAX_VALUE, -1, 0, 0, 0, 1, 1);
+      long firstKey,
+      long lastKey,
+      long mapped,
+      long holes,
+      int time,
+      long timeSum,
+      long damaged,
+      long reused) {
+    static final Summary EMPTY = new Summary(Long.MAX_VALUE, -1, 0, 0, 0, 0, 0, 0);
+    static final Summary DAMAGED = new Summary(Long.MAX_VALUE, -1, 0, 0, 0, 0, 1, 0);
+    static final Summary REUSED = new Summary(Long.MAX_VALUE, -1, 0, 0, 0, 0, 1, 1);
 
     Summary plus(Summary other) {
       return new Summary(
           Math.min(firstKey, other.firstKey),
           Math.max(lastKey, other.lastKey),
           mapped + other.mapped,
+          holes + other.holes,
           Math.max(time, other.time),
           timeSum + other.timeSum,
           damaged + other.damaged,
@@ -86,6 +96,7 @@ final class RootSearch {
   private final NodeReader scanner;
   private final MappingReader reader;
   private final DeviceTrees trees;
+  private final DataHoles holes;
   private final Progress progress;
 
   private final BitSet whole = new BitSet();
@@ -95,11 +106,12 @@ final class RootSearch {
   private final @Nullable Summary[] summaries;
   private final Map<Long, DetailsTree> detailsByFingerprint = new HashMap<>();
 
-  RootSearch(BlockDevice device, Progress progress) throws IOException {
+  RootSearch(BlockDevice device, DataHoles holes, Progress progress) throws IOException {
     this.blocks = (int) PoolMetadata.usableBlocks(device);
     this.scanner = new NodeReader(device, blocks);
     this.reader = new MappingReader(device, blocks);
     this.trees = new DeviceTrees(device, blocks);
+    this.holes = holes;
     this.progress = progress;
     this.summaries = new Summary[blocks];
   }
@@ -232,7 +244,8 @@ final class RootSearch {
             all.mapped(),
             damaged),
         detailsRoot,
-        all.timeSum());
+        all.timeSum(),
+        all.holes());
   }
 
   /// Devices that are missing, one too many, or of another size than the last commit recorded.
@@ -282,13 +295,15 @@ final class RootSearch {
       sum =
           sum.plus(
               node.isLeaf
-                  ? ofRun(node.keys[i], node.lengths[i], Mapping.time(node.values[i]))
+                  ? ofRun(node.keys[i], node.lengths[i], node.values[i])
                   : summary(node.values[i], place.child(node, i)));
     }
     return sum;
   }
 
-  private static Summary ofRun(long key, long length, int time) {
-    return new Summary(key, key + length - 1, length, time, length * time, 0, 0);
+  private Summary ofRun(long key, long length, long mapping) {
+    int time = Mapping.time(mapping);
+    long inHoles = holes.within(Mapping.dataBlock(mapping), length);
+    return new Summary(key, key + length - 1, length, inHoles, time, length * time, 0, 0);
   }
 }

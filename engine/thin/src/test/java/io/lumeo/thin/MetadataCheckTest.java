@@ -26,6 +26,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.SliceDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.SeededTest;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -552,7 +553,11 @@ class MetadataCheckTest {
         var target = new MemoryDevice(2 << 20)) {
       var repair =
           new MetadataRepair(
-              image.device(), catalogue, DATA_BLOCKS * BLOCK_BYTES, BLOCK_BYTES, Progress.NONE);
+              image.device(),
+              catalogue,
+              new CrashingDisk(DATA_BLOCKS * BLOCK_BYTES),
+              BLOCK_BYTES,
+              Progress.NONE);
       repair.findDevices(0);
       var losses = repair.writeTo(target).list();
 

@@ -30,6 +30,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// From a damaged pool to one that serves. `thin_check` judges every result.
 class RecoveryTest {
@@ -184,6 +186,27 @@ class RecoveryTest {
     assertThat(best.noted()).isFalse();
   }
 
+  /// The root from before the discard has the most mappings, but some of them lead to holes.
+  @ParameterizedTest
+  @ValueSource(ints = {0, 16, 40})
+  void afterACrashHolesInTheDataFileTellTheRootAfterADiscard(int writtenAfterwards)
+      throws IOException {
+    byte[] crashed;
+    try (var volumes = Volumes.open(files, null)) {
+      write(volumes, "db", WRITTEN + 100, WRITTEN + 164, 4);
+      discard(volumes, WRITTEN + 100, 32);
+      write(volumes, "db", WRITTEN + 200, WRITTEN + 200 + writtenAfterwards, 5);
+      crashed = Files.readAllBytes(files.catalogue());
+    }
+    Files.write(files.catalogue(), crashed);
+    image = MetadataImage.of(files.metadata());
+
+    var best = bestWithoutSuperblock();
+
+    assertThat(best.noted()).isFalse();
+    assertThat(best.block()).isEqualTo(image.u64(0, MAPPING_ROOT));
+  }
+
   @Test
   void theNoteIsLeftAloneByReadersAndGoneBeforeACommitWrites() throws IOException {
     var noted = Files.readString(files.catalogue());
@@ -245,11 +268,12 @@ class RecoveryTest {
   /// What a repair of [#image] would take.
   private Candidate bestWithoutSuperblock() throws IOException {
     try (var device = new MemoryDevice(image.blocks() * MetadataImage.BLOCK);
+        var data = FileDevice.open(files.data(), FileDevice.Access.READ_ONLY);
         var catalogue = Catalogue.open(files.catalogue())) {
       for (long block = 1; block < image.blocks(); block++) {
         device.write(block * MetadataImage.BLOCK, image.block(block));
       }
-      return new MetadataRepair(device, catalogue, 3000 * BLOCK, 0, Progress.NONE)
+      return new MetadataRepair(device, catalogue, data, 0, Progress.NONE)
           .findDevices(0)
           .getFirst();
     }
@@ -339,7 +363,7 @@ class RecoveryTest {
 
     assertThatThrownBy(() -> repair(0, 0))
         .isInstanceOf(StorageException.AlreadyExists.class)
-        .hasMessageContaining("pool.meta.damaged");
+        .hasMessageContainingAll("pool.meta.damaged", "Only if nothing was written since");
   }
 
   @Test
