@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -203,9 +204,10 @@ class HostChangesApiTest {
     assertThat(api.list(HOST + "/trash")).isEmpty();
 
     api.ask("DELETE", HOST + "/snapshots/home-monday?keepHours=0", "");
-    // The agent sees to that too, and may be faster, or be at it.
-    assertThat(api.send("DELETE", HOST + "/trash/home-monday", "").statusCode())
-        .isIn(200, 404, 409);
+    // The agent sees to that too, and may be faster. If it is busy, its next try is minutes away.
+    Callable<Integer> purge =
+        () -> api.send("DELETE", HOST + "/trash/home-monday", "").statusCode();
+    assertThat(await().until(purge, status -> status != 409)).isIn(200, 404);
     await().forever().until(() -> api.list(HOST + "/snapshots").isEmpty());
     api.refused(422, "lumeo.managed", "DELETE", HOST + "/volumes/data", "");
   }
