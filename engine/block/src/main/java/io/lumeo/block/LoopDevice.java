@@ -34,9 +34,13 @@ final class LoopDevice {
 
   /// The loop devices that show `file` or a part of it, such as `/dev/loop0`.
   static List<Path> showing(Path file) throws IOException {
-    var shown = file.toRealPath();
+    return showing(DISKS, file);
+  }
+
+  static List<Path> showing(Path disks, Path file) throws IOException {
+    var shown = file.toRealPath().toString();
     var found = new ArrayList<Path>();
-    try (var devices = Files.newDirectoryStream(DISKS, "loop*")) {
+    try (var devices = Files.newDirectoryStream(disks, "loop*")) {
       for (var device : devices) {
         if (backingFile(device).filter(shown::equals).isPresent()) {
           found.add(Path.of("/dev").resolve(device.getFileName()));
@@ -48,11 +52,12 @@ final class LoopDevice {
     return found;
   }
 
-  private static Optional<Path> backingFile(Path device) throws IOException {
+  private static Optional<String> backingFile(Path device) {
     try {
-      return Optional.of(Path.of(line(device.resolve("loop/backing_file"))));
-    } catch (NoSuchFileException _) {
-      return Optional.empty(); // it shows nothing
+      return Optional.of(line(device.resolve("loop/backing_file")));
+    } catch (IOException _) {
+      // It shows nothing, is being detached (ENODEV), or its file has a name that ours cannot have.
+      return Optional.empty();
     }
   }
 
