@@ -9,7 +9,6 @@ import java.io.InterruptedIOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -350,13 +349,13 @@ final class Mounts {
   }
 
   /// A loop device that was freed may belong to somebody else by now.
-  private static boolean isOurLoop(Mount mount, String device) throws IOException {
+  private static boolean isOurLoop(Mount mount, String device) {
     var backing =
         Path.of("/sys/block", Path.of(device).getFileName().toString(), "loop/backing_file");
     try {
       return Files.readString(backing).strip().equals(disk(mount).toString());
-    } catch (NoSuchFileException _) {
-      return false;
+    } catch (IOException _) {
+      return false; // it is detached, or being detached (ENODEV)
     }
   }
 
