@@ -193,6 +193,7 @@ class HostChangesApiTest {
         .isEqualTo("vg/home-monday goes into the trash and nobody can use it there");
     rehearsedAndDone("DELETE", HOST + "/snapshots/home-monday", "");
 
+    assertThat(host.shape()).contains("lumeo-trash-");
     assertThat(api.list(HOST + "/trash"))
         .singleElement()
         .satisfies(item ->
@@ -204,11 +205,14 @@ class HostChangesApiTest {
     assertThat(api.list(HOST + "/trash")).isEmpty();
 
     api.ask("DELETE", HOST + "/snapshots/home-monday?keepHours=0", "");
-    // The agent sees to that too, and may be faster. If it is busy, its next try is minutes away.
+    // The agent sees to that too, and may be faster, or be at it.
     Callable<Integer> purge =
         () -> api.send("DELETE", HOST + "/trash/home-monday", "").statusCode();
     assertThat(await().until(purge, status -> status != 409)).isIn(200, 404);
-    await().forever().until(() -> api.list(HOST + "/snapshots").isEmpty());
+    // The host is asked: what the agent has purged is listed until its next full look, minutes on.
+    await()
+        .untilAsserted(
+            () -> assertThat(host.shape()).doesNotContain("home-monday", "lumeo-trash-"));
     api.refused(422, "lumeo.managed", "DELETE", HOST + "/volumes/data", "");
   }
 
