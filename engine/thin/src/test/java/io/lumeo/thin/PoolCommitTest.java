@@ -112,6 +112,10 @@ class PoolCommitTest {
               }));
         }
         for (var other : others) {
+          // It may also wait for a lock on its way there, before it has written.
+          while (!isIn(Commits.class, "makeDurable", other.thread())) {
+            LockSupport.parkNanos(100_000);
+          }
           awaitBlocked(other);
         }
         gate.open();
