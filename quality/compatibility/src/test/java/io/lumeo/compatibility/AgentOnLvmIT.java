@@ -313,10 +313,11 @@ class AgentOnLvmIT {
 
   @Test
   void anOverflowIsToldBeforeAndAfterAndAStoreWithARuleIsExtended() throws InterruptedException {
+    // Lazy initialisation would write MiB at a time of the kernel's choosing, and fill both stores.
     guest.shell(
         """
         lvcreate -q -y -L 40M -n plain vg
-        mkfs.ext4 -q /dev/vg/plain
+        mkfs.ext4 -q -E lazy_itable_init=0,lazy_journal_init=0 /dev/vg/plain
         mount /dev/vg/plain /mnt/plain
         lvcreate -q -s -L 16M -n lost vg/plain
         lvcreate -q -s -L 16M -n kept vg/plain
@@ -333,10 +334,11 @@ class AgentOnLvmIT {
         """);
     alerts.await("SnapshotStoreFull", "vg/lost on");
     await("! dmsetup status vg-kept | grep '/32768 '");
+    assertThat(guest.output("dmsetup status vg-kept")).as("extended").doesNotContain("Invalid");
     run(
         """
         until dmsetup status vg-lost | grep Invalid; do
-          dd if=/dev/urandom of=/mnt/plain/more bs=1M count=6 conv=fsync
+          dd if=/dev/urandom of=/mnt/plain/more bs=1M count=1 oflag=append conv=notrunc,fsync
         done
         """);
     assertThat(alerts.await("SnapshotInvalid", "vg/lost on").next())
