@@ -2,8 +2,8 @@ package io.lumeo.server;
 
 import io.lumeo.accounts.Caller;
 import io.lumeo.block.StorageException;
-import io.lumeo.rest.Deed;
-import io.lumeo.rest.Witness;
+import io.lumeo.rest.AuditEvent;
+import io.lumeo.rest.Auditor;
 import java.io.IOException;
 import java.util.regex.Pattern;
 
@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 /// refuses every change.
 ///
 /// @param reason which disk is full
-record FullDisk(String reason) implements Witness {
+record FullDisk(String reason) implements Auditor {
   private static final System.Logger LOG = System.getLogger(FullDisk.class.getName());
 
   /// As the C library, SQLite and PostgreSQL say it; Java has no error number.
@@ -38,7 +38,7 @@ record FullDisk(String reason) implements Witness {
   }
 
   @Override
-  public void saw(Deed deed) {
+  public void saw(AuditEvent deed) {
     LOG.log(
         System.Logger.Level.INFO,
         "{0} of {1} was refused: {2}",

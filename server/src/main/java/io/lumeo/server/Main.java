@@ -7,13 +7,13 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Lumeo;
 import io.lumeo.cli.PoolConnector;
 import io.lumeo.cli.QuickStart;
-import io.lumeo.cli.Stop;
+import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.Version;
 import io.lumeo.cli.lvm.LvmCommands;
 import io.lumeo.cli.operations.ConfiguredHosts;
 import io.lumeo.cli.operations.OperationsCommands;
 import io.lumeo.cli.operations.PoolChronicle;
-import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.cli.operations.ProcessEnvironment;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -26,12 +26,12 @@ public final class Main {
     if (exitCode.isPresent()) {
       exit(exitCode.getAsInt());
     } else {
-      run(Surroundings.real(), arguments);
+      run(ProcessEnvironment.real(), arguments);
     }
   }
 
   /// Does what the words say, as the last thing that the process does.
-  static void run(Surroundings surroundings, String[] typed) {
+  static void run(ProcessEnvironment surroundings, String[] typed) {
     var arguments = Lumeo.words(typed);
     var console = Console.system();
     var shutdown = new Shutdown();
@@ -69,7 +69,7 @@ public final class Main {
   }
 
   /// The commands that need more than a pool.
-  static List<Entry> entries(Surroundings surroundings, Console console, Stop stop) {
+  static List<Entry> entries(ProcessEnvironment surroundings, Console console, StopSignal stop) {
     var up =
         new Entry(
             "up",

@@ -5,13 +5,13 @@ import io.lumeo.accounts.GroupRoles;
 import io.lumeo.accounts.Role;
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.AgentState;
-import io.lumeo.agent.Lookout;
-import io.lumeo.agent.ResidentAgent;
+import io.lumeo.agent.EmbeddedAgent;
+import io.lumeo.agent.Monitoring;
 import io.lumeo.agent.watch.Watch;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Version;
 import io.lumeo.cli.operations.ConfiguredHosts;
-import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationFolder;
 import io.lumeo.configuration.ProviderSettings;
@@ -24,9 +24,9 @@ import io.lumeo.rest.DirectoryPool;
 import io.lumeo.rest.Events;
 import io.lumeo.rest.RestServer;
 import io.lumeo.rest.Tasks;
-import io.lumeo.rest.operations.Announcements;
-import io.lumeo.rest.operations.AuditWitness;
-import io.lumeo.rest.operations.Estate;
+import io.lumeo.rest.operations.AuditLogWriter;
+import io.lumeo.rest.operations.EventPublisher;
+import io.lumeo.rest.operations.ManagedSystems;
 import io.lumeo.rest.operations.OperationsResources;
 import io.lumeo.state.Database;
 import java.io.Closeable;
@@ -46,7 +46,7 @@ final class Operations implements Closeable {
   private static final Logger LOG = System.getLogger(Operations.class.getName());
 
   private final Path file;
-  private final ResidentAgent agent;
+  private final EmbeddedAgent agent;
   private final Watch watch;
   private final Tasks tasks;
   private final Events events;
@@ -55,7 +55,7 @@ final class Operations implements Closeable {
   private boolean isOpen;
 
   private Operations(
-      Path file, ResidentAgent agent, Watching watching, Events events, Secrets secrets)
+      Path file, EmbeddedAgent agent, Watching watching, Events events, Secrets secrets)
       throws IOException {
     this.file = file;
     this.agent = agent;
@@ -85,7 +85,7 @@ final class Operations implements Closeable {
   /// @throws StorageException.Busy if another process looks after the same
   /// @throws StorageException.OutOfSpace if the disk of the state is full and has no reserve
   static Operations open(
-      Path file, Configuration configuration, Surroundings around, Optional<ServedPool> pool)
+      Path file, Configuration configuration, ProcessEnvironment around, Optional<ServedPool> pool)
       throws IOException {
     try {
       return assemble(file, configuration, around, pool);
@@ -106,7 +106,7 @@ final class Operations implements Closeable {
   }
 
   private static Operations assemble(
-      Path file, Configuration configuration, Surroundings around, Optional<ServedPool> pool)
+      Path file, Configuration configuration, ProcessEnvironment around, Optional<ServedPool> pool)
       throws IOException {
     var secrets = new Secrets(around.environment());
     var other = Database.writerOf(configuration.statePlace(secrets));
@@ -118,7 +118,7 @@ final class Operations implements Closeable {
     var events = new Events();
     var watching = new AtomicReference<Watching>();
     var agent =
-        ResidentAgent.open(
+        EmbeddedAgent.open(
             file,
             new Agent.Parts(
                 around.time(),
@@ -138,13 +138,13 @@ final class Operations implements Closeable {
   /// What looks at what the agent sees, and is asked over HTTP too.
   private record Watching(Watch watch, Tasks tasks) {}
 
-  private static Lookout watching(
+  private static Monitoring watching(
       AgentState state, AtomicReference<Watching> known, Events events, Optional<ServedPool> pool)
       throws IOException {
     var watch = Watch.open(state, Version.current());
     var tasks = Tasks.open(state.database(), events, state.time());
     known.set(new Watching(watch, tasks));
-    return new Announcements(
+    return new EventPublisher(
         watch, state, events, tasks, pool.map(served -> served.volumes().lend()));
   }
 
@@ -178,7 +178,7 @@ final class Operations implements Closeable {
   void attach(RestServer.Builder http) throws IOException {
     var state = agent.state();
     var clock = state.time();
-    var estate = new Estate(agent, watch, new ConfigurationFolder(file));
+    var estate = new ManagedSystems(agent, watch, new ConfigurationFolder(file));
     var told = state.configuration().get().server();
     http.events(events)
         .names(told.names())
@@ -186,7 +186,7 @@ final class Operations implements Closeable {
         .accounts(accounts)
         .tasks(tasks)
         .state(state.database(), clock)
-        .witness(new AuditWitness(state.audit(), clock))
+        .witness(new AuditLogWriter(state.audit(), clock))
         .metrics(out -> watch.metrics(out, Set.of("lumeo_build_info")))
         .resources(new OperationsResources(estate, Version.current()));
     told.oidc().ifPresent(provider -> vouchedBy(provider, http));

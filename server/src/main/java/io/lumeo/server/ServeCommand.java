@@ -4,9 +4,9 @@ import io.lumeo.agent.HeapWatch;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.PoolFormat;
-import io.lumeo.cli.Stop;
+import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.operations.ConfigurationFile;
-import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.configuration.ListenAddress;
 import io.lumeo.configuration.ServerSettings;
 import io.lumeo.configuration.ServerSettings.ServedPool;
@@ -32,9 +32,9 @@ import picocli.CommandLine.Option;
           + " after what is under way."
     })
 final class ServeCommand implements Callable<Integer> {
-  private final Surroundings surroundings;
+  private final ProcessEnvironment surroundings;
   private final Console console;
-  private final Stop stop;
+  private final StopSignal stop;
 
   @Option(
       names = "--config",
@@ -42,7 +42,7 @@ final class ServeCommand implements Callable<Integer> {
       description = "The configuration (default: $LUMEO_CONFIG, else /etc/lumeo/lumeo.yaml).")
   private @Nullable Path configuration;
 
-  ServeCommand(Surroundings surroundings, Console console, Stop stop) {
+  ServeCommand(ProcessEnvironment surroundings, Console console, StopSignal stop) {
     this.surroundings = surroundings;
     this.console = console;
     this.stop = stop;
@@ -96,9 +96,9 @@ final class ServeCommand implements Callable<Integer> {
         ServerOptions.FIRST_VOLUME,
         ServerOptions.FIRST_VOLUME_BYTES,
         switch (pool.nbd()) {
-          case ServerSettings.NoNbd() -> new NbdDoors(null, null);
-          case ServerSettings.LocalNbd() -> new NbdDoors(socket, null);
-          case ServerSettings.OpenNbd(var address) -> new NbdDoors(socket, address(address));
+          case ServerSettings.NoNbd() -> new NbdListeners(null, null);
+          case ServerSettings.LocalNbd() -> new NbdListeners(socket, null);
+          case ServerSettings.OpenNbd(var address) -> new NbdListeners(socket, address(address));
         },
         rest,
         true);

@@ -81,12 +81,12 @@ final class ServedPool implements Closeable {
     var first = new FirstStart(options);
     var isNew = first.isDue();
     if (isNew) {
-      Vacancy.require(options);
+      PortCheck.require(options);
     }
     var volumes = isNew ? first.make() : openThere(options);
     try {
       if (!isNew) {
-        Vacancy.require(options); // who has the pool was more to the point
+        PortCheck.require(options); // who has the pool was more to the point
       }
       try (var folder = TrustedFolder.make(options.directory())) {
         folder.requireOwn(); // who can choose its token or its configuration commands this process

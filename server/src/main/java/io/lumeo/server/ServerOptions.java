@@ -30,7 +30,7 @@ public record ServerOptions(
     PoolFormat format,
     String firstVolume,
     long firstVolumeBytes,
-    NbdDoors nbd,
+    NbdListeners nbd,
     InetSocketAddress rest,
     boolean isConfigured) {
   static final String NBD_ADDRESS = "127.0.0.1:10809";
@@ -50,7 +50,7 @@ public record ServerOptions(
       PoolFormat format,
       String firstVolume,
       long firstVolumeBytes,
-      NbdDoors nbd,
+      NbdListeners nbd,
       InetSocketAddress rest) {
     this(directory, files, format, firstVolume, firstVolumeBytes, nbd, rest, false);
   }
@@ -64,7 +64,7 @@ public record ServerOptions(
         new PoolFormat(),
         FIRST_VOLUME,
         FIRST_VOLUME_BYTES,
-        new NbdDoors(directory.resolve(RunningServer.SOCKET), free),
+        new NbdListeners(directory.resolve(RunningServer.SOCKET), free),
         free);
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.server;
 
-import io.lumeo.cli.Stop;
+import io.lumeo.cli.StopSignal;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 
@@ -9,7 +9,7 @@ import java.util.concurrent.CountDownLatch;
 /// The JVM answers these signals by running its hooks and then ending with 130 or 143, whatever was
 /// achieved. The hook here waits for the command instead and ends the process with its code: what
 /// was asked to stop and did stop has succeeded.
-final class Shutdown implements Stop {
+final class Shutdown implements StopSignal {
   private final CountDownLatch asked = new CountDownLatch(1);
   private final CompletableFuture<Integer> exitCode = new CompletableFuture<>();
 

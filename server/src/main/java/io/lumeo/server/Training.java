@@ -6,10 +6,10 @@ import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.Lumeo;
 import io.lumeo.cli.PoolConnector;
-import io.lumeo.cli.Stop;
+import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.Version;
-import io.lumeo.cli.operations.Rehearsal;
-import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.cli.operations.ProcessEnvironment;
+import io.lumeo.cli.operations.WarmUp;
 import io.lumeo.nbd.NbdClient;
 import io.lumeo.rest.RunningServer;
 import java.io.BufferedReader;
@@ -65,7 +65,7 @@ final class Training {
   private void run() throws IOException, InterruptedException {
     run(this::useAll, "up", directory.toString(), "--rest", "0");
     run(this::browse, "serve", "--config", configuration().toString());
-    Rehearsal.in(directory).agent(Watch.factory(Version.current()));
+    WarmUp.in(directory).agent(Watch.factory(Version.current()));
     TrainingOfMetadata.prepare(directory);
   }
 
@@ -137,7 +137,7 @@ final class Training {
 
   /// @param visit what happens while a server runs, which ends after it
   private static void run(Visit visit, String... words) throws IOException {
-    run(Main.entries(Surroundings.real(), silent(), visit), words);
+    run(Main.entries(ProcessEnvironment.real(), silent(), visit), words);
   }
 
   /// Does what the words say, as `lumeo` does, without a word.
@@ -158,7 +158,7 @@ final class Training {
   }
 
   /// Somebody who comes when a server is ready, and with whom it ends.
-  private interface Visit extends Stop {
+  private interface Visit extends StopSignal {
     void make() throws IOException;
 
     @Override

@@ -1,10 +1,10 @@
 package io.lumeo.server;
 
 import io.lumeo.agent.watch.Watch;
-import io.lumeo.cli.Stop;
+import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.Version;
-import io.lumeo.cli.operations.Rehearsal;
-import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.cli.operations.ProcessEnvironment;
+import io.lumeo.cli.operations.WarmUp;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -19,7 +19,9 @@ final class TrainingOfAgent {
   /// @param arguments a directory in which it may leave what it likes
   public static void main(String[] arguments) throws IOException, InterruptedException {
     Training.run(
-        Main.entries(Surroundings.real(), Training.silent(), Stop.NEVER), "agent", "--help");
-    Rehearsal.in(Path.of(arguments[0])).agent(Watch.factory(Version.current()));
+        Main.entries(ProcessEnvironment.real(), Training.silent(), StopSignal.NEVER),
+        "agent",
+        "--help");
+    WarmUp.in(Path.of(arguments[0])).agent(Watch.factory(Version.current()));
   }
 }

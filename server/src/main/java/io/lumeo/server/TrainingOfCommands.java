@@ -1,10 +1,10 @@
 package io.lumeo.server;
 
 import io.lumeo.agent.watch.Watch;
-import io.lumeo.cli.Stop;
+import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.Version;
-import io.lumeo.cli.operations.Rehearsal;
-import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.cli.operations.ProcessEnvironment;
+import io.lumeo.cli.operations.WarmUp;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -21,7 +21,7 @@ final class TrainingOfCommands {
   /// @param arguments the directory of a pool that is served
   public static void main(String[] arguments) throws IOException {
     var directory = Path.of(arguments[0]);
-    var entries = Main.entries(Surroundings.real(), Training.silent(), Stop.NEVER);
+    var entries = Main.entries(ProcessEnvironment.real(), Training.silent(), StopSignal.NEVER);
     Training.run(entries, "--help");
     for (var command :
         List.of(
@@ -40,7 +40,7 @@ final class TrainingOfCommands {
       var words = Stream.concat(Stream.of(command.split(" ")), Stream.of("--dir", "" + directory));
       Training.run(entries, words.toArray(String[]::new));
     }
-    Rehearsal.in(directory)
+    WarmUp.in(directory)
         .commands(Training.silent(), state -> Watch.factory(Version.current()).create(state));
   }
 }

@@ -6,9 +6,9 @@ import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.PoolFormat;
 import io.lumeo.cli.Size;
-import io.lumeo.cli.Stop;
+import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.TwoFiles;
-import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.rest.RunningServer;
 import io.lumeo.thin.PoolFiles;
 import java.io.IOException;
@@ -24,9 +24,9 @@ import picocli.CommandLine.Parameters;
 /// `lumeo up`: the server in the foreground, until Ctrl-C or SIGTERM.
 @Command(name = "up")
 final class UpCommand implements Callable<Integer> {
-  private final Surroundings surroundings;
+  private final ProcessEnvironment surroundings;
   private final Console console;
-  private final Stop stop;
+  private final StopSignal stop;
 
   @Parameters(
       paramLabel = "DIR",
@@ -48,8 +48,8 @@ final class UpCommand implements Callable<Integer> {
         "NBD on TCP asks for no password: every user of this machine can read and write the"
             + " volumes there."
       },
-      defaultValue = NbdDoors.UNIX)
-  private String nbd = NbdDoors.UNIX;
+      defaultValue = NbdListeners.UNIX)
+  private String nbd = NbdListeners.UNIX;
 
   @Option(
       names = "--rest",
@@ -81,7 +81,7 @@ final class UpCommand implements Callable<Integer> {
 
   @Mixin private PoolFormat format = new PoolFormat();
 
-  UpCommand(Surroundings surroundings, Console console, Stop stop) {
+  UpCommand(ProcessEnvironment surroundings, Console console, StopSignal stop) {
     this.surroundings = surroundings;
     this.console = console;
     this.stop = stop;
@@ -93,7 +93,7 @@ final class UpCommand implements Callable<Integer> {
         var _ = HeapWatch.begin(Server.HEAP_WATCHED_EVERY)) {
       stop.arm(); // who is told that it serves may stop it at once
       server.warnings().forEach(console::warn);
-      console.out().println(new Welcome(server, directory, console.command()).text());
+      console.out().println(new StartupBanner(server, directory, console.command()).text());
       console.out().flush();
       server.begin();
       stop.await();
@@ -110,7 +110,7 @@ final class UpCommand implements Callable<Integer> {
         format,
         firstVolume,
         firstVolumeSize.bytes(),
-        NbdDoors.of(nbd, socket == null ? directory.resolve(RunningServer.SOCKET) : socket),
+        NbdListeners.of(nbd, socket == null ? directory.resolve(RunningServer.SOCKET) : socket),
         ServerOptions.address(rest));
   }
 

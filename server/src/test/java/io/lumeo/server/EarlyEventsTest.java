@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.pools.VolumeRequest;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -25,7 +25,8 @@ class EarlyEventsTest {
         Server.start(
             ServerOptions.onFreePorts(folder),
             pool ->
-                Optional.of(Operations.open(own.file(), own.read(), Surroundings.real(), pool)))) {
+                Optional.of(
+                    Operations.open(own.file(), own.read(), ProcessEnvironment.real(), pool)))) {
       var events =
           URI.create("http://127.0.0.1:%d/api/v1/events".formatted(server.restAddress().getPort()))
               .toURL()

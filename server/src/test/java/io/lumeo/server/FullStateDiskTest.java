@@ -9,10 +9,10 @@ import io.lumeo.accounts.Role;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditPlace;
 import io.lumeo.audit.Redaction;
-import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.nbd.NbdClient;
-import io.lumeo.rest.Deed;
-import io.lumeo.rest.operations.AuditWitness;
+import io.lumeo.rest.AuditEvent;
+import io.lumeo.rest.operations.AuditLogWriter;
 import io.lumeo.state.Database;
 import io.lumeo.testing.SmallDisk;
 import java.io.IOException;
@@ -49,7 +49,8 @@ class FullStateDiskTest {
         Server.start(
             ServerOptions.onFreePorts(folder),
             pool ->
-                Optional.of(Operations.open(own.file(), own.read(), Surroundings.real(), pool)));
+                Optional.of(
+                    Operations.open(own.file(), own.read(), ProcessEnvironment.real(), pool)));
     server.begin();
     return server;
   }
@@ -251,17 +252,17 @@ class FullStateDiskTest {
     var place = new AuditPlace(folder.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
     try (var state = Database.open(folder.resolve("state.db"));
         var audit = AuditLog.open(place, state, now::get, new Random(1), Redaction.none())) {
-      var witness = new AuditWitness(audit, now::get);
+      var witness = new AuditLogWriter(audit, now::get);
       var viewer = new Caller("eve", Role.VIEWER, Caller.Via.SESSION, "127.0.0.1");
       var refusal =
-          new Deed(
+          new AuditEvent(
               viewer,
               "volume.delete",
               "x".repeat(9000),
               "",
               Map.of(),
               Map.of(),
-              Deed.Outcome.REFUSED,
+              AuditEvent.Outcome.REFUSED,
               "no",
               Duration.ZERO);
       for (var i = 0; i < 1000; i++) {

@@ -1,7 +1,7 @@
 package io.lumeo.server;
 
 import io.lumeo.cli.operations.Connections;
-import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.commands.Commands;
 import io.lumeo.commands.LocalCommands;
 import io.lumeo.commands.helper.HelperCommands;
@@ -16,10 +16,10 @@ final class HelpedLumeo {
   private HelpedLumeo() {}
 
   public static void main(String[] arguments) {
-    var real = Surroundings.real();
+    var real = ProcessEnvironment.real();
     var helper = Path.of(real.environment().apply(HELPER).orElseThrow());
     Main.run(
-        new Surroundings(
+        new ProcessEnvironment(
             real.environment(),
             real.usualConfiguration(),
             real.usualState(),

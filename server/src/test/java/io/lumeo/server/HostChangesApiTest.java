@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.agent.TimeSource;
 import io.lumeo.cli.operations.ConfigurationFile;
 import io.lumeo.cli.operations.Connections;
-import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.commands.Commands;
 import io.lumeo.lvm.SimulatedHost;
 import java.io.IOException;
@@ -69,8 +69,8 @@ class HostChangesApiTest {
             api.list("/systems").stream().allMatch(system -> "ok".equals(system.get("state"))));
   }
 
-  private Surroundings surroundings() {
-    return new Surroundings(
+  private ProcessEnvironment surroundings() {
+    return new ProcessEnvironment(
         _ -> Optional.empty(),
         folder.resolve("lumeo.yaml"),
         folder.resolve("state"),

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.operations.PoolChronicle;
-import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.rest.DirectoryPool;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -174,9 +174,9 @@ class HostileFolderTest {
     giveAway();
     var file = pool.resolve("lumeo.yaml");
     var hidden = Files.move(file, pool.resolve("hidden")).toFile();
-    var real = Surroundings.real();
+    var real = ProcessEnvironment.real();
     var racing =
-        new Surroundings(
+        new ProcessEnvironment(
             _ -> {
               assertThat(!hidden.exists() || hidden.renameTo(file.toFile())).isTrue();
               return Optional.empty();

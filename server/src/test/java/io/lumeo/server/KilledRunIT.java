@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.RunBook;
+import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.Task;
 import io.lumeo.state.Database;
 import java.net.URI;
@@ -70,7 +70,7 @@ class KilledRunIT {
   private static void missARun(Path state) throws Exception {
     Files.createDirectories(state);
     try (var database = Database.open(state.resolve("state.db"))) {
-      RunBook.open(database)
+      RunHistory.open(database)
           .handledUpTo(Task.snapshot("hourly"), "local", Instant.now().minus(Duration.ofHours(2)));
     }
   }

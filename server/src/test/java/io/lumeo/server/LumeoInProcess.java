@@ -3,9 +3,9 @@ package io.lumeo.server;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
 import io.lumeo.cli.PoolConnector;
-import io.lumeo.cli.Stop;
+import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.operations.PoolChronicle;
-import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.cli.operations.ProcessEnvironment;
 import java.io.BufferedReader;
 import java.io.PrintWriter;
 import java.io.Reader;
@@ -23,7 +23,7 @@ final class LumeoInProcess {
     var out = new PrintWriter(text);
     var console =
         new Console(new BufferedReader(Reader.nullReader()), out, out, () -> false, "lumeo");
-    var around = Surroundings.real();
+    var around = ProcessEnvironment.real();
     var connector = new PoolConnector(new PoolChronicle(around, console));
     int exitCode =
         Lumeo.commandLine(connector, console, Main.entries(around, console, new AtOnce()), words)
@@ -32,7 +32,7 @@ final class LumeoInProcess {
   }
 
   /// Stops a server as soon as it serves.
-  private record AtOnce() implements Stop {
+  private record AtOnce() implements StopSignal {
     @Override
     public void arm() {}
 

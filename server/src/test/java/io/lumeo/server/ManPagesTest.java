@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
 import io.lumeo.cli.PoolConnector;
-import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.rest.Json;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -36,7 +36,7 @@ class ManPagesTest {
             Lumeo.commandLine(
                 new PoolConnector(),
                 console,
-                Main.entries(Surroundings.real(), console, new Shutdown()),
+                Main.entries(ProcessEnvironment.real(), console, new Shutdown()),
                 "completion"));
     pages.put("lumeo.yaml.5", ManPage.configuration(schema()));
     return pages;

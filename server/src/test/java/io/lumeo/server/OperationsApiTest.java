@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.pools.VolumeRequest;
 import io.lumeo.rest.Json;
 import io.lumeo.testing.Timeouts;
@@ -75,7 +75,8 @@ class OperationsApiTest {
         Server.start(
             ServerOptions.onFreePorts(folder),
             pool ->
-                Optional.of(Operations.open(own.file(), own.read(), Surroundings.real(), pool)));
+                Optional.of(
+                    Operations.open(own.file(), own.read(), ProcessEnvironment.real(), pool)));
     running = Optional.of(server);
     server.begin();
     await().until(() -> field(get("/systems").getFirst(), "state").equals("ok"));
@@ -421,7 +422,7 @@ class OperationsApiTest {
   void theOwnerComesInByALinkOnceAndWhatIsDoneIsWrittenDown() throws Exception {
     var link = server().firstLink().orElseThrow();
     var code = link.replace("/?link=", "");
-    assertThat(new Welcome(server(), directory, "lumeo").text())
+    assertThat(new StartupBanner(server(), directory, "lumeo").text())
         .contains("\nWEB    http://127.0.0.1:");
     var in = send("POST", "/session", "{\"link\": \"%s\"}".formatted(code));
     assertThat(object(json(in, 200))).containsEntry("role", "administrator").containsKey("csrf");

@@ -437,7 +437,7 @@ class ServerTest {
     var files = PoolFiles.of(elsewhere.resolve("m"), elsewhere.resolve("d"));
     try (var server = Server.start(options(files, new PoolFormat()))) {
       write(server, "vol0", 3);
-      assertThat(new Welcome(server, directory, "lumeo").text())
+      assertThat(new StartupBanner(server, directory, "lumeo").text())
           .contains(" in " + files.metadata() + " and " + files.data() + ".");
       assertThat(RunningServer.find(directory)).isPresent();
     }
@@ -505,7 +505,7 @@ class ServerTest {
       assertThat(server.volumes().pool().readOnly()).isTrue();
       assertThatThrownBy(() -> server.volumes().create(VolumeRequest.empty("v", 1 << 20)))
           .isInstanceOf(StorageException.ReadOnly.class);
-      assertThat(new Welcome(server, directory, "lumeo").text()).contains("served read-only");
+      assertThat(new StartupBanner(server, directory, "lumeo").text()).contains("served read-only");
     }
     try (var server = start()) {
       assertThat(server.volumes().pool().readOnly()).isFalse();
@@ -590,7 +590,7 @@ class ServerTest {
                       options.format(),
                       options.firstVolume(),
                       options.firstVolumeBytes(),
-                      new NbdDoors(taken, null),
+                      new NbdListeners(taken, null),
                       options.rest())))
           .isInstanceOf(StorageException.Busy.class)
           .hasMessageContaining("the socket %s is another server's", taken)
@@ -623,7 +623,7 @@ class ServerTest {
         new PoolFormat(),
         "vol0",
         1 << 20,
-        new NbdDoors(socket, null),
+        new NbdListeners(socket, null),
         rest);
   }
 
@@ -633,7 +633,7 @@ class ServerTest {
     try (var server = Server.start(options(directory, free, free))) {
       assertThat(server.tcpUri("vol0").orElseThrow())
           .isEqualTo("nbd://[::1]:%d/vol0".formatted(tcp(server).getPort()));
-      assertThat(new Welcome(server, directory, "lumeo").text())
+      assertThat(new StartupBanner(server, directory, "lumeo").text())
           .contains("REST   http://[::1]:%d/api/v1/".formatted(server.restAddress().getPort()));
       assertThat(RunningServer.find(directory)).isPresent();
     }
@@ -650,7 +650,7 @@ class ServerTest {
             free.format(),
             "vol0",
             1 << 20,
-            NbdDoors.of(where, directory.resolve("nbd.sock")),
+            NbdListeners.of(where, directory.resolve("nbd.sock")),
             free.rest());
     try (var server = Server.start(options)) {
       assertThat(server.nbdSocket().isPresent()).isEqualTo(unix);
@@ -659,7 +659,7 @@ class ServerTest {
       var export = server.volumes().exports().getFirst();
       assertThat(export.uri() != null).isEqualTo(unix);
       assertThat(export.tcpUri() != null).isEqualTo(tcp);
-      var text = new Welcome(server, directory, "lumeo").text();
+      var text = new StartupBanner(server, directory, "lumeo").text();
       assertThat(text.contains("every user of this machine can use it")).isEqualTo(tcp);
       assertThat(text.contains("volume mount")).isEqualTo(unix);
       assertThat(text.contains("NBD    not served (--nbd none)")).isEqualTo(!unix && !tcp);
@@ -730,7 +730,7 @@ class ServerTest {
         new PoolFormat(),
         "vol0",
         1 << 20,
-        new NbdDoors(directory.resolve("s"), nbd),
+        new NbdListeners(directory.resolve("s"), nbd),
         rest);
   }
 
@@ -761,7 +761,7 @@ class ServerTest {
 
   @Test
   void whoSaysNonsenseOfNbdIsToldWhatIsPossibleThere() {
-    assertThatThrownBy(() -> NbdDoors.of("foo", directory))
+    assertThatThrownBy(() -> NbdListeners.of("foo", directory))
         .isInstanceOf(StorageException.InvalidArgument.class)
         .hasMessage("'foo' is not an address; write it as 127.0.0.1:10809, 10809, unix or none");
   }
@@ -854,20 +854,21 @@ class ServerTest {
         CommandLine.populateCommand(
             new PoolFormat(), "--data-size=" + bytes, "--meta-size=16M", "--block-size=1M");
     try (var server = Server.start(options(PoolFiles.in(directory), format))) {
-      var text = new Welcome(server, directory, "lumeo").text();
+      var text = new StartupBanner(server, directory, "lumeo").text();
 
       assertThat(text.lines().anyMatch(line -> line.matches("The disk has only .+ free: .+")))
           .isEqualTo(less);
     }
     try (var server = start()) {
-      assertThat(new Welcome(server, directory, "lumeo").text()).doesNotContain("The disk has");
+      assertThat(new StartupBanner(server, directory, "lumeo").text())
+          .doesNotContain("The disk has");
     }
   }
 
   @Test
   void theWelcomeHasCommandsThatCanBeCopied() throws Exception {
     try (var server = start()) {
-      var text = new Welcome(server, directory, "bin/lumeo").text();
+      var text = new StartupBanner(server, directory, "bin/lumeo").text();
 
       assertThat(text)
           .contains("Made a pool of ")

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.nbd.NbdClient;
 import io.lumeo.rest.Json;
 import io.lumeo.rest.Route;
@@ -68,7 +68,8 @@ final class SmallServer implements AutoCloseable {
         Server.start(
             ServerOptions.onFreePorts(folder),
             pool ->
-                Optional.of(Operations.open(own.file(), own.read(), Surroundings.real(), pool)));
+                Optional.of(
+                    Operations.open(own.file(), own.read(), ProcessEnvironment.real(), pool)));
     owner = "Bearer " + Files.readString(folder.resolve("token")).strip();
     server.begin();
   }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
 import io.lumeo.cli.PoolConnector;
-import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.testing.MetadataFile;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolOptions;
@@ -70,7 +70,7 @@ class UpBadPoolTest {
         Lumeo.commandLine(
                 new PoolConnector(),
                 console,
-                Main.entries(Surroundings.real(), console, new Shutdown()),
+                Main.entries(ProcessEnvironment.real(), console, new Shutdown()),
                 words)
             .execute(words);
 

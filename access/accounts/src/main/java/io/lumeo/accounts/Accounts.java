@@ -41,7 +41,7 @@ public final class Accounts {
   private final InstantSource clock;
   private final Passwords passwords;
   private final Secrets secrets = new Secrets();
-  private final LogInLimits limits = new LogInLimits();
+  private final LogInRateLimit limits = new LogInRateLimit();
 
   private Accounts(AccountStore store, InstantSource clock, Passwords passwords) {
     this.store = store;
@@ -207,7 +207,7 @@ public final class Accounts {
   /// Asks a provider for whom it vouches.
   @FunctionalInterface
   public interface Inquiry {
-    Vouched ask() throws IOException;
+    ExternalIdentity ask() throws IOException;
   }
 
   /// Logs in somebody for whom a provider vouches. Who comes for the first time becomes a user; the
@@ -226,7 +226,7 @@ public final class Accounts {
     return logIn(vouched);
   }
 
-  private LogIn logIn(Vouched vouched) {
+  private LogIn logIn(ExternalIdentity vouched) {
     var known = store.user(vouched.provider(), vouched.subject());
     var role = vouched.role();
     if (role == null) {
@@ -245,7 +245,7 @@ public final class Accounts {
 
   /// Whoever has the name already keeps it: else a provider that lets people choose theirs would
   /// let them be anybody here.
-  private LogIn welcome(Vouched vouched, Role role) {
+  private LogIn welcome(ExternalIdentity vouched, Role role) {
     var now = now();
     var user = new User(nameOf(vouched), role, false, vouched.provider(), now, null);
     return !user.name().equals(OWNER) && store.addVouched(user, vouched.subject())
@@ -256,7 +256,7 @@ public final class Accounts {
   }
 
   /// What a provider calls somebody, as far as it can be a name here.
-  private static String nameOf(Vouched vouched) {
+  private static String nameOf(ExternalIdentity vouched) {
     var name = NAME.matcher(vouched.name().replaceAll("[^\\p{L}\\p{Nd}._@-]", "-"));
     return name.find() ? name.group() : "user-" + Secrets.hash(vouched.subject()).substring(0, 8);
   }

@@ -148,7 +148,7 @@ class AccountsTest {
   @Test
   void guessingIsStoppedForAUserAndThenForAnAddress() throws Exception {
     accounts.addUser("ada", Role.VIEWER, PASSWORD);
-    for (int i = 0; i < LogInLimits.MOST_FOR_USER; i++) {
+    for (int i = 0; i < LogInRateLimit.MOST_FOR_USER; i++) {
       assertThat(accounts.logIn("ada", "guess " + i, "10.0.0." + i))
           .isInstanceOf(LogIn.Refused.class);
       now = now.plusSeconds(1);
@@ -159,13 +159,13 @@ class AccountsTest {
     now = now.plusSeconds(590);
     assertThat(accounts.logIn("ada", PASSWORD, "10.0.0.99")).isInstanceOf(LogIn.Done.class);
 
-    for (int i = 0; i < LogInLimits.MOST_FOR_ADDRESS; i++) {
+    for (int i = 0; i < LogInRateLimit.MOST_FOR_ADDRESS; i++) {
       accounts.logIn("user" + i, "guess", "10.0.0.1");
     }
     assertThat(accounts.logIn("ada", PASSWORD, "10.0.0.1")).isInstanceOf(LogIn.TooMany.class);
     assertThat(accounts.logIn("ada", PASSWORD, "10.0.0.2")).isInstanceOf(LogIn.Done.class);
 
-    for (int i = 0; i < LogInLimits.MOST_FOR_ADDRESS; i++) {
+    for (int i = 0; i < LogInRateLimit.MOST_FOR_ADDRESS; i++) {
       accounts.logIn("user" + i, "guess", "2001:db8:0:1::" + i);
     }
     assertThat(accounts.logIn("ada", PASSWORD, "2001:db8:0:1:ffff::1"))
@@ -179,13 +179,13 @@ class AccountsTest {
   void whoeverGuessesDoesNotLockAUserOutWhereItIsKnown() throws Exception {
     accounts.addUser("ada", Role.VIEWER, PASSWORD);
     logIn("ada", PASSWORD);
-    for (int i = 0; i < LogInLimits.MOST_FOR_USER; i++) {
+    for (int i = 0; i < LogInRateLimit.MOST_FOR_USER; i++) {
       accounts.logIn("ada", "guess", "192.0.2." + i);
     }
 
     assertThat(accounts.logIn("ada", PASSWORD, "192.0.2.99")).isInstanceOf(LogIn.TooMany.class);
     assertThat(accounts.logIn("ada", PASSWORD, "10.0.0.1")).isInstanceOf(LogIn.Done.class);
-    for (int i = 0; i < LogInLimits.MOST_FOR_USER; i++) {
+    for (int i = 0; i < LogInRateLimit.MOST_FOR_USER; i++) {
       accounts.logIn("ada", "guess", "10.0.0.1");
     }
     assertThat(accounts.logIn("ada", PASSWORD, "10.0.0.1")).isInstanceOf(LogIn.TooMany.class);
@@ -197,7 +197,7 @@ class AccountsTest {
     accounts.addUser("ada", Role.VIEWER, PASSWORD);
     try (var threads = Executors.newFixedThreadPool(8)) {
       var attempts = new ArrayList<Future<LogIn>>();
-      for (int i = 0; i < 4 * LogInLimits.MOST_FOR_USER; i++) {
+      for (int i = 0; i < 4 * LogInRateLimit.MOST_FOR_USER; i++) {
         var address = "10.0.0." + i;
         attempts.add(threads.submit(() -> accounts.logIn("ada", "guess", address)));
       }

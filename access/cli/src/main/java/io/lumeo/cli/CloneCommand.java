@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 final class CloneCommand implements Callable<Integer> {
   private final Session session;
 
-  @Mixin private Change change = new Change();
+  @Mixin private ChangeOptions change = new ChangeOptions();
 
   @Parameters(index = "0", paramLabel = "ORIGIN", description = "The snapshot or volume.")
   private String origin = "";

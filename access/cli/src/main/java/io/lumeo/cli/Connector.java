@@ -8,7 +8,7 @@ import java.io.IOException;
 public interface Connector {
   /// The running server's pool, or the pool itself when no server runs. The caller closes it. A
   /// pool that is opened and closed again is not changed by it.
-  VolumeService connect(Where where) throws IOException;
+  VolumeService connect(PoolLocation where) throws IOException;
 
   /// Where changes that are made without a server are written down; by default nowhere.
   default Chronicle chronicle() {

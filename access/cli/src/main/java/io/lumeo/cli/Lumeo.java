@@ -2,8 +2,8 @@ package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.rest.Records;
-import io.lumeo.storage.Slips;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Suggestions;
 import io.lumeo.storage.UrlCredentials;
 import io.lumeo.thin.DiscardMode;
 import java.io.IOException;
@@ -310,7 +310,7 @@ public final class Lumeo {
     return known.stream()
         .filter(each -> each.startsWith(word))
         .findFirst()
-        .or(() -> Slips.meant(word, known))
+        .or(() -> Suggestions.meant(word, known))
         .map(" (did you mean '%s'?)"::formatted)
         .orElse("");
   }

@@ -61,7 +61,7 @@ final class PoolCommands {
             + " --meta and --data.",
         "Files that do not exist are made; a file that holds a pool already is never overwritten."
       })
-  int create(@Mixin Change change, @Mixin PoolFormat options) throws IOException {
+  int create(@Mixin ChangeOptions change, @Mixin PoolFormat options) throws IOException {
     var files = change.files();
     var format = options.format(files);
     var plan = new NewPool(files, format);
@@ -93,20 +93,20 @@ final class PoolCommands {
   }
 
   @Command(name = "list", description = "Lists the pool, with how full it is.")
-  void list(@Mixin Ask ask) throws IOException {
+  void list(@Mixin ReadOptions ask) throws IOException {
     var pool = session.look(ask, service -> service.pool());
     session.printer(ask).list(List.of(pool), COLUMNS);
   }
 
   @Command(name = "show", description = "Shows everything there is to know of the pool.")
-  void show(@Mixin Ask ask) throws IOException {
+  void show(@Mixin ReadOptions ask) throws IOException {
     session.printer(ask).show(session.look(ask, pool -> pool.pool()));
   }
 
   @Command(
       name = "status",
       description = "Prints the pool's status line exactly as the kernel's dm-thin prints it.")
-  void status(@Mixin Ask ask) throws IOException {
+  void status(@Mixin ReadOptions ask) throws IOException {
     var status = session.look(ask, pool -> pool.status());
     session.printer(ask).done(status.statusLine(), status);
   }
@@ -115,7 +115,7 @@ final class PoolCommands {
       name = "extend",
       description = "Grows the data or the metadata, while the pool is in use if need be.")
   int extend(
-      @Mixin Change change,
+      @Mixin ChangeOptions change,
       @Option(
               names = "--data-size",
               paramLabel = "SIZE",
@@ -188,7 +188,7 @@ final class PoolCommands {
         "Changes how the pool behaves, and keeps it so.",
         "--read-only takes effect when the pool is opened next."
       })
-  int set(@Mixin Change change, @Mixin PoolSettings settings) throws IOException {
+  int set(@Mixin ChangeOptions change, @Mixin PoolSettings settings) throws IOException {
     var wanted = settings.change();
     if (wanted.isEmpty()) {
       throw new StorageException.InvalidArgument(
@@ -214,7 +214,7 @@ final class PoolCommands {
         "Devices made so appear as volumes named thin-ID; give them a size with 'volume resize'."
       })
   int message(
-      @Mixin Destroy destroy,
+      @Mixin DestroyOptions destroy,
       @Parameters(
               paramLabel = "MESSAGE",
               arity = "1..*",
@@ -246,7 +246,7 @@ final class PoolCommands {
         "Exit code 0 when it is sound, 14 when it is damaged or marked needs-check."
       })
   int check(
-      @Mixin Ask ask,
+      @Mixin ReadOptions ask,
       @Option(
               names = "--clear-needs-check",
               description =
@@ -271,7 +271,7 @@ final class PoolCommands {
     return (report.isSound() ? ExitCode.OK : ExitCode.DAMAGED).code();
   }
 
-  private static String verdict(CheckReport report, Where where) {
+  private static String verdict(CheckReport report, PoolLocation where) {
     if (!report.problems().isEmpty()) {
       var pool =
           where.isDirectory()
@@ -292,7 +292,7 @@ final class PoolCommands {
       name = "dump",
       description = "Prints the metadata of a pool that nobody has open, as thin_dump's XML.")
   void dump(
-      @Mixin Where where,
+      @Mixin PoolLocation where,
       @Parameters(paramLabel = "FILE", arity = "0..1", description = BARE) @Nullable Path file)
       throws IOException {
     where.takeMetadata(file);
@@ -349,7 +349,7 @@ final class PoolCommands {
   }
 
   /// Says who serves the pool before the lock says only that somebody does.
-  private static void refuseServed(Where where, String verb) throws IOException {
+  private static void refuseServed(PoolLocation where, String verb) throws IOException {
     if (!where.isDirectory()) {
       return;
     }

@@ -20,7 +20,7 @@ public final class PoolConnector implements Connector {
   }
 
   @Override
-  public VolumeService connect(Where where) throws IOException {
+  public VolumeService connect(PoolLocation where) throws IOException {
     VolumeService pool =
         where.isDirectory()
             ? new DirectoryPool(where.directory()).connect()

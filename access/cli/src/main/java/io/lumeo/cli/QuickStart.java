@@ -36,11 +36,13 @@ public final class QuickStart {
     }
   }
 
-  private static @Nullable Ask options(List<String> words) {
-    var ask = new Ask();
+  private static @Nullable ReadOptions options(List<String> words) {
+    var ask = new ReadOptions();
     if (words.isEmpty()) {
       ask.directory =
-          Path.of(Objects.requireNonNullElse(System.getenv("LUMEO_DIR"), Where.DEFAULT_DIRECTORY));
+          Path.of(
+              Objects.requireNonNullElse(
+                  System.getenv("LUMEO_DIR"), PoolLocation.DEFAULT_DIRECTORY));
       return ask;
     }
     var path = words.getLast();

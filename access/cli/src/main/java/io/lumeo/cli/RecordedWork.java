@@ -15,7 +15,7 @@ final class RecordedWork {
 
   /// Does `work`, whose report goes into the record of the pool, if that has one.
   static <T extends Record> T run(
-      Chronicle chronicle, Where where, String verb, ServedElsewhere.Work<T> work)
+      Chronicle chronicle, PoolLocation where, String verb, ServedElsewhere.Work<T> work)
       throws IOException {
     var home = where.home();
     if (home.isEmpty()) {

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /// The options of the commands that give a pool new metadata.
-final class RecoveryOptions extends Destroy {
+final class RecoveryOptions extends DestroyOptions {
   @Option(
       names = "--into",
       paramLabel = "FILE",

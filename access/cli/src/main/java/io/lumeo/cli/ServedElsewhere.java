@@ -19,7 +19,7 @@ final class ServedElsewhere {
   /// Does it.
   ///
   /// @throws StorageException.Busy if another has the pool; naming the directory if a server has
-  static <T> T orSaid(Where where, Work<T> work) throws IOException {
+  static <T> T orSaid(PoolLocation where, Work<T> work) throws IOException {
     try {
       return work.run();
     } catch (StorageException.Busy e) {
@@ -34,7 +34,7 @@ final class ServedElsewhere {
   }
 
   /// What goes wrong on the way to a better answer leaves the first one.
-  private static Optional<Path> directory(Where where, StorageException.Busy answer)
+  private static Optional<Path> directory(PoolLocation where, StorageException.Busy answer)
       throws StorageException.Busy {
     try {
       return ServedFrom.find(where.files());

@@ -45,12 +45,12 @@ final class Session {
     return connector.chronicle();
   }
 
-  Printer printer(Ask ask) {
+  Printer printer(ReadOptions ask) {
     return ask.output.to(console);
   }
 
   /// Looks at the pool and changes nothing.
-  <T> T look(Where where, Work<T> work) throws IOException {
+  <T> T look(PoolLocation where, Work<T> work) throws IOException {
     try (var pool = connector.connect(where)) {
       return work.with(pool);
     }
@@ -60,7 +60,7 @@ final class Session {
   ///
   /// @param what the change as an order: "create volume 'v' of 10 GiB"
   /// @return the exit code
-  <T> int change(Change change, String what, Check check, Work<T> work, Report<T> report)
+  <T> int change(ChangeOptions change, String what, Check check, Work<T> work, Report<T> report)
       throws IOException {
     try (var pool = connector.connect(change)) {
       check.with(pool);
@@ -78,7 +78,7 @@ final class Session {
   /// @param kind what it is called: "volume"
   /// @param isOne finds out whether it is one
   /// @return the exit code
-  int rename(Change change, String kind, String name, String newName, Check isOne)
+  int rename(ChangeOptions change, String kind, String name, String newName, Check isOne)
       throws IOException {
     return change(
         change,
@@ -97,7 +97,11 @@ final class Session {
   /// @param question what is lost, told by the pool; null when nothing is
   /// @return the exit code
   <T> int destroy(
-      Destroy destroy, String what, Work<@Nullable String> question, Work<T> work, Report<T> report)
+      DestroyOptions destroy,
+      String what,
+      Work<@Nullable String> question,
+      Work<T> work,
+      Report<T> report)
       throws IOException {
     try (var pool = connector.connect(destroy)) {
       var loss = question.with(pool);
@@ -116,7 +120,7 @@ final class Session {
   /// Says that all is as it is wanted to be, which a dry run says as well.
   ///
   /// @return the exit code
-  int unchanged(Change change, String sentence, Record as) {
+  int unchanged(ChangeOptions change, String sentence, Record as) {
     printer(change).done("nothing to do: " + sentence, as);
     return ExitCode.OK.code();
   }
@@ -125,17 +129,17 @@ final class Session {
   ///
   /// @throws StorageException.InvalidArgument if there is nobody to ask
   /// @throws Declined if the answer is not yes
-  void requireConsent(Destroy destroy, String loss) throws IOException {
+  void requireConsent(DestroyOptions destroy, String loss) throws IOException {
     console.requireConsent(destroy.yes, loss);
   }
 
   /// A bar for work that is watched.
-  ProgressBar bar(Ask ask, String label) {
+  ProgressBar bar(ReadOptions ask, String label) {
     return new ProgressBar(console.err(), label, ask.output.isWatched(console));
   }
 
   /// Does long work under a bar.
-  <T> T watched(Ask ask, String label, Watched<T> work) throws IOException {
+  <T> T watched(ReadOptions ask, String label, Watched<T> work) throws IOException {
     try (var bar = bar(ask, label)) {
       return work.with(bar);
     }
@@ -169,7 +173,7 @@ final class Session {
   }
 
   /// Refuses to change what is mounted by `volume mount`, server or no server.
-  static void requireUnmounted(Where where, String name) throws IOException {
+  static void requireUnmounted(PoolLocation where, String name) throws IOException {
     if (!where.isDirectory()) {
       return;
     }

@@ -41,7 +41,7 @@ final class SnapshotCommands {
         "More pairs of ORIGIN and NAME are taken at the same instant, all or none."
       })
   int create(
-      @Mixin Change change,
+      @Mixin ChangeOptions change,
       @Parameters(
               paramLabel = "ORIGIN NAME",
               arity = "1..*",
@@ -81,7 +81,7 @@ final class SnapshotCommands {
 
   @Command(name = "list", description = "Lists the snapshots, all or those of a volume.")
   void list(
-      @Mixin Ask ask,
+      @Mixin ReadOptions ask,
       @Parameters(
               paramLabel = "VOLUME",
               arity = "0..1",
@@ -109,7 +109,8 @@ final class SnapshotCommands {
       name = "show",
       description = "Shows a snapshot, with what deleting it would free (exclusive).")
   void show(
-      @Mixin Ask ask, @Parameters(paramLabel = "NAME", description = "The snapshot.") String name)
+      @Mixin ReadOptions ask,
+      @Parameters(paramLabel = "NAME", description = "The snapshot.") String name)
       throws IOException {
     var snapshot =
         session.look(
@@ -129,7 +130,7 @@ final class SnapshotCommands {
             + " reads as zeroes."
       })
   void changes(
-      @Mixin Ask ask,
+      @Mixin ReadOptions ask,
       @Parameters(paramLabel = "SNAPSHOT", description = "The snapshot.") String name,
       @Option(
               names = "--since",
@@ -149,7 +150,7 @@ final class SnapshotCommands {
 
   @Command(name = "rename", description = "Gives a snapshot another name.")
   int rename(
-      @Mixin Change change,
+      @Mixin ChangeOptions change,
       @Parameters(paramLabel = "NAME", description = "The snapshot.") String name,
       @Parameters(paramLabel = "NEW", description = "Its new name.") String newName)
       throws IOException {
@@ -164,7 +165,7 @@ final class SnapshotCommands {
             + " clients is not touched."
       })
   int rollback(
-      @Mixin Destroy destroy,
+      @Mixin DestroyOptions destroy,
       @Parameters(paramLabel = "VOLUME", description = "The volume.") String volume,
       @Option(
               names = "--to",
@@ -190,7 +191,7 @@ final class SnapshotCommands {
 
   @Command(name = "delete", description = "Deletes a snapshot. What others share with it stays.")
   int delete(
-      @Mixin Destroy destroy,
+      @Mixin DestroyOptions destroy,
       @Parameters(paramLabel = "NAME", description = "The snapshot.") String name)
       throws IOException {
     return session.destroy(

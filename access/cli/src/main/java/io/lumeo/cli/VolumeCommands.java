@@ -59,7 +59,7 @@ final class VolumeCommands {
         "A name has letters, digits and + _ . -, 127 at most, and does not begin with a hyphen."
       })
   int create(
-      @Mixin Change change,
+      @Mixin ChangeOptions change,
       @Parameters(paramLabel = "NAME", description = "The name of the volume.") String name,
       @Parameters(
               paramLabel = "SIZE",
@@ -99,7 +99,7 @@ final class VolumeCommands {
 
   @Command(name = "list", description = "Lists the volumes and clones.")
   void list(
-      @Mixin Ask ask,
+      @Mixin ReadOptions ask,
       @Option(
               names = {"-a", "--all"},
               description = "List the snapshots too.")
@@ -116,7 +116,8 @@ final class VolumeCommands {
       name = "show",
       description = "Shows a volume, with what deleting it would free (exclusive).")
   void show(
-      @Mixin Ask ask, @Parameters(paramLabel = "NAME", description = "The volume.") String name)
+      @Mixin ReadOptions ask,
+      @Parameters(paramLabel = "NAME", description = "The volume.") String name)
       throws IOException {
     var volume =
         session.look(
@@ -132,7 +133,7 @@ final class VolumeCommands {
       name = "set",
       description = "Gives a volume other tags, or another limit of what it may take of the pool.")
   int set(
-      @Mixin Change change,
+      @Mixin ChangeOptions change,
       @Parameters(paramLabel = "NAME", description = "The volume.") String name,
       @Option(
               names = "--tag",
@@ -172,7 +173,7 @@ final class VolumeCommands {
 
   @Command(name = "rename", description = "Gives a volume another name.")
   int rename(
-      @Mixin Change change,
+      @Mixin ChangeOptions change,
       @Parameters(paramLabel = "NAME", description = "The volume.") String name,
       @Parameters(paramLabel = "NEW", description = "Its new name.") String newName)
       throws IOException {
@@ -186,7 +187,7 @@ final class VolumeCommands {
         "What lies beyond a smaller end is discarded, so that is asked about."
       })
   int resize(
-      @Mixin Destroy destroy,
+      @Mixin DestroyOptions destroy,
       @Parameters(paramLabel = "NAME", description = "The volume.") String name,
       @Parameters(
               paramLabel = "SIZE",
@@ -222,14 +223,14 @@ final class VolumeCommands {
   }
 
   /// NBD tells a client the size when it connects, and never again.
-  private boolean isOpen(Destroy destroy, String name) throws IOException {
+  private boolean isOpen(DestroyOptions destroy, String name) throws IOException {
     return session.look(destroy, pool -> pool.exports()).stream()
         .anyMatch(export -> export.name().equals(name) && export.connectionCount() > 0);
   }
 
   @Command(name = "delete", description = "Deletes a volume and its data. Its snapshots stay.")
   int delete(
-      @Mixin Destroy destroy,
+      @Mixin DestroyOptions destroy,
       @Parameters(paramLabel = "NAME", description = "The volume.") String name)
       throws IOException {
     return session.destroy(
@@ -261,7 +262,7 @@ final class VolumeCommands {
       name = "trim",
       description = "Gives whole blocks that hold only zeroes back to the pool.")
   int trim(
-      @Mixin Change change,
+      @Mixin ChangeOptions change,
       @Parameters(paramLabel = "NAME", description = "The volume.") String name)
       throws IOException {
     return session.change(
@@ -282,7 +283,7 @@ final class VolumeCommands {
         "It is mounted nosuid and nodev. If the pool is another user's, you are asked first."
       })
   int mount(
-      @Mixin Destroy change,
+      @Mixin DestroyOptions change,
       @Parameters(paramLabel = "NAME", description = "The volume or snapshot.") String name,
       @Parameters(paramLabel = "MOUNTPOINT", description = "An existing directory.")
           Path mountPoint,
@@ -337,7 +338,7 @@ final class VolumeCommands {
   }
 
   /// The kernel trusts what a file system says, and the owner of a pool can make it say anything.
-  private void confirmForeign(Destroy change, String name, String owner) throws IOException {
+  private void confirmForeign(DestroyOptions change, String name, String owner) throws IOException {
     var warning =
         "the pool in %s belongs to user %s, who controls what the kernel reads from '%s'"
             .formatted(change.directory(), owner, name);
@@ -357,7 +358,7 @@ final class VolumeCommands {
       name = "umount",
       description = "Unmounts a volume and takes away all that 'mount' set up for it.")
   int umount(
-      @Mixin Change change,
+      @Mixin ChangeOptions change,
       @Parameters(paramLabel = "NAME", description = "The volume or snapshot.") String name)
       throws IOException {
     requireDirectory(change);
@@ -374,7 +375,7 @@ final class VolumeCommands {
     return ExitCode.OK.code();
   }
 
-  private static void requireDirectory(Where where) throws StorageException {
+  private static void requireDirectory(PoolLocation where) throws StorageException {
     if (!where.isDirectory()) {
       throw new StorageException.Unsupported(
           "only a pool in a directory can be mounted from; serve it with 'lumeo up' and name it"

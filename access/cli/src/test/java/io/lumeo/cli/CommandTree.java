@@ -32,12 +32,12 @@ final class CommandTree {
     var surroundings = new HostFixture(folder, HostFixture.example()).surroundings();
     var entries =
         Stream.concat(
-                LvmCommands.entries(new ConfiguredHosts(surroundings), console, Stop.NEVER)
+                LvmCommands.entries(new ConfiguredHosts(surroundings), console, StopSignal.NEVER)
                     .stream(),
                 OperationsCommands.entries(
                     surroundings,
                     console,
-                    Stop.NEVER,
+                    StopSignal.NEVER,
                     state -> {
                       throw new AssertionError("no agent is started here");
                     })

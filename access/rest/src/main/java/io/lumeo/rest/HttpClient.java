@@ -44,7 +44,7 @@ final class HttpClient {
   /// Sends one request; `body` is a record, a list of records, or null for none.
   ///
   /// @throws ConnectException if nothing was sent
-  Response send(String method, String path, @Nullable Object body, Patience patience)
+  Response send(String method, String path, @Nullable Object body, ReadTimeout patience)
       throws IOException {
     try (var socket = connect(patience)) {
       var in = ask(socket, request(method, path, body, "application/json"), patience);
@@ -59,7 +59,7 @@ final class HttpClient {
   /// @throws ConnectException if nothing was sent
   /// @throws InterruptedIOException if `progress` stopped it
   Response watch(
-      String method, String path, @Nullable Object body, Progress progress, Patience patience)
+      String method, String path, @Nullable Object body, Progress progress, ReadTimeout patience)
       throws IOException {
     try (var socket = connect(patience)) {
       var in = ask(socket, request(method, path, body, ProgressLines.MEDIA_TYPE), patience);
@@ -71,7 +71,7 @@ final class HttpClient {
   }
 
   /// A server whose queue of connections is full is silent, not gone.
-  private Socket connect(Patience patience) throws IOException {
+  private Socket connect(ReadTimeout patience) throws IOException {
     long begunNanos = System.nanoTime();
     while (true) {
       var socket = new Socket();
@@ -89,8 +89,8 @@ final class HttpClient {
   }
 
   /// Sends a request, and returns the stream of its answer.
-  private InputStream ask(Socket socket, byte[] request, Patience patience) throws IOException {
-    var in = new BufferedInputStream(new PatientInput(socket, patience));
+  private InputStream ask(Socket socket, byte[] request, ReadTimeout patience) throws IOException {
+    var in = new BufferedInputStream(new TimedInput(socket, patience));
     if (token != null) {
       requireProof(token, socket, in);
     }

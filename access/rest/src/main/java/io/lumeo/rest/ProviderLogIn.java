@@ -1,9 +1,9 @@
 package io.lumeo.rest;
 
 import io.lumeo.accounts.Accounts;
+import io.lumeo.accounts.ExternalIdentity;
 import io.lumeo.accounts.GroupRoles;
 import io.lumeo.accounts.LogIn;
-import io.lumeo.accounts.Vouched;
 import io.lumeo.block.StorageException;
 import io.lumeo.oidc.Attempt;
 import io.lumeo.oidc.Identity;
@@ -120,8 +120,8 @@ final class ProviderLogIn {
     }
   }
 
-  private Vouched vouched(Identity person) {
-    return new Vouched(
+  private ExternalIdentity vouched(Identity person) {
+    return new ExternalIdentity(
         provider.issuer().toString(),
         person.subject(),
         person.name(),

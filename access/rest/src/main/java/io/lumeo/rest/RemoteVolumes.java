@@ -44,10 +44,10 @@ public final class RemoteVolumes implements VolumeService {
   private final UserPrincipal owner;
 
   /// For what only looks: it may have to wait for a change, but not for ever.
-  private final Patience looking;
+  private final ReadTimeout looking;
 
   /// Deleting and trimming, say, may take as long as the disk takes.
-  private final Patience changing;
+  private final ReadTimeout changing;
 
   /// @param step how long the server may be silent before it is asked whether it lives
   /// @param limit how long it may be silent, living, when it is only to look
@@ -57,8 +57,8 @@ public final class RemoteVolumes implements VolumeService {
     this.server = server;
     this.owner = token.owner();
     this.http = new HttpClient(server.rest(), token);
-    this.looking = new Patience(step, limit, () -> server.requireAlive(healthLimit));
-    this.changing = new Patience(step, null, () -> server.requireAlive(healthLimit));
+    this.looking = new ReadTimeout(step, limit, () -> server.requireAlive(healthLimit));
+    this.changing = new ReadTimeout(step, null, () -> server.requireAlive(healthLimit));
   }
 
   /// Speaks to the server of a directory.
@@ -69,7 +69,8 @@ public final class RemoteVolumes implements VolumeService {
 
   /// Asks whoever listens there who it is, without showing a token.
   static HealthView health(InetSocketAddress address, Duration limit) throws IOException {
-    var response = new HttpClient(address, null).send("GET", "/health", null, Patience.of(limit));
+    var response =
+        new HttpClient(address, null).send("GET", "/health", null, ReadTimeout.of(limit));
     return Records.fromTree(Json.read(response.body()), HealthView.class);
   }
 

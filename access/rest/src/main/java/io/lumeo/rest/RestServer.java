@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Serves resources and the console over HTTP/1.1.
 ///
-/// A request goes from the [Desk], where the web server ends, to the [Reception]. There the
-/// [Doorkeeper] says who asks and the [Router] what is asked; and what changes something goes
-/// through [Changes], the rest through [Bulkheads].
+/// A request goes from the [HttpAdapter], where the web server ends, to the [Dispatcher]. There the
+/// [Authenticator] says who asks and the [Router] what is asked; and what changes something goes
+/// through [ChangeRequests], the rest through [Bulkheads].
 public final class RestServer implements AutoCloseable {
   private static final Duration STOP_GRACE = Duration.ofSeconds(5);
 
@@ -62,7 +62,7 @@ public final class RestServer implements AutoCloseable {
     this.connections = new ConnectionLimits(wishes.limits, wishes.proxies);
     this.deadline = new TransferDeadline(wishes.limits.transferTimeout());
     var desk =
-        new Desk(
+        new HttpAdapter(
             wishes.token,
             wishes.reception(routes, bulkheads),
             wishes.slow,
@@ -144,12 +144,12 @@ public final class RestServer implements AutoCloseable {
     private final Set<String> names = new HashSet<>(OUR_HOSTS);
     private @Nullable VolumeService pool;
     private Events events = new Events();
-    private Witness witness = _ -> {};
+    private Auditor witness = _ -> {};
     private SlowRequests slow = new SlowRequests(SlowRequests.SLOW);
     private @Nullable Accounts accounts;
     private @Nullable ProviderLogIn provider;
     private @Nullable Tasks tasks;
-    private @Nullable Replies replies;
+    private @Nullable IdempotencyCache replies;
     private @Nullable Open open;
     private Set<InetAddress> proxies = Set.of();
     private HttpLimits limits = HttpLimits.DEFAULT;
@@ -207,7 +207,7 @@ public final class RestServer implements AutoCloseable {
     ///
     /// @param state open for writing, for as long as this serves
     public Builder state(Database state, InstantSource clock) throws StateException {
-      replies = Replies.open(state, clock);
+      replies = IdempotencyCache.open(state, clock);
       return this;
     }
 
@@ -218,7 +218,7 @@ public final class RestServer implements AutoCloseable {
     }
 
     /// Has everything that is done written down.
-    public Builder witness(Witness told) {
+    public Builder witness(Auditor told) {
       witness = told;
       return this;
     }
@@ -275,12 +275,12 @@ public final class RestServer implements AutoCloseable {
       return rest;
     }
 
-    private Reception reception(List<Route> routes, Bulkheads bulkheads) {
+    private Dispatcher reception(List<Route> routes, Bulkheads bulkheads) {
       var router = new Router(routes);
-      return new Reception(
-          new Doorkeeper(names, token, accounts),
+      return new Dispatcher(
+          new Authenticator(names, token, accounts),
           router,
-          new Changes(router, witness, tasks, replies, bulkheads),
+          new ChangeRequests(router, witness, tasks, replies, bulkheads),
           new ConsoleFiles(RestServer.class.getClassLoader()),
           bulkheads);
     }

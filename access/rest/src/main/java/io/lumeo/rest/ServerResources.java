@@ -58,11 +58,15 @@ final class ServerResources implements ResourceGroup {
         Route.of("GET", "/health/ready", "whether it can do its work", _ -> ready())
             .open()
             .giving(one(HealthView.class)),
-        Route.of("GET", "/debug/jfr", "a recording of the Java process", new Recorder()::answer)
+        Route.of(
+                "GET",
+                "/debug/jfr",
+                "a recording of the Java process",
+                new FlightRecording()::answer)
             .needs(Role.ADMINISTRATOR)
             .asking("seconds", "integer")
             .within(Route.LONG_DEADLINE)
-            .giving(other(Recorder.MEDIA_TYPE)),
+            .giving(other(FlightRecording.MEDIA_TYPE)),
         Route.of("GET", "/metrics", "figures in Prometheus' format", _ -> metrics())
             .giving(other("text/plain")),
         Route.of("GET", "/api/v1/openapi.json", "this description", _ -> description())

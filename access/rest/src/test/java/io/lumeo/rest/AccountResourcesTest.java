@@ -179,7 +179,7 @@ class AccountResourcesTest {
     var refused = api.send("DELETE", "/api/v1/volumes/v", "", shown);
     assertThat(refused.statusCode()).isEqualTo(403);
     assertThat(refused.body()).contains("the token of backup is for snapshots only");
-    assertThat(api.deeds.getLast().outcome()).isEqualTo(Deed.Outcome.REFUSED);
+    assertThat(api.deeds.getLast().outcome()).isEqualTo(AuditEvent.Outcome.REFUSED);
     assertThat(api.send("GET", "/api/v1/volumes", "", shown).statusCode()).isEqualTo(403);
 
     assertThat(api.own("POST", "/api/v1/tokens", wanted.formatted("viewer", "snapshot")).body())
@@ -227,12 +227,12 @@ class AccountResourcesTest {
     api.send("DELETE", "/api/v1/users/ada", "", browser.changing());
 
     assertThat(api.deeds)
-        .extracting(Deed::verb, deed -> deed.caller().name(), Deed::outcome)
+        .extracting(AuditEvent::verb, deed -> deed.caller().name(), AuditEvent::outcome)
         .containsExactly(
-            tuple("user.create", "owner", Deed.Outcome.DONE),
-            tuple("session.create", "ada", Deed.Outcome.DONE),
-            tuple("session.create", "nobody", Deed.Outcome.REFUSED),
-            tuple("user.delete", "ada", Deed.Outcome.REFUSED));
+            tuple("user.create", "owner", AuditEvent.Outcome.DONE),
+            tuple("session.create", "ada", AuditEvent.Outcome.DONE),
+            tuple("session.create", "nobody", AuditEvent.Outcome.REFUSED),
+            tuple("user.delete", "ada", AuditEvent.Outcome.REFUSED));
     assertThat(api.deeds.get(1).after()).isEqualTo(Map.of("user", "ada", "role", "viewer"));
     assertThat(api.deeds.get(2).problem()).contains("'ada'");
     assertThat(api.deeds.get(0).caller().from()).isEqualTo("127.0.0.1");

@@ -32,7 +32,7 @@ final class Api implements AutoCloseable {
       new ExportView("v", "nbd+unix:///v?socket=s", null, MIB, false, 1, List.of("a"));
 
   final HttpClient http = HttpClient.newHttpClient();
-  final List<Deed> deeds = new CopyOnWriteArrayList<>();
+  final List<AuditEvent> deeds = new CopyOnWriteArrayList<>();
   final Events events = new Events();
   final Database database;
   final Accounts accounts;

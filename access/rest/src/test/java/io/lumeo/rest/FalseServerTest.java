@@ -104,7 +104,7 @@ class FalseServerTest {
 
   private HttpClient.Response ask(int port) throws IOException {
     return new HttpClient(new InetSocketAddress(LOOPBACK, port), token)
-        .send("GET", "/api/v1/stats/slow-requests", null, Patience.of(Duration.ofMinutes(2)));
+        .send("GET", "/api/v1/stats/slow-requests", null, ReadTimeout.of(Duration.ofMinutes(2)));
   }
 
   private static String head(Socket from) throws IOException {

@@ -178,7 +178,7 @@ class HttpLimitsTest {
     end.release(2);
     await().until(first, status -> status == 204);
     api.server.close();
-    assertThat(api.deeds).filteredOn(deed -> deed.outcome() == Deed.Outcome.DONE).hasSize(1);
+    assertThat(api.deeds).filteredOn(deed -> deed.outcome() == AuditEvent.Outcome.DONE).hasSize(1);
     assertThat(end.availablePermits()).as("left by the second").isOne();
   }
 

@@ -119,10 +119,14 @@ class ProviderLogInTest {
     other.says("groups", List.of("staff", "storage"));
     assertThat(Api.json(logIn()).get("role")).isEqualTo("operator");
     assertThat(api.deeds)
-        .extracting(Deed::verb, Deed::outcome, Deed::after)
+        .extracting(AuditEvent::verb, AuditEvent::outcome, AuditEvent::after)
         .containsExactly(
-            tuple("session.create", Deed.Outcome.DONE, Map.of("user", "ada", "role", "viewer")),
-            tuple("session.create", Deed.Outcome.DONE, Map.of("user", "ada", "role", "operator")));
+            tuple(
+                "session.create", AuditEvent.Outcome.DONE, Map.of("user", "ada", "role", "viewer")),
+            tuple(
+                "session.create",
+                AuditEvent.Outcome.DONE,
+                Map.of("user", "ada", "role", "operator")));
   }
 
   @Test
@@ -173,8 +177,8 @@ class ProviderLogInTest {
     assertThat(refused.body()).contains("none of the groups of 'ada' has a role here");
     assertThat(refused.headers().firstValue("Set-Cookie")).isEmpty();
     assertThat(api.deeds)
-        .extracting(Deed::verb, Deed::outcome)
-        .containsExactly(tuple("session.create", Deed.Outcome.REFUSED));
+        .extracting(AuditEvent::verb, AuditEvent::outcome)
+        .containsExactly(tuple("session.create", AuditEvent.Outcome.REFUSED));
     assertThat(api.own("GET", "/api/v1/users", "").body()).isEqualTo("[]");
   }
 

@@ -56,7 +56,7 @@ class TasksTest {
     assertThat(task.get("result")).isEqualTo(Map.of("name", "v", "freedBytes", 0L));
     assertThat((Long) task.get("total")).isPositive().isEqualTo(task.get("done"));
     assertThat(Api.tree(api.own("GET", "/api/v1/tasks?limit=1", ""))).isEqualTo(List.of(task));
-    assertThat(api.deeds).extracting(Deed::verb).containsExactly("volume.trim");
+    assertThat(api.deeds).extracting(AuditEvent::verb).containsExactly("volume.trim");
   }
 
   @Test

@@ -41,7 +41,7 @@ public final class LocalCommands implements Commands {
   /// By one `sudo`.
   @Override
   public Commands ahead(List<Command> questions) throws CommandFailure, InterruptedException {
-    return sudo ? AskedAhead.ask(this, true, questions, this::runAsRoot) : this;
+    return sudo ? PrefetchedCommands.ask(this, true, questions, this::runAsRoot) : this;
   }
 
   private CommandResult runDirectly(Command command) throws CommandFailure, InterruptedException {

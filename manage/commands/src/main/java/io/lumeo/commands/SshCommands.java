@@ -93,7 +93,7 @@ public final class SshCommands implements Commands, AutoCloseable {
   /// One process here, one session there.
   @Override
   public Commands ahead(List<Command> questions) throws CommandFailure, InterruptedException {
-    return AskedAhead.ask(this, sudo, questions, this::reach);
+    return PrefetchedCommands.ask(this, sudo, questions, this::reach);
   }
 
   private CommandResult reach(Enclosure enclosure, List<String> arguments)

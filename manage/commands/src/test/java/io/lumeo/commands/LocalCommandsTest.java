@@ -270,7 +270,7 @@ class LocalCommandsTest {
     var asked = new ArrayList<List<String>>();
     var questions = List.of(Command.of("echo", "it's"), Command.of("sh", "-c", "exit 3"));
     var answers =
-        AskedAhead.ask(
+        PrefetchedCommands.ask(
             LocalCommands.direct(),
             true,
             questions,

@@ -195,7 +195,7 @@ public final class SnapshotCopier {
     hold(proposal.snapshot(), request.holder());
     makeLargeEnough(copy, proposal);
     long carried =
-        new Carriage(source, request.snapshot(), target, copy, room, progress)
+        new Transfer(source, request.snapshot(), target, copy, room, progress)
             .carry(proposal.delta(), proposal.begun().isPresent());
     change(target, new Change.CompleteCopy(copy));
     letGoOfOlder(request, here);
@@ -227,10 +227,10 @@ public final class SnapshotCopier {
     }
   }
 
-  private Room room(Inventory there, String pool) throws NotFound {
+  private TargetSpace room(Inventory there, String pool) throws NotFound {
     return there
         .pool(pool)
-        .map(found -> new Room(target, found))
+        .map(found -> new TargetSpace(target, found))
         .orElseThrow(() ->
             new NotFound("%s has no pool %s any more; look again".formatted(there.system(), pool)));
   }

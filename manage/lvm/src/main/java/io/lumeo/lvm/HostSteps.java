@@ -6,8 +6,8 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
 import io.lumeo.storage.Difference;
 import io.lumeo.storage.Draft;
-import io.lumeo.storage.Patience;
 import io.lumeo.storage.Progress;
+import io.lumeo.storage.RetryWindow;
 import io.lumeo.storage.StepFailed;
 import io.lumeo.storage.StepRunner;
 import io.lumeo.storage.StorageFailure;
@@ -145,7 +145,7 @@ final class HostSteps implements StepRunner<Step> {
       look(step.requires());
     }
     var failing = failing(step);
-    var waiting = new Patience(LET_GO, BETWEEN_LOOKS);
+    var waiting = new RetryWindow(LET_GO, BETWEEN_LOOKS);
     while (failing.orElse(null) instanceof Condition.NotInUse && waiting.goesOn()) {
       look(step.requires());
       failing = failing(step);

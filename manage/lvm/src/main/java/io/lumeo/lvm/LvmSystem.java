@@ -13,13 +13,13 @@ import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.Patience;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.PlanEntry;
 import io.lumeo.storage.PlanExecution;
 import io.lumeo.storage.PlanId;
 import io.lumeo.storage.PlanJournal;
 import io.lumeo.storage.Progress;
+import io.lumeo.storage.RetryWindow;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Moved;
@@ -638,7 +638,7 @@ public final class LvmSystem implements StorageSystem {
 
   private void removeClone(Site seen, String clone) throws StorageFailure {
     boolean interrupted = Thread.interrupted();
-    var waiting = new Patience(HostSteps.LET_GO, HostSteps.BETWEEN_LOOKS);
+    var waiting = new RetryWindow(HostSteps.LET_GO, HostSteps.BETWEEN_LOOKS);
     try (var _ = locks.take(seen.groupUuid(), seen.groupName())) {
       while (true) {
         try {

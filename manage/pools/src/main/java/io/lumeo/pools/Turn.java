@@ -1,7 +1,7 @@
 package io.lumeo.pools;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.storage.Patience;
+import io.lumeo.storage.RetryWindow;
 import java.io.IOException;
 import java.time.Duration;
 
@@ -24,7 +24,7 @@ public final class Turn {
   ///
   /// @throws StorageException.Busy if another still has it after ten seconds
   public static <T> T await(Opening<T> opening) throws IOException {
-    var waiting = new Patience(PATIENCE, PAUSE);
+    var waiting = new RetryWindow(PATIENCE, PAUSE);
     while (true) {
       try {
         return opening.open();

@@ -88,7 +88,7 @@ public final class ChangeLocks {
 
   private FileChannel awaitFile(String uuid, String what)
       throws StorageFailure, InterruptedException {
-    var waiting = new Patience(patience, BETWEEN_LOOKS);
+    var waiting = new RetryWindow(patience, BETWEEN_LOOKS);
     while (true) {
       try {
         return lockFile(uuid, what);

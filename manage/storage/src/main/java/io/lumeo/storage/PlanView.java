@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// @param dryRun whether it was only asked for
 /// @param begunAt when it was begun; null for one that was not
 /// @param stepsDone how many steps are known to be complete
-/// @param loss what it takes away, as [Loss] says it; null when that is nothing
+/// @param loss what it takes away, as [DataLoss] says it; null when that is nothing
 public record PlanView(
     String id,
     String host,
@@ -32,7 +32,7 @@ public record PlanView(
   ///
   /// @param inventory of the system it is for
   public static PlanView of(Plan plan, Inventory inventory) {
-    return of(plan, true, null, 0, Loss.of(plan.change(), inventory).orElse(null));
+    return of(plan, true, null, 0, DataLoss.of(plan.change(), inventory).orElse(null));
   }
 
   /// Of a plan that was begun.

@@ -2,17 +2,17 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.Lookout;
+import io.lumeo.agent.Monitoring;
 import io.lumeo.agent.TimeSource;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
 import io.lumeo.cli.PoolConnector;
-import io.lumeo.cli.Stop;
+import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.lvm.LvmCommands;
 import io.lumeo.cli.operations.ConfiguredHosts;
 import io.lumeo.cli.operations.Connections;
 import io.lumeo.cli.operations.OperationsCommands;
-import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.commands.Commands;
 import io.lumeo.testing.KernelRig;
 import io.lumeo.testing.Timeouts;
@@ -38,7 +38,7 @@ final class HostShell {
   private final KernelRig rig;
   private final Path folder;
   private final TimeSource time;
-  private final Lookout.Factory lookout;
+  private final Monitoring.Factory lookout;
   private final Map<String, String> variables = new TreeMap<>();
   private Commands commands;
 
@@ -55,7 +55,7 @@ final class HostShell {
 
   /// @param time by which `lumeo` goes
   /// @param lookout watches for the agent
-  HostShell(KernelRig rig, Path folder, TimeSource time, Lookout.Factory lookout) {
+  HostShell(KernelRig rig, Path folder, TimeSource time, Monitoring.Factory lookout) {
     this.rig = rig;
     this.commands = rig.commands();
     this.folder = folder;
@@ -142,8 +142,9 @@ final class HostShell {
     var around = surroundings();
     var entries =
         Stream.concat(
-                LvmCommands.entries(new ConfiguredHosts(around), console, Stop.NEVER).stream(),
-                OperationsCommands.entries(around, console, Stop.NEVER, lookout).stream())
+                LvmCommands.entries(new ConfiguredHosts(around), console, StopSignal.NEVER)
+                    .stream(),
+                OperationsCommands.entries(around, console, StopSignal.NEVER, lookout).stream())
             .toList();
     int exitCode = Lumeo.commandLine(new PoolConnector(), console, entries, words).execute(words);
     writer.flush();
@@ -151,8 +152,8 @@ final class HostShell {
     return exitCode;
   }
 
-  Surroundings surroundings() {
-    return new Surroundings(
+  ProcessEnvironment surroundings() {
+    return new ProcessEnvironment(
         _ -> Optional.empty(),
         folder.resolve("lumeo.yaml"),
         folder.resolve("state"),

@@ -1,7 +1,7 @@
 package io.lumeo.server;
 
 import io.lumeo.cli.operations.ConfigurationFile;
-import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.cli.operations.ProcessEnvironment;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -14,7 +14,7 @@ public final class ServedHost implements AutoCloseable {
   private final Server server;
 
   /// Serves what a configuration says and looks after its hosts.
-  public ServedHost(Path configuration, Surroundings surroundings) throws IOException {
+  public ServedHost(Path configuration, ProcessEnvironment surroundings) throws IOException {
     var read = new ConfigurationFile(configuration).read();
     server =
         Server.start(

@@ -3,7 +3,7 @@ package io.lumeo.server;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
 import io.lumeo.cli.PoolConnector;
-import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.testing.Tool;
 import java.io.BufferedReader;
 import java.io.PrintWriter;
@@ -29,7 +29,7 @@ public final class WholeCommand {
             new PrintWriter(err),
             () -> false,
             "lumeo");
-    var entries = Main.entries(Surroundings.real(), console, new Shutdown());
+    var entries = Main.entries(ProcessEnvironment.real(), console, new Shutdown());
     int exit = Lumeo.commandLine(new PoolConnector(), console, entries, words).execute(words);
     console.out().flush();
     console.err().flush();

@@ -1,6 +1,6 @@
 package io.lumeo.cli.lvm;
 
-import io.lumeo.cli.Span;
+import io.lumeo.cli.DurationOption;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -15,7 +15,7 @@ class HostChange extends HostOptions {
   @Option(
       names = "--wait",
       paramLabel = "TIME",
-      converter = Span.class,
+      converter = DurationOption.class,
       defaultValue = "1s",
       description =
           "Wait for so long while it is in use, or somebody else is changing it (default: 1s, as others look"
@@ -25,7 +25,7 @@ class HostChange extends HostOptions {
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
-      converter = Span.class,
+      converter = DurationOption.class,
       description =
           "Stop between two steps after so long, as Ctrl-C does: what was done is taken back, or left"
               + " to be finished (default: never).")

@@ -3,13 +3,13 @@ package io.lumeo.cli.lvm;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer;
-import io.lumeo.cli.Stop;
+import io.lumeo.cli.StopSignal;
 import io.lumeo.storage.Change;
-import io.lumeo.storage.Loss;
+import io.lumeo.storage.DataLoss;
 import io.lumeo.storage.Outcome;
-import io.lumeo.storage.Patience;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.PlanView;
+import io.lumeo.storage.RetryWindow;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import java.io.IOException;
@@ -31,9 +31,9 @@ final class HostSession {
 
   private final HostSystems systems;
   private final Console console;
-  private final Stop stop;
+  private final StopSignal stop;
 
-  HostSession(HostSystems systems, Console console, Stop stop) {
+  HostSession(HostSystems systems, Console console, StopSignal stop) {
     this.systems = systems;
     this.console = console;
     this.stop = stop;
@@ -73,7 +73,7 @@ final class HostSession {
 
   /// What found something in use has done nothing, and is begun anew.
   private int waiting(HostChange options, Attempt attempt) throws StorageFailure, IOException {
-    var patience = new Patience(options.patience, BETWEEN_TRIES);
+    var patience = new RetryWindow(options.patience, BETWEEN_TRIES);
     while (true) {
       try {
         return attempt.run();
@@ -117,7 +117,7 @@ final class HostSession {
     if (options.dryRun) {
       return print(options, PlanView.of(plan, found.inventory()));
     }
-    var loss = Loss.of(plan.change(), found.inventory()).orElse(plan.change().kind());
+    var loss = DataLoss.of(plan.change(), found.inventory()).orElse(plan.change().kind());
     if (!plan.isEmpty() && asked.add(loss)) {
       console.requireConsent(options.yes, loss);
     }

@@ -2,7 +2,7 @@ package io.lumeo.cli.lvm;
 
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
-import io.lumeo.cli.Stop;
+import io.lumeo.cli.StopSignal;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -12,7 +12,7 @@ public final class LvmCommands {
   private LvmCommands() {}
 
   /// Their entries on the first level.
-  public static List<Entry> entries(HostSystems systems, Console console, Stop stop) {
+  public static List<Entry> entries(HostSystems systems, Console console, StopSignal stop) {
     var session = new HostSession(systems, console, stop);
     return List.of(
         new Entry(

@@ -1,8 +1,8 @@
 package io.lumeo.cli.lvm;
 
+import io.lumeo.cli.DurationOption;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.SizeChange;
-import io.lumeo.cli.Span;
 import io.lumeo.cli.Tags;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.WithFileSystem;
@@ -204,7 +204,7 @@ final class VolumeVerbs {
       @Option(
               names = "--keep-for",
               paramLabel = "TIME",
-              converter = Span.class,
+              converter = DurationOption.class,
               defaultValue = "7d",
               description = "How long it can come back: 12h, 30d (default: 7d).")
           Duration keepFor)

@@ -2,9 +2,9 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.AgentProcess;
-import io.lumeo.agent.Lookout;
+import io.lumeo.agent.Monitoring;
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.Stop;
+import io.lumeo.cli.StopSignal;
 import io.lumeo.configuration.Secrets;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,8 +24,8 @@ import picocli.CommandLine.Option;
     })
 final class AgentCommand implements Callable<Integer> {
   private final OperationsSession session;
-  private final Stop stop;
-  private final Lookout.Factory lookout;
+  private final StopSignal stop;
+  private final Monitoring.Factory lookout;
 
   @Option(
       names = "--config",
@@ -33,7 +33,7 @@ final class AgentCommand implements Callable<Integer> {
       description = "The configuration (default: $LUMEO_CONFIG, else /etc/lumeo/lumeo.yaml).")
   private @Nullable Path configuration;
 
-  AgentCommand(OperationsSession session, Stop stop, Lookout.Factory lookout) {
+  AgentCommand(OperationsSession session, StopSignal stop, Monitoring.Factory lookout) {
     this.session = session;
     this.stop = stop;
     this.lookout = lookout;

@@ -4,9 +4,9 @@ import io.lumeo.agent.watch.OnDemand;
 import io.lumeo.alerts.Delivery;
 import io.lumeo.alerts.Notice;
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.DurationOption;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.cli.Span;
 import io.lumeo.configuration.ChannelSettings;
 import io.lumeo.configuration.Secrets;
 import io.lumeo.rest.Records;
@@ -104,7 +104,7 @@ final class AlertCommands {
               names = "--for",
               required = true,
               paramLabel = "TIME",
-              converter = Span.class,
+              converter = DurationOption.class,
               description = "How long: 2h, 3d.")
           Duration length,
       @Mixin SilenceOptions which)
@@ -116,7 +116,7 @@ final class AlertCommands {
     if (options.reason.isBlank()) {
       throw new StorageException.InvalidArgument("say why, for whoever wonders: --reason TEXT");
     }
-    var inForce = new InForce(session, session.file(options));
+    var inForce = new ConfigurationActivation(session, session.file(options));
     var from = session.surroundings().time().instant().truncatedTo(ChronoUnit.SECONDS);
     var until = from.plus(length);
     var silence = new ArrayList<>(which.lines());
@@ -144,7 +144,7 @@ final class AlertCommands {
       })
   int unsilence(@Mixin ConfigurationChange options, @Mixin SilenceOptions which)
       throws IOException {
-    var inForce = new InForce(session, session.file(options));
+    var inForce = new ConfigurationActivation(session, session.file(options));
     var now = inForce.file().folder().read();
     var silences = SilenceFile.in(now);
     var left = silences.without(which.lines());

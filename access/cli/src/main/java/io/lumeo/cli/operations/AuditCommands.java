@@ -8,8 +8,8 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.Executed;
 import io.lumeo.audit.Verification;
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.DurationOption;
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.cli.Span;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.storage.Words;
 import java.io.IOException;
@@ -113,7 +113,7 @@ final class AuditCommands {
       @Option(
               names = "--since",
               paramLabel = "TIME",
-              converter = Span.class,
+              converter = DurationOption.class,
               description = "Only of the last 12h, 7d, …")
           @Nullable Duration since,
       @Option(names = "--actor", paramLabel = "ACTOR", description = "Only by policy:ID, agent, …")

@@ -79,7 +79,7 @@ final class ConfigurationCommands {
       }
       case ReadResult.Refused(var mistakes) -> {
         session.printer(options).list(mistakes, MISTAKES);
-        throw InForce.refused(file.path(), mistakes);
+        throw ConfigurationActivation.refused(file.path(), mistakes);
       }
     }
   }
@@ -117,7 +117,7 @@ final class ConfigurationCommands {
             + " on."
       })
   int apply(@Mixin ConfigurationChange options) throws IOException {
-    var inForce = new InForce(session, session.file(options));
+    var inForce = new ConfigurationActivation(session, session.file(options));
     if (options.dryRun) {
       return would(
           options,
@@ -168,16 +168,19 @@ final class ConfigurationCommands {
     var file = session.file(options);
     try (var database = past(options)) {
       var history = ConfigurationHistory.view(database);
-      var first = from == null ? InForce.latest(history) : from;
+      var first = from == null ? ConfigurationActivation.latest(history) : from;
       var text =
           to == null
               ? ConfigurationDiff.between(
-                  "version " + first, InForce.sources(history, first), "now", file.folder().read())
+                  "version " + first,
+                  ConfigurationActivation.sources(history, first),
+                  "now",
+                  file.folder().read())
               : ConfigurationDiff.between(
                   "version " + first,
-                  InForce.sources(history, first),
+                  ConfigurationActivation.sources(history, first),
                   "version " + to,
-                  InForce.sources(history, to));
+                  ConfigurationActivation.sources(history, to));
       print(options, text);
     }
   }
@@ -205,10 +208,10 @@ final class ConfigurationCommands {
               description = "Do it without asking.")
           boolean yes)
       throws IOException {
-    var inForce = new InForce(session, session.file(options));
+    var inForce = new ConfigurationActivation(session, session.file(options));
     try (var database = past(options)) {
       var history = ConfigurationHistory.view(database);
-      var sources = InForce.sources(history, number);
+      var sources = ConfigurationActivation.sources(history, number);
       inForce.valid(sources);
       if (options.dryRun) {
         return would(options, inForce.latestIfSame(sources), "go back to version " + number);

@@ -17,7 +17,7 @@ public record ConfigurationFile(Path path) {
   private static final Path NONE = Path.of("none");
 
   /// The file, whether it is there or not.
-  public static ConfigurationFile of(@Nullable Path named, Surroundings surroundings) {
+  public static ConfigurationFile of(@Nullable Path named, ProcessEnvironment surroundings) {
     return new ConfigurationFile(
         named != null
             ? named
@@ -32,7 +32,7 @@ public record ConfigurationFile(Path path) {
   /// there.
   ///
   /// @throws StorageException.InvalidArgument if it has mistakes
-  static Optional<Configuration> ifThere(@Nullable Path named, Surroundings surroundings)
+  static Optional<Configuration> ifThere(@Nullable Path named, ProcessEnvironment surroundings)
       throws IOException {
     var file = of(named, surroundings);
     var optional = file.path.equals(surroundings.usualConfiguration());

@@ -1,10 +1,10 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.Agent;
+import io.lumeo.agent.CommandRecorder;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Installation;
 import io.lumeo.agent.RecordedSystem;
-import io.lumeo.agent.Transcript;
 import io.lumeo.cli.lvm.HostOptions;
 import io.lumeo.cli.lvm.HostSystems;
 import io.lumeo.commands.Command;
@@ -38,18 +38,18 @@ import org.jspecify.annotations.Nullable;
 public final class ConfiguredHosts implements HostSystems {
   private static final String THIS_HOST = "local";
 
-  private final Surroundings surroundings;
+  private final ProcessEnvironment surroundings;
   private final Function<Path, PoolAccess> pools;
 
   /// Hosts as these surroundings know them.
-  public ConfiguredHosts(Surroundings surroundings) {
+  public ConfiguredHosts(ProcessEnvironment surroundings) {
     this(surroundings, DirectoryPool::new);
   }
 
   /// The same in a process that may have a pool open itself.
   ///
   /// @param pools finds the pool of a folder
-  public ConfiguredHosts(Surroundings surroundings, Function<Path, PoolAccess> pools) {
+  public ConfiguredHosts(ProcessEnvironment surroundings, Function<Path, PoolAccess> pools) {
     this.surroundings = surroundings;
     this.pools = pools;
   }
@@ -90,7 +90,7 @@ public final class ConfiguredHosts implements HostSystems {
       throws IOException {
     return new RecordedSystem(
         system,
-        () -> Workplace.open(surroundings, configuration, false),
+        () -> LocalOperations.open(surroundings, configuration, false),
         RecordedSystem.Author.byHand(surroundings.actor(), surroundings.author(), "local"),
         surroundings.time(),
         (storage, change) -> Measurements.judge(surroundings, configuration, storage, change));
@@ -183,7 +183,7 @@ public final class ConfiguredHosts implements HostSystems {
   }
 
   private HostSetup pool(HostSettings settings, Path pool, Commands commands, Path state) {
-    var heard = new Transcript(commands, surroundings.time());
+    var heard = new CommandRecorder(commands, surroundings.time());
     var system =
         new PoolSystem(
             settings.name(),

@@ -1,6 +1,6 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.Foresight;
+import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.runs.GrowthItem;
 import io.lumeo.agent.runs.Holdings;
 import io.lumeo.cli.ExitCode;
@@ -84,7 +84,7 @@ final class DoctorCommand implements Callable<Integer> {
     var extended =
         configuration.stream()
             .flatMap(rules ->
-                GrowthItem.of(inventory.system(), inventory, rules.growth(), Foresight.none())
+                GrowthItem.of(inventory.system(), inventory, rules.growth(), ForecastSource.none())
                     .stream())
             .filter(item -> item.rule().mode() == GrowthRule.Mode.MANAGED)
             .flatMap(item -> name(inventory, item.uuid()).stream())

@@ -1,11 +1,11 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.Look;
+import io.lumeo.agent.PollResult;
 import io.lumeo.agent.runs.Holdings;
-import io.lumeo.agent.watch.Filling;
 import io.lumeo.agent.watch.HostOutlook;
 import io.lumeo.agent.watch.OnDemand;
-import io.lumeo.agent.watch.Supposition;
+import io.lumeo.agent.watch.Scenario;
+import io.lumeo.agent.watch.UsageForecast;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.operations.ForecastLine.Promised;
@@ -55,7 +55,7 @@ final class ForecastCommand implements Callable<Integer> {
   @Option(
       names = "--what-if",
       paramLabel = "CHANGE",
-      converter = SuppositionWord.class,
+      converter = ScenarioOption.class,
       description = {
         "Say what a change would do to the day on which a pool is full; may be repeated.",
         "volume=200G: a new volume of that size, once it is full.",
@@ -63,7 +63,7 @@ final class ForecastCommand implements Callable<Integer> {
         "monthly=6: policies keep 6 monthly snapshots; also hourly to yearly, and of one policy"
             + " POLICY.monthly=6."
       })
-  private List<Supposition> suppositions = new ArrayList<>();
+  private List<Scenario> suppositions = new ArrayList<>();
 
   @Option(
       names = "--load",
@@ -124,7 +124,7 @@ final class ForecastCommand implements Callable<Integer> {
     }
   }
 
-  private List<Foreseen> foreseen(OnDemand onDemand, List<Look.Seen> looks) {
+  private List<Foreseen> foreseen(OnDemand onDemand, List<PollResult.Seen> looks) {
     var now = session.surroundings().time().instant();
     var hosts = new ArrayList<Foreseen>();
     for (var seen : looks) {
@@ -163,7 +163,7 @@ final class ForecastCommand implements Callable<Integer> {
         });
   }
 
-  private static @Nullable String help(Foreseen host, Filling filling) {
+  private static @Nullable String help(Foreseen host, UsageForecast filling) {
     return filling.averted() || filling.what().used() != Measure.DATA_USED
         ? null
         : host.inventory()
@@ -172,7 +172,7 @@ final class ForecastCommand implements Callable<Integer> {
             .orElse(null);
   }
 
-  private static @Nullable Promised promised(Foreseen host, Filling filling) {
+  private static @Nullable Promised promised(Foreseen host, UsageForecast filling) {
     var promises = host.outlook().promises().get(filling.uuid());
     return filling.what() == Full.DATA && promises != null ? Promised.of(promises) : null;
   }

@@ -1,6 +1,6 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.watch.Filling;
+import io.lumeo.agent.watch.UsageForecast;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
 import io.lumeo.forecasts.Crossing;
@@ -80,7 +80,7 @@ public record ForecastLine(
       @Nullable Instant early,
       @Nullable Instant likely,
       @Nullable Instant late) {
-    private static Level of(Filling.Level level) {
+    private static Level of(UsageForecast.Level level) {
       return new Level(
           level.name(),
           Math.round(level.share() * 100),
@@ -110,7 +110,7 @@ public record ForecastLine(
   static ForecastLine of(
       String host,
       String object,
-      Filling filling,
+      UsageForecast filling,
       @Nullable String help,
       @Nullable Promised promised) {
     var forecast = filling.outlook() instanceof Forecast any ? any : null;

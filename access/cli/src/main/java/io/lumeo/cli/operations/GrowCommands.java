@@ -1,6 +1,6 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.Foresight;
+import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.runs.GrowthExplanation;
 import io.lumeo.agent.runs.GrowthItem;
@@ -51,7 +51,7 @@ final class GrowCommands {
   }
 
   private static List<GrowthItem> items(
-      HostSetup host, Inventory inventory, Measurements measured, Foresight foresight) {
+      HostSetup host, Inventory inventory, Measurements measured, ForecastSource foresight) {
     return GrowthItem.of(host.name(), inventory, measured.configuration().growth(), foresight);
   }
 
@@ -63,13 +63,13 @@ final class GrowCommands {
       })
   int run(@Mixin HostWork options) throws IOException, InterruptedException {
     var configuration = session.configuration(options);
-    try (var place = Workplace.open(session.surroundings(), configuration, options.dryRun);
+    try (var place = LocalOperations.open(session.surroundings(), configuration, options.dryRun);
         var measured = Measurements.open(session.surroundings(), configuration)) {
       return session.forEach(options, configuration, host -> run(place, host, measured));
     }
   }
 
-  private List<RunLine> run(Workplace place, HostSetup host, Measurements measured)
+  private List<RunLine> run(LocalOperations place, HostSetup host, Measurements measured)
       throws StorageFailure, IOException, InterruptedException {
     var inventory = host.system().inventory();
     var now = session.surroundings().time().instant();

@@ -1,6 +1,6 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.cli.Stop;
+import io.lumeo.cli.StopSignal;
 import io.lumeo.commands.LocalCommands;
 import io.lumeo.commands.helper.HelperServer;
 import java.io.IOException;
@@ -24,7 +24,7 @@ final class HelperCommand implements Callable<Integer> {
   static final Path SOCKET = Path.of("/run/lumeo-helper/socket");
 
   private final OperationsSession session;
-  private final Stop stop;
+  private final StopSignal stop;
 
   @Option(
       names = "--socket",
@@ -39,7 +39,7 @@ final class HelperCommand implements Callable<Integer> {
       description = "Who may ask besides root (default: lumeo); may be repeated.")
   private List<String> users = List.of("lumeo");
 
-  HelperCommand(OperationsSession session, Stop stop) {
+  HelperCommand(OperationsSession session, StopSignal stop) {
     this.session = session;
     this.stop = stop;
   }

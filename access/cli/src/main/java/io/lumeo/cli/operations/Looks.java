@@ -3,7 +3,7 @@ package io.lumeo.cli.operations;
 import static java.util.concurrent.CompletableFuture.supplyAsync;
 
 import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.Look;
+import io.lumeo.agent.PollResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
@@ -25,9 +25,12 @@ record Looks(OperationsSession session) {
   /// The looks at some hosts, in the order of the configuration.
   ///
   /// @param failures why looks were missed, by the host's name
-  record Survey(List<Look> looks, Map<String, StorageFailure> failures) {
-    List<Look.Seen> seen() {
-      return looks.stream().filter(Look.Seen.class::isInstance).map(Look.Seen.class::cast).toList();
+  record Survey(List<PollResult> looks, Map<String, StorageFailure> failures) {
+    List<PollResult.Seen> seen() {
+      return looks.stream()
+          .filter(PollResult.Seen.class::isInstance)
+          .map(PollResult.Seen.class::cast)
+          .toList();
     }
 
     /// As of any command over several hosts.
@@ -69,16 +72,17 @@ record Looks(OperationsSession session) {
     }
   }
 
-  private Look look(HostSetup host, Map<String, StorageFailure> failures) {
+  private PollResult look(HostSetup host, Map<String, StorageFailure> failures) {
     var time = session.surroundings().time();
     var began = time.nanos();
     try {
       var inventory = host.system().inventory();
       var cost = Duration.ofNanos(Math.max(0, time.nanos() - began));
-      return new Look.Seen(host, time.instant(), inventory, List.of(), cost);
+      return new PollResult.Seen(host, time.instant(), inventory, List.of(), cost);
     } catch (StorageFailure failure) {
       failures.put(host.name(), failure);
-      return new Look.Missed(host, time.instant(), String.valueOf(failure.getMessage()), null);
+      return new PollResult.Missed(
+          host, time.instant(), String.valueOf(failure.getMessage()), null);
     }
   }
 }

@@ -1,11 +1,11 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.Foresight;
+import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.Gate;
 import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.Look;
+import io.lumeo.agent.PollResult;
 import io.lumeo.agent.watch.OnDemand;
-import io.lumeo.agent.watch.Promises;
+import io.lumeo.agent.watch.OverProvisioningGuard;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
@@ -24,7 +24,7 @@ record Measurements(Configuration configuration, Optional<Database> state)
     implements AutoCloseable {
 
   /// Those of a configuration's state file, which stays open until this is closed.
-  static Measurements open(Surroundings surroundings, Configuration configuration)
+  static Measurements open(ProcessEnvironment surroundings, Configuration configuration)
       throws StateException {
     return new Measurements(configuration, surroundings.stateOf(configuration, "samples"));
   }
@@ -32,24 +32,27 @@ record Measurements(Configuration configuration, Optional<Database> state)
   /// What comes of them on a host.
   ///
   /// @param inventory of the host, taken at `now`
-  Foresight foresee(HostSetup host, Inventory inventory, Instant now) {
+  ForecastSource foresee(HostSetup host, Inventory inventory, Instant now) {
     return state
         .map(database -> {
-          var look = new Look.Seen(host, now, inventory, List.of(), Duration.ZERO);
+          var look = new PollResult.Seen(host, now, inventory, List.of(), Duration.ZERO);
           return new OnDemand(configuration, database, List.of(look)).foresight(now);
         })
-        .orElseGet(Foresight::none);
+        .orElseGet(ForecastSource::none);
   }
 
   /// What stands against a change by the owner's limits for new volumes.
   static Gate.Verdict judge(
-      Surroundings surroundings, Configuration configuration, StorageSystem system, Change change)
+      ProcessEnvironment surroundings,
+      Configuration configuration,
+      StorageSystem system,
+      Change change)
       throws StorageFailure {
-    if (!Promises.concern(change)) {
+    if (!OverProvisioningGuard.concern(change)) {
       return new Gate.Open();
     }
     try (var measured = open(surroundings, configuration)) {
-      return new Promises(configuration, measured.state())
+      return new OverProvisioningGuard(configuration, measured.state())
           .judge(system.inventory(), change, surroundings.time().instant());
     } catch (StateException e) {
       throw new StorageFailure.Refused(

@@ -1,9 +1,9 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.Lookout;
+import io.lumeo.agent.Monitoring;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
-import io.lumeo.cli.Stop;
+import io.lumeo.cli.StopSignal;
 import java.util.List;
 
 /// The commands about operations: what is to be looked after, what the agent does about it, and the
@@ -15,7 +15,10 @@ public final class OperationsCommands {
   ///
   /// @param lookout watches for the agent
   public static List<Entry> entries(
-      Surroundings surroundings, Console console, Stop stop, Lookout.Factory lookout) {
+      ProcessEnvironment surroundings,
+      Console console,
+      StopSignal stop,
+      Monitoring.Factory lookout) {
     var session = new OperationsSession(surroundings, console);
     return List.of(
         new Entry(

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// What the commands about operations have in common: the configuration, the state, the console.
-record OperationsSession(Surroundings surroundings, Console console) {
+record OperationsSession(ProcessEnvironment surroundings, Console console) {
   Printer printer(ConfigurationOptions options) {
     return options.output.to(console);
   }

@@ -1,10 +1,10 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.RunBook;
+import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
-import io.lumeo.agent.runs.CopyStanding;
+import io.lumeo.agent.runs.CopyStatus;
 import io.lumeo.agent.runs.NextRun;
 import io.lumeo.agent.runs.PolicyTerms;
 import io.lumeo.agent.runs.RunNow;
@@ -85,7 +85,7 @@ final class PolicyCommands {
     var now = session.surroundings().time().instant();
     var state = session.stateOf(configuration, "runs");
     try {
-      var runs = state.map(RunBook::view);
+      var runs = state.map(RunHistory::view);
       var lines =
           configuration.policies().stream()
               .map(PolicyTerms::of)
@@ -103,17 +103,17 @@ final class PolicyCommands {
     }
   }
 
-  private static List<CopyStanding> copies(
-      Optional<RunBook> runs, Configuration configuration, PolicySettings policy) {
+  private static List<CopyStatus> copies(
+      Optional<RunHistory> runs, Configuration configuration, PolicySettings policy) {
     return configuration.hosts().stream()
         .flatMap(host ->
-            runs.map(book -> CopyStanding.of(book, policy, host.name())).stream()
+            runs.map(book -> CopyStatus.of(book, policy, host.name())).stream()
                 .flatMap(List::stream))
         .toList();
   }
 
   private static Optional<RunRecord> last(
-      Optional<RunBook> runs, Configuration configuration, String policy) {
+      Optional<RunHistory> runs, Configuration configuration, String policy) {
     return configuration.hosts().stream()
         .flatMap(
             host -> runs.flatMap(book -> book.last(Task.snapshot(policy), host.name())).stream())
@@ -121,7 +121,7 @@ final class PolicyCommands {
   }
 
   private static @Nullable Integer volumes(
-      Optional<RunBook> runs, Configuration configuration, String policy) {
+      Optional<RunHistory> runs, Configuration configuration, String policy) {
     var known =
         configuration.hosts().stream()
             .map(host ->
@@ -136,7 +136,7 @@ final class PolicyCommands {
       PolicyTerms terms,
       @Nullable Integer volumes,
       Optional<RunRecord> last,
-      List<CopyStanding> copies,
+      List<CopyStatus> copies,
       Instant now) {
     return new Line(
         terms.id(),
@@ -151,7 +151,7 @@ final class PolicyCommands {
         copies.stream().anyMatch(standing -> standing.upTo() == null)
             ? null
             : copies.stream()
-                .map(CopyStanding::upTo)
+                .map(CopyStatus::upTo)
                 .flatMap(Stream::ofNullable)
                 .min(Comparator.naturalOrder())
                 .map(upTo -> upTo.truncatedTo(ChronoUnit.SECONDS))
@@ -223,7 +223,7 @@ final class PolicyCommands {
       throws IOException {
     var state = session.stateOf(configuration, "runs");
     try {
-      return PolicyWords.copies(policy, copies(state.map(RunBook::view), configuration, policy));
+      return PolicyWords.copies(policy, copies(state.map(RunHistory::view), configuration, policy));
     } finally {
       state.ifPresent(database -> database.close());
     }
@@ -300,7 +300,7 @@ final class PolicyCommands {
       throws IOException, InterruptedException {
     var configuration = session.configuration(options);
     var terms = find(configuration, id);
-    try (var place = Workplace.open(session.surroundings(), configuration, options.dryRun);
+    try (var place = LocalOperations.open(session.surroundings(), configuration, options.dryRun);
         var measured = Measurements.open(session.surroundings(), configuration)) {
       var selected = new AtomicInteger();
       var exitCode =
@@ -320,7 +320,7 @@ final class PolicyCommands {
   }
 
   private List<RunLine> run(
-      Workplace place,
+      LocalOperations place,
       HostSetup host,
       PolicyTerms terms,
       Measurements measured,

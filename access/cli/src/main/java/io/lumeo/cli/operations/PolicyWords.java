@@ -1,6 +1,6 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.runs.CopyStanding;
+import io.lumeo.agent.runs.CopyStatus;
 import io.lumeo.cli.Size;
 import io.lumeo.configuration.Hook;
 import io.lumeo.configuration.PolicySettings;
@@ -52,7 +52,7 @@ final class PolicyWords {
   }
 
   /// `backup vg1/copies: alpha up to 2026-03-01T12:00:00Z`, one for each host that has copies.
-  static List<String> copies(PolicySettings policy, List<CopyStanding> standings) {
+  static List<String> copies(PolicySettings policy, List<CopyStatus> standings) {
     return policy.copies().stream()
         .map(copies -> {
           var upTo =

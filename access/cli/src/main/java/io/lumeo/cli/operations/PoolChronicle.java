@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 /// one.
 ///
 /// @param console is told what could not be written
-public record PoolChronicle(Surroundings surroundings, Console console) implements Chronicle {
+public record PoolChronicle(ProcessEnvironment surroundings, Console console) implements Chronicle {
   @Override
   public Chronicle.Ending begin(Path directory, String verb, List<String> targets)
       throws IOException {
@@ -44,7 +44,7 @@ public record PoolChronicle(Surroundings surroundings, Console console) implemen
 
   private Chronicle.Ending begin(Configuration configuration, AuditEntry intent)
       throws IOException {
-    var workplace = Workplace.open(surroundings, configuration, false);
+    var workplace = LocalOperations.open(surroundings, configuration, false);
     try {
       var pending = workplace.begin(intent);
       return doings -> end(workplace, pending, doings);
@@ -54,7 +54,7 @@ public record PoolChronicle(Surroundings surroundings, Console console) implemen
     }
   }
 
-  private void end(Workplace workplace, PendingChange pending, List<Doing> doings) {
+  private void end(LocalOperations workplace, PendingChange pending, List<Doing> doings) {
     try (workplace) {
       var actor = surroundings.actor();
       pending.end(doings.stream().map(doing -> entry(actor, doing)).toList());

@@ -2,7 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.watch.OnDemand;
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.Span;
+import io.lumeo.cli.DurationOption;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.Glob;
 import io.lumeo.configuration.ReportSettings;
@@ -52,7 +52,7 @@ final class ReportCommand implements Callable<Integer> {
   @Option(
       names = "--period",
       paramLabel = "TIME",
-      converter = Span.class,
+      converter = DurationOption.class,
       defaultValue = "7d",
       description = "How far back what was done goes (default: 7d).")
   private Duration period = Duration.ofDays(7);

@@ -1,6 +1,6 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.Upshot;
+import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.runs.RunReport;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer.Column;
@@ -35,10 +35,10 @@ public record RunLine(
     return report.lines().stream().map(line -> of(host, line.object(), line.upshot())).toList();
   }
 
-  static RunLine of(String host, String object, Upshot upshot) {
+  static RunLine of(String host, String object, ActionResult upshot) {
     return switch (upshot) {
-      case Upshot.Done _ -> done(host, object, upshot.words());
-      case Upshot.Would(var plan) ->
+      case ActionResult.Done _ -> done(host, object, upshot.words());
+      case ActionResult.Would(var plan) ->
           new RunLine(
               host,
               object,
@@ -46,10 +46,10 @@ public record RunLine(
               upshot.words(),
               plan.steps().stream().map(Plan.Step::arguments).toList(),
               (plan.isEmpty() ? ExitCode.OK : ExitCode.WOULD_CHANGE).code());
-      case Upshot.Refused _ -> not(host, object, "refused", upshot.words(), ExitCode.REFUSED);
-      case Upshot.Unsupported _ ->
+      case ActionResult.Refused _ -> not(host, object, "refused", upshot.words(), ExitCode.REFUSED);
+      case ActionResult.Unsupported _ ->
           not(host, object, "skipped", upshot.words(), ExitCode.UNSUPPORTED);
-      case Upshot.Failed _ -> not(host, object, "failed", upshot.words(), ExitCode.FAILED);
+      case ActionResult.Failed _ -> not(host, object, "failed", upshot.words(), ExitCode.FAILED);
     };
   }
 

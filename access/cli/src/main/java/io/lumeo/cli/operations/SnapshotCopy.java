@@ -1,9 +1,9 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.RecordedSystem;
-import io.lumeo.agent.runs.CopyPlace;
 import io.lumeo.agent.runs.CopyRun;
-import io.lumeo.cli.Stop;
+import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.operations.SnapshotWork.Found;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
@@ -28,7 +28,7 @@ final class SnapshotCopy implements Callable<Integer> {
   private static final int LONGEST_HOLDER = 64;
 
   private final OperationsSession session;
-  private final Stop stop;
+  private final StopSignal stop;
 
   @Mixin private SnapshotOptions options = new SnapshotOptions();
 
@@ -51,7 +51,7 @@ final class SnapshotCopy implements Callable<Integer> {
       description = "What it is to be called (default: where it came from, HOST.SNAPSHOT).")
   private @Nullable String name;
 
-  SnapshotCopy(OperationsSession session, Stop stop) {
+  SnapshotCopy(OperationsSession session, StopSignal stop) {
     this.session = session;
     this.stop = stop;
   }
@@ -61,7 +61,7 @@ final class SnapshotCopy implements Callable<Integer> {
     return new SnapshotWork(session).run(options, this::copy);
   }
 
-  private RunLine copy(Workplace place, Found found) throws StorageFailure, IOException {
+  private RunLine copy(LocalOperations place, Found found) throws StorageFailure, IOException {
     var errand = errand(found);
     var author = RecordedSystem.Author.byHand(session.actor(), session.author(), "local");
     var run = new CopyRun(place.ledger(), session.surroundings().time(), author);
@@ -86,7 +86,7 @@ final class SnapshotCopy implements Callable<Integer> {
     var configuration = session.configuration(options);
     var settings = OperationsSession.hosts(configuration, target).getFirst();
     var place =
-        CopyPlace.on(
+        CopyTarget.on(
             session.setup(configuration, settings, options.sudo), Optional.ofNullable(pool));
     var holder = "copy-to-" + target;
     return CopyRun.Errand.of(

@@ -66,7 +66,7 @@ final class SnapshotPrune implements Callable<Integer> {
                   ? "what policies no longer keep goes to the trash"
                   : "what policy %s no longer keeps goes to the trash".formatted(policy));
     }
-    try (var place = Workplace.open(session.surroundings(), configuration, options.dryRun)) {
+    try (var place = LocalOperations.open(session.surroundings(), configuration, options.dryRun)) {
       var exitCode =
           session.forEach(options, configuration, host -> prune(place, host, configuration, known));
       if (policy != null && !known.contains(policy) && !found) {
@@ -78,7 +78,7 @@ final class SnapshotPrune implements Callable<Integer> {
   }
 
   private List<RunLine> prune(
-      Workplace place, HostSetup host, Configuration configuration, Set<String> known)
+      LocalOperations place, HostSetup host, Configuration configuration, Set<String> known)
       throws StorageFailure, IOException {
     var retention = new RetentionRun(place.hand(), configuration::trash);
     if (policy != null && !known.contains(policy)) {

@@ -1,6 +1,6 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.Upshot;
+import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.runs.Restores;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.operations.SnapshotWork.Found;
@@ -89,7 +89,7 @@ final class SnapshotRestore implements Callable<Integer> {
     }
   }
 
-  private RunLine restore(Workplace place, Found found) throws StorageFailure, IOException {
+  private RunLine restore(LocalOperations place, Found found) throws StorageFailure, IOException {
     var restores = new Restores(place.hand(), place.ledger(), session.actor(), "local");
     if (inPlace) {
       return found.line(
@@ -142,10 +142,11 @@ final class SnapshotRestore implements Callable<Integer> {
     return found.line(
         missed.isEmpty()
             ? done(inspection.copied().stream().map(file -> "copied to " + file).toList())
-            : new Upshot.Failed(String.join("; ", missed), false));
+            : new ActionResult.Failed(String.join("; ", missed), false));
   }
 
-  private static Upshot done(List<String> effects) {
-    return new Upshot.Done(new Outcome("", Outcome.Result.DONE, List.of(), effects, List.of()));
+  private static ActionResult done(List<String> effects) {
+    return new ActionResult.Done(
+        new Outcome("", Outcome.Result.DONE, List.of(), effects, List.of()));
   }
 }

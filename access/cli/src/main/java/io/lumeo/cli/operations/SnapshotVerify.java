@@ -1,6 +1,6 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.Upshot;
+import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.runs.VerificationRun;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
@@ -55,7 +55,7 @@ final class SnapshotVerify implements Callable<Integer> {
                     : found.line(verify(place, found)));
   }
 
-  private Upshot verify(Workplace place, SnapshotWork.Found found)
+  private ActionResult verify(LocalOperations place, SnapshotWork.Found found)
       throws IOException, InterruptedException {
     return new VerificationRun(place.ledger(), ConcurrentHashMap.newKeySet())
         .verify(

@@ -1,7 +1,7 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.Upshot;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
@@ -21,7 +21,7 @@ record SnapshotWork(OperationsSession session) {
   ///
   /// @param name as people call it: `vg0/home-monday`
   record Found(HostSetup host, Inventory inventory, Volume snapshot, String name) {
-    RunLine line(Upshot upshot) {
+    RunLine line(ActionResult upshot) {
       return RunLine.of(host.name(), name, upshot);
     }
 
@@ -38,7 +38,7 @@ record SnapshotWork(OperationsSession session) {
   /// What is to be done.
   @FunctionalInterface
   interface Act {
-    RunLine with(Workplace place, Found found)
+    RunLine with(LocalOperations place, Found found)
         throws StorageFailure, IOException, InterruptedException;
   }
 
@@ -60,7 +60,7 @@ record SnapshotWork(OperationsSession session) {
     if (!options.dryRun) {
       question.ask(found);
     }
-    try (var place = Workplace.open(session.surroundings(), configuration, options.dryRun)) {
+    try (var place = LocalOperations.open(session.surroundings(), configuration, options.dryRun)) {
       var line = act.with(place, found);
       session.printer(options).list(List.of(line), RunLine.COLUMNS);
       return line.exitCode();

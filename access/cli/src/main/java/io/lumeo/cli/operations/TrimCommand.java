@@ -4,7 +4,7 @@ import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.runs.TrimRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Size;
-import io.lumeo.cli.Stop;
+import io.lumeo.cli.StopSignal;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.TrimSettings;
 import io.lumeo.storage.StorageFailure;
@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
 @Command(name = "trim")
 final class TrimCommand implements Callable<Integer> {
   private final OperationsSession session;
-  private final Stop stop;
+  private final StopSignal stop;
 
   @Mixin private HostWork options = new HostWork();
 
@@ -32,7 +32,7 @@ final class TrimCommand implements Callable<Integer> {
       description = "Only this trim of the configuration (default: all).")
   private @Nullable String name;
 
-  TrimCommand(OperationsSession session, Stop stop) {
+  TrimCommand(OperationsSession session, StopSignal stop) {
     this.session = session;
     this.stop = stop;
   }
@@ -42,7 +42,7 @@ final class TrimCommand implements Callable<Integer> {
     var configuration = session.configuration(options);
     var trims = trims(configuration);
     stop.arm();
-    try (var place = Workplace.open(session.surroundings(), configuration, options.dryRun)) {
+    try (var place = LocalOperations.open(session.surroundings(), configuration, options.dryRun)) {
       return session.forEach(options, configuration, host -> trim(place, host, trims));
     }
   }
@@ -61,7 +61,7 @@ final class TrimCommand implements Callable<Integer> {
     return trims;
   }
 
-  private List<RunLine> trim(Workplace place, HostSetup host, List<TrimSettings> trims)
+  private List<RunLine> trim(LocalOperations place, HostSetup host, List<TrimSettings> trims)
       throws StorageFailure, IOException {
     var run = new TrimRun(place.hand(), session.surroundings().time(), stop::isAsked);
     var lines = new ArrayList<RunLine>();

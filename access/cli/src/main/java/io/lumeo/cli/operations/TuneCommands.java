@@ -5,7 +5,7 @@ import io.lumeo.cli.Declined;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
-import io.lumeo.cli.Stop;
+import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.lvm.ProgressLine;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.forecasts.TuningResults;
@@ -46,9 +46,9 @@ final class TuneCommands {
           Column.text("FIGURES", result -> figures(result.figures())));
 
   private final OperationsSession session;
-  private final Stop stop;
+  private final StopSignal stop;
 
-  TuneCommands(OperationsSession session, Stop stop) {
+  TuneCommands(OperationsSession session, StopSignal stop) {
     this.session = session;
     this.stop = stop;
   }

@@ -1,8 +1,8 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.DurationOption;
 import io.lumeo.cli.Size;
-import io.lumeo.cli.Span;
 import io.lumeo.cli.lvm.HostOptions;
 import io.lumeo.tuning.Effort;
 import io.lumeo.tuning.Place;
@@ -43,7 +43,7 @@ final class TuneOptions extends HostOptions {
   @Option(
       names = "--longest",
       paramLabel = "TIME",
-      converter = Span.class,
+      converter = DurationOption.class,
       defaultValue = "10s",
       description = "How long one workload may take (default: 10s).")
   private Duration longest = Duration.ofSeconds(10);

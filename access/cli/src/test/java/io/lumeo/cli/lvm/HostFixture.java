@@ -7,12 +7,12 @@ import io.lumeo.cli.CommandLineFixture;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
 import io.lumeo.cli.PoolConnector;
-import io.lumeo.cli.Stop;
+import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.operations.ConfiguredHosts;
 import io.lumeo.cli.operations.Connections;
 import io.lumeo.cli.operations.OperationsCommands;
 import io.lumeo.cli.operations.PoolChronicle;
-import io.lumeo.cli.operations.Surroundings;
+import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.Commands;
 import io.lumeo.lvm.SimulatedHost;
@@ -66,8 +66,8 @@ public final class HostFixture {
   /// How a command ended.
   public record Outcome(int exitCode, String out, String err) {}
 
-  public Surroundings surroundings() {
-    return new Surroundings(
+  public ProcessEnvironment surroundings() {
+    return new ProcessEnvironment(
         name -> Optional.ofNullable(environment.get(name)),
         folder.resolve("lumeo.yaml"),
         folder.resolve("state"),
@@ -116,8 +116,8 @@ public final class HostFixture {
     };
   }
 
-  private Stop stop() {
-    return new Stop() {
+  private StopSignal stop() {
+    return new StopSignal() {
       @Override
       public void arm() {}
 

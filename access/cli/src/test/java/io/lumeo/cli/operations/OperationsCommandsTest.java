@@ -3,7 +3,7 @@ package io.lumeo.cli.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.Agent;
-import io.lumeo.agent.RunBook;
+import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.Troubles;
 import io.lumeo.agent.watch.Watch;
@@ -496,7 +496,7 @@ class OperationsCommandsTest {
         .containsEntry("copies", List.of("backup vg1/copies: nothing yet"));
     lumeo.ok("config apply");
     try (var database = Database.open(state())) {
-      var runs = RunBook.open(database);
+      var runs = RunHistory.open(database);
       var task = Task.copy("homes.on.backup");
       runs.handledUpTo(task, "here", HostFixture.NOW);
       runs.settle(task, "here", Instant.EPOCH, List.of());

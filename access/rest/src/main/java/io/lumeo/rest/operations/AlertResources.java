@@ -29,9 +29,9 @@ final class AlertResources implements ResourceGroup {
 
   private static final String[] NARROWED = {"state", "severity", "system"};
 
-  private final Estate estate;
+  private final ManagedSystems estate;
 
-  AlertResources(Estate estate) {
+  AlertResources(ManagedSystems estate) {
     this.estate = estate;
   }
 

@@ -6,7 +6,7 @@ import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Ledger;
 import io.lumeo.agent.RecordedSystem;
 import io.lumeo.agent.runs.Restores;
-import io.lumeo.agent.watch.Promises;
+import io.lumeo.agent.watch.OverProvisioningGuard;
 import io.lumeo.block.StorageException;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
@@ -58,9 +58,9 @@ final class ChangeResources implements ResourceGroup {
 
   private static final long MOST_HOURS = 10 * 8760;
 
-  private final Estate estate;
+  private final ManagedSystems estate;
 
-  ChangeResources(Estate estate) {
+  ChangeResources(ManagedSystems estate) {
     this.estate = estate;
   }
 
@@ -324,7 +324,7 @@ final class ChangeResources implements ResourceGroup {
     var begun = estate.now();
     call.isDoneBy(plan.id());
     try {
-      return ChangeView.of(view, begun, system.apply(plan, new WatchedByCaller(call)));
+      return ChangeView.of(view, begun, system.apply(plan, new CallProgress(call)));
     } finally {
       estate.hasChanged(host);
     }
@@ -335,11 +335,11 @@ final class ChangeResources implements ResourceGroup {
     return new RecordedSystem(
         host.system(),
         () -> new OpenBook(state.ledger()),
-        RecordedSystem.Author.byHand(Estate.actor(caller), caller.name(), caller.from()),
+        RecordedSystem.Author.byHand(ManagedSystems.actor(caller), caller.name(), caller.from()),
         state.time(),
         (system, change) ->
-            Promises.concern(change)
-                ? new Promises(estate.configuration(), Optional.of(state.database()))
+            OverProvisioningGuard.concern(change)
+                ? new OverProvisioningGuard(estate.configuration(), Optional.of(state.database()))
                     .judge(system.inventory(), change, estate.now())
                 : new Gate.Open());
   }

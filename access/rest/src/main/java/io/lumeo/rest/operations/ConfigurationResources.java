@@ -36,10 +36,10 @@ final class ConfigurationResources implements ResourceGroup {
   private static final String VERSION = VERSIONS + "/{version}";
   private static final int PATIENCE_SECONDS = 60;
 
-  private final Estate estate;
+  private final ManagedSystems estate;
   private final ReentrantLock changing = new ReentrantLock();
 
-  ConfigurationResources(Estate estate) {
+  ConfigurationResources(ManagedSystems estate) {
     this.estate = estate;
   }
 
@@ -171,7 +171,7 @@ final class ConfigurationResources implements ResourceGroup {
     }
     var before = estate.files().read();
     estate.files().replace(sources);
-    var change = reload(Estate.actor(call.caller()), comment);
+    var change = reload(ManagedSystems.actor(call.caller()), comment);
     return switch (change) {
       case ConfigurationSource.Change.Applied(var version, _) -> view(sources, version.number());
       case ConfigurationSource.Change.Refused(var mistakes) -> {

@@ -1,8 +1,8 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.Look;
+import io.lumeo.agent.PollResult;
 import io.lumeo.agent.runs.Holdings;
-import io.lumeo.agent.watch.Filling;
+import io.lumeo.agent.watch.UsageForecast;
 import io.lumeo.alerts.Severity;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Glob;
@@ -52,10 +52,10 @@ final class ForecastResources implements ResourceGroup {
           List.of(Glob.ANY),
           List.of());
 
-  private final Estate estate;
+  private final ManagedSystems estate;
   private final String version;
 
-  ForecastResources(Estate estate, String version) {
+  ForecastResources(ManagedSystems estate, String version) {
     this.estate = estate;
     this.version = version;
   }
@@ -130,7 +130,7 @@ final class ForecastResources implements ResourceGroup {
         .forEach(needs::add);
     for (var member : estate.members()) {
       var isTold = needs.stream().anyMatch(need -> need.system().equals(member.name()));
-      if (member.look().orElse(null) instanceof Look.Missed && !isTold) {
+      if (member.look().orElse(null) instanceof PollResult.Missed && !isTold) {
         // Its alert waits for a while before it says so.
         needs.add(unreachable(SystemView.of(member), now));
       }
@@ -217,7 +217,7 @@ final class ForecastResources implements ResourceGroup {
       @Nullable Long backTestError,
       boolean isAverted,
       String basis) {
-    static ForecastView of(Inventory inventory, Filling filling) {
+    static ForecastView of(Inventory inventory, UsageForecast filling) {
       var forecast = filling.outlook() instanceof Forecast any ? any : null;
       var when = filling.outlook().reaches(filling.limitBytes());
       return new ForecastView(

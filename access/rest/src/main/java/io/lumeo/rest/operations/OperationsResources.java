@@ -10,7 +10,7 @@ public final class OperationsResources implements ResourceGroup {
   private final List<Route> routes;
 
   /// @param version of this program
-  public OperationsResources(Estate estate, String version) {
+  public OperationsResources(ManagedSystems estate, String version) {
     this.routes =
         Stream.of(
                 new SystemResources(estate),

@@ -5,7 +5,7 @@ import io.lumeo.agent.Hand;
 import io.lumeo.agent.RealHand;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
-import io.lumeo.agent.runs.CopyStanding;
+import io.lumeo.agent.runs.CopyStatus;
 import io.lumeo.agent.runs.GrowthExplanation;
 import io.lumeo.agent.runs.GrowthItem;
 import io.lumeo.agent.runs.Holdings;
@@ -56,9 +56,9 @@ final class PolicyResources implements ResourceGroup {
   private static final int USUAL_DAYS = 30;
   private static final int MOST_DAYS = 400;
 
-  private final Estate estate;
+  private final ManagedSystems estate;
 
-  PolicyResources(Estate estate) {
+  PolicyResources(ManagedSystems estate) {
     this.estate = estate;
   }
 
@@ -160,8 +160,8 @@ final class PolicyResources implements ResourceGroup {
     var views = new ArrayList<CopyView>();
     for (var member : estate.members()) {
       var standings =
-          CopyStanding.of(estate.state().runs(), terms.settings(), member.name()).stream()
-              .collect(Collectors.toMap(CopyStanding::copies, standing -> standing));
+          CopyStatus.of(estate.state().runs(), terms.settings(), member.name()).stream()
+              .collect(Collectors.toMap(CopyStatus::copies, standing -> standing));
       boolean selects =
           member
               .inventory()
@@ -277,7 +277,7 @@ final class PolicyResources implements ResourceGroup {
     var terms = find(call);
     var isDry = call.flag("dryRun");
     var state = estate.state();
-    var ledger = state.ledger().askedBy(Estate.actor(call.caller()));
+    var ledger = state.ledger().askedBy(ManagedSystems.actor(call.caller()));
     Hand hand = isDry ? new DryHand(ledger) : new RealHand(ledger, state.time());
     var now =
         new RunNow(
@@ -298,7 +298,7 @@ final class PolicyResources implements ResourceGroup {
   }
 
   /// A system that cannot be looked at keeps no other from its turn.
-  private static List<RunView> run(Estate.Member member, PolicyTerms terms, RunNow now)
+  private static List<RunView> run(ManagedSystems.Member member, PolicyTerms terms, RunNow now)
       throws IOException {
     try {
       var ended = now.run(member.setup(), terms);

@@ -36,9 +36,9 @@ final class RecordResources implements ResourceGroup {
   private static final String REPORT_POLICY =
       "default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'self'";
 
-  private final Estate estate;
+  private final ManagedSystems estate;
 
-  RecordResources(Estate estate) {
+  RecordResources(ManagedSystems estate) {
     this.estate = estate;
   }
 

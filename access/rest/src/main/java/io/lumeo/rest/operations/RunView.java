@@ -1,6 +1,6 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.Upshot;
+import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.runs.RunReport;
 import io.lumeo.storage.Plan;
 import java.util.List;
@@ -33,9 +33,9 @@ public record RunView(
         .toList();
   }
 
-  static RunView of(String host, String verb, String object, Upshot upshot) {
+  static RunView of(String host, String verb, String object, ActionResult upshot) {
     var commands =
-        upshot instanceof Upshot.Would(var plan)
+        upshot instanceof ActionResult.Would(var plan)
             ? plan.steps().stream().map(Plan.Step::arguments).toList()
             : List.<List<String>>of();
     return new RunView(host, verb, object, result(upshot), upshot.words(), commands);
@@ -46,12 +46,12 @@ public record RunView(
     return new RunView(host, verb, "", Result.FAILED, String.valueOf(why.getMessage()), List.of());
   }
 
-  private static Result result(Upshot upshot) {
+  private static Result result(ActionResult upshot) {
     return switch (upshot) {
-      case Upshot.Done _ -> Result.DONE;
-      case Upshot.Would _ -> Result.WOULD;
-      case Upshot.Refused _, Upshot.Unsupported _ -> Result.REFUSED;
-      case Upshot.Failed _ -> Result.FAILED;
+      case ActionResult.Done _ -> Result.DONE;
+      case ActionResult.Would _ -> Result.WOULD;
+      case ActionResult.Refused _, ActionResult.Unsupported _ -> Result.REFUSED;
+      case ActionResult.Failed _ -> Result.FAILED;
     };
   }
 }

@@ -1,9 +1,9 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.accounts.Caller;
+import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.RealHand;
-import io.lumeo.agent.Upshot;
 import io.lumeo.agent.runs.Holdings;
 import io.lumeo.agent.runs.Restores;
 import io.lumeo.agent.runs.VerificationRun;
@@ -35,9 +35,9 @@ final class SystemResources implements ResourceGroup {
 
   private static final String[] NARROWED = {"kind", "pool", "origin", "policy", "tags"};
 
-  private final Estate estate;
+  private final ManagedSystems estate;
 
-  SystemResources(Estate estate) {
+  SystemResources(ManagedSystems estate) {
     this.estate = estate;
   }
 
@@ -166,11 +166,14 @@ final class SystemResources implements ResourceGroup {
   private Restores restores(Caller caller) {
     var ledger = estate.state().ledger();
     return new Restores(
-        new RealHand(ledger, estate.state().time()), ledger, Estate.actor(caller), caller.from());
+        new RealHand(ledger, estate.state().time()),
+        ledger,
+        ManagedSystems.actor(caller),
+        caller.from());
   }
 
   private Answer verify(Call call) throws IOException {
-    var progress = new WatchedByCaller(call);
+    var progress = new CallProgress(call);
     return change(
         call,
         "snapshot.verify",
@@ -179,7 +182,7 @@ final class SystemResources implements ResourceGroup {
               new VerificationRun(estate.state().ledger(), ConcurrentHashMap.newKeySet())
                   .verify(
                       found.host(),
-                      Estate.actor(call.caller()),
+                      ManagedSystems.actor(call.caller()),
                       found.snapshot().uuid(),
                       found.name(),
                       List.of(),
@@ -194,7 +197,7 @@ final class SystemResources implements ResourceGroup {
 
   @FunctionalInterface
   private interface Act {
-    Upshot on(Found found) throws StorageFailure, IOException, InterruptedException;
+    ActionResult on(Found found) throws StorageFailure, IOException, InterruptedException;
   }
 
   private Answer change(Call call, String verb, Act act) throws IOException {

@@ -1,6 +1,6 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.Look;
+import io.lumeo.agent.PollResult;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.HostSettings.LocalLvm;
 import io.lumeo.configuration.HostSettings.LumeoPool;
@@ -49,11 +49,11 @@ public record SystemView(
   }
 
   /// One that was just looked at, or was not.
-  static SystemView of(Look look) {
-    return of(new Estate.Member(look.host().settings(), Optional.of(look), null));
+  static SystemView of(PollResult look) {
+    return of(new ManagedSystems.Member(look.host().settings(), Optional.of(look), null));
   }
 
-  static SystemView of(Estate.Member member) {
+  static SystemView of(ManagedSystems.Member member) {
     var inventory = member.inventory();
     var roots =
         inventory.stream()
@@ -70,7 +70,7 @@ public record SystemView(
         member.settings().location() instanceof LumeoPool ? Kind.POOL : Kind.LVM,
         where(member.settings()),
         state(member),
-        member.look().orElse(null) instanceof Look.Missed missed ? missed.reason() : null,
+        member.look().orElse(null) instanceof PollResult.Missed missed ? missed.reason() : null,
         inventory.map(Inventory::takenAt).orElse(null),
         inventory.map(seen -> seen.pools().size()).orElse(0),
         volumes.size() - snapshots,
@@ -86,10 +86,10 @@ public record SystemView(
             .toList());
   }
 
-  private static State state(Estate.Member member) {
+  private static State state(ManagedSystems.Member member) {
     return switch (member.look().orElse(null)) {
-      case Look.Seen _ -> State.OK;
-      case Look.Missed _ -> State.FAILING;
+      case PollResult.Seen _ -> State.OK;
+      case PollResult.Missed _ -> State.FAILING;
       case null -> State.UNKNOWN;
     };
   }

@@ -70,7 +70,7 @@ public final class Agent implements AutoCloseable {
   private final AuditLog audit;
   private final KnownSecrets known;
   private final AgentState state;
-  private final Lookout lookout;
+  private final Monitoring lookout;
   private final ClockWatch clock;
   private final Installation installation;
   private final TimeSource.Bell bell;
@@ -94,7 +94,7 @@ public final class Agent implements AutoCloseable {
       TimeSource time,
       RandomGenerator random,
       HostFactory hosts,
-      Lookout.Factory lookout,
+      Monitoring.Factory lookout,
       Secrets secrets) {}
 
   /// Makes hosts of settings.
@@ -128,7 +128,7 @@ public final class Agent implements AutoCloseable {
             database,
             audit,
             Ledger.open(audit, database),
-            RunBook.open(database),
+            RunHistory.open(database),
             Troubles.open(database),
             known.secrets(),
             parts.time(),
@@ -286,18 +286,19 @@ public final class Agent implements AutoCloseable {
 
   /// The threads that work for one host, or for all.
   private static final class Crew {
-    private final List<Lane> lanes;
+    private final List<WorkLoop> lanes;
     private final List<Thread> threads = new ArrayList<>();
     private final AtomicBoolean dismissed;
     private final Optional<HostSetup> host;
     private final Runnable refresh;
 
-    Crew(List<Lane> lanes) {
+    Crew(List<WorkLoop> lanes) {
       this(lanes, new AtomicBoolean(), Optional.empty(), () -> {});
     }
 
     /// @param refresh forgets what was seen of the host
-    Crew(List<Lane> lanes, AtomicBoolean dismissed, Optional<HostSetup> host, Runnable refresh) {
+    Crew(
+        List<WorkLoop> lanes, AtomicBoolean dismissed, Optional<HostSetup> host, Runnable refresh) {
       this.refresh = refresh;
       this.lanes = lanes;
       this.dismissed = dismissed;
@@ -311,14 +312,14 @@ public final class Agent implements AutoCloseable {
     }
 
     void ring() {
-      lanes.forEach(Lane::ring);
+      lanes.forEach(WorkLoop::ring);
     }
 
     /// Lanes of one host may wait for one another: while one runs a long command, the others may
     /// have nothing to say.
     boolean isWell() {
-      return lanes.stream().allMatch(Lane::isWell)
-          || lanes.stream().anyMatch(Lane::isRunningCommand);
+      return lanes.stream().allMatch(WorkLoop::isWell)
+          || lanes.stream().anyMatch(WorkLoop::isRunningCommand);
     }
 
     void dismiss() {
@@ -391,7 +392,7 @@ public final class Agent implements AutoCloseable {
 
   /// Each duty has its own: alerts wait neither for a forecast that breaks nor for a check of the
   /// whole record.
-  private Lane lane(Duty duty) {
+  private WorkLoop lane(PeriodicJob duty) {
     return lane(
         duty.name(),
         RECORD,
@@ -401,13 +402,17 @@ public final class Agent implements AutoCloseable {
   }
 
   /// @param record what its trouble with the record is about: that of another lane it cannot mend
-  private Lane lane(
-      String name, String record, AtomicBoolean dismissed, Lane.Round round, Duration patience) {
-    return new Lane(
+  private WorkLoop lane(
+      String name,
+      String record,
+      AtomicBoolean dismissed,
+      WorkLoop.Round round,
+      Duration patience) {
+    return new WorkLoop(
         parts.time(),
         round,
         () -> dismissed.get() || stopping.get(),
-        new Lane.Listener() {
+        new WorkLoop.Listener() {
           @Override
           public void failed(Throwable problem) {
             tell(name, record, problem);

@@ -14,7 +14,7 @@ public record AgentState(
     Database database,
     AuditLog audit,
     Ledger ledger,
-    RunBook runs,
+    RunHistory runs,
     Troubles troubles,
     Secrets secrets,
     TimeSource time,

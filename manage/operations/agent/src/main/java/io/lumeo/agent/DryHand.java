@@ -15,7 +15,7 @@ public final class DryHand implements Hand {
   }
 
   @Override
-  public Upshot carryOut(StorageSystem system, Decision decision, Progress progress)
+  public ActionResult carryOut(StorageSystem system, Decision decision, Progress progress)
       throws IOException {
     var upshot = upshot(system, decision);
     ledger.note(
@@ -25,13 +25,13 @@ public final class DryHand implements Hand {
     return upshot;
   }
 
-  private static Upshot upshot(StorageSystem system, Decision decision) {
+  private static ActionResult upshot(StorageSystem system, Decision decision) {
     return switch (decision) {
-      case Decision.Refuse(_, var reason) -> new Upshot.Refused(reason);
-      case Decision.Leave(_, var reason) -> Upshot.Done.unchanged(reason);
+      case Decision.Refuse(_, var reason) -> new ActionResult.Refused(reason);
+      case Decision.Leave(_, var reason) -> ActionResult.Done.unchanged(reason);
       case Decision.Act act -> {
         try {
-          yield new Upshot.Would(system.planFromLastLook(act.change()));
+          yield new ActionResult.Would(system.planFromLastLook(act.change()));
         } catch (StorageFailure failure) {
           yield Failures.beforeTheChange(failure);
         }

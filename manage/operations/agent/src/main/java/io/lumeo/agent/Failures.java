@@ -8,17 +8,17 @@ public final class Failures {
   private Failures() {}
 
   /// A failure to plan: nothing was changed.
-  public static Upshot beforeTheChange(StorageFailure failure) {
+  public static ActionResult beforeTheChange(StorageFailure failure) {
     return isRefusal(failure)
-        ? new Upshot.Refused(words(failure))
-        : new Upshot.Failed(words(failure), false);
+        ? new ActionResult.Refused(words(failure))
+        : new ActionResult.Failed(words(failure), false);
   }
 
   /// A failure to apply a plan.
-  static Upshot duringTheChange(StorageFailure failure) {
+  static ActionResult duringTheChange(StorageFailure failure) {
     return isRefusal(failure)
-        ? new Upshot.Refused(words(failure))
-        : new Upshot.Failed(words(failure), isUncertain(failure));
+        ? new ActionResult.Refused(words(failure))
+        : new ActionResult.Failed(words(failure), isUncertain(failure));
   }
 
   /// What it says: every failure says something.
@@ -66,17 +66,18 @@ public final class Failures {
   }
 
   /// As it is recorded.
-  public static AuditResult result(Upshot upshot) {
+  public static AuditResult result(ActionResult upshot) {
     return switch (upshot) {
-      case Upshot.Done(var outcome, _) ->
+      case ActionResult.Done(var outcome, _) ->
           switch (outcome.result()) {
             case DONE, UNCHANGED -> AuditResult.DONE;
             case DELAYED -> AuditResult.PARTIAL;
             case UNDONE -> AuditResult.FAILED;
           };
-      case Upshot.Would _ -> AuditResult.DRY_RUN;
-      case Upshot.Refused _, Upshot.Unsupported _ -> AuditResult.REFUSED;
-      case Upshot.Failed(_, var uncertain) -> uncertain ? AuditResult.PARTIAL : AuditResult.FAILED;
+      case ActionResult.Would _ -> AuditResult.DRY_RUN;
+      case ActionResult.Refused _, ActionResult.Unsupported _ -> AuditResult.REFUSED;
+      case ActionResult.Failed(_, var uncertain) ->
+          uncertain ? AuditResult.PARTIAL : AuditResult.FAILED;
     };
   }
 }

@@ -14,7 +14,8 @@ public interface Hand {
   ///
   /// @throws IOException if it cannot be recorded. Before the change, nothing is done then; after
   ///   it, the record is completed as soon as that is possible again
-  Upshot carryOut(StorageSystem system, Decision decision, Progress progress) throws IOException;
+  ActionResult carryOut(StorageSystem system, Decision decision, Progress progress)
+      throws IOException;
 
   /// Whether it changes nothing.
   boolean isDry();

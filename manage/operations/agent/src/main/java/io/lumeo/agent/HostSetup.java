@@ -44,7 +44,8 @@ public record HostSetup(
       TimeSource time,
       RandomGenerator random) {
     var rules = rules(settings, commands, state);
-    var heard = Errand.through(new Transcript(new Patient(commands, deadline), time));
+    var heard =
+        Prefetch.through(new CommandRecorder(new DefaultDeadline(commands, deadline), time));
     return new HostSetup(
         settings,
         new LvmSystem(settings.name(), heard, state, rules, time, random),

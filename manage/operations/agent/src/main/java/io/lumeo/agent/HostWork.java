@@ -1,12 +1,12 @@
 package io.lumeo.agent;
 
 import io.lumeo.agent.runs.Copying;
-import io.lumeo.agent.runs.Fresher;
 import io.lumeo.agent.runs.GrowthItem;
 import io.lumeo.agent.runs.GrowthRun;
 import io.lumeo.agent.runs.PolicyTerms;
 import io.lumeo.agent.runs.Protection;
-import io.lumeo.agent.runs.Upkeep;
+import io.lumeo.agent.runs.ScheduledMaintenance;
+import io.lumeo.agent.runs.UsageOverlay;
 import io.lumeo.alerts.Quantity;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.configuration.GrowthSettings;
@@ -52,13 +52,13 @@ final class HostWork {
 
   private final HostSetup host;
   private final AgentState state;
-  private final Lookout lookout;
+  private final Monitoring lookout;
   private final TimeSource time;
   private final RealHand hand;
-  private final Settlement settlement;
+  private final PlanRecovery settlement;
   private final GrowthRun growth;
   private final Protection protection;
-  private final Upkeep upkeep;
+  private final ScheduledMaintenance upkeep;
   private final Copying copying;
 
   /// Whether what an agent before this one left was looked at.
@@ -73,7 +73,7 @@ final class HostWork {
   private List<UsageSample> usage = List.of();
 
   /// What was asked with the last look for those who are shown it.
-  private Errand errand = Errand.none();
+  private Prefetch errand = Prefetch.none();
 
   /// Whether somebody else has changed something on it since.
   private volatile boolean isStale;
@@ -87,7 +87,7 @@ final class HostWork {
   HostWork(
       HostSetup host,
       AgentState state,
-      Lookout lookout,
+      Monitoring lookout,
       ClockWatch clock,
       Copying.Hosts hosts,
       BooleanSupplier stopping) {
@@ -96,7 +96,7 @@ final class HostWork {
     this.lookout = lookout;
     this.time = state.time();
     this.hand = new RealHand(state.ledger(), time);
-    this.settlement = new Settlement(host, state.ledger(), state.troubles(), time);
+    this.settlement = new PlanRecovery(host, state.ledger(), state.troubles(), time);
     this.growth =
         new GrowthRun(host, hand, AuditIndex.view(state.database()), state.troubles(), lookout);
     Set<String> inspected = ConcurrentHashMap.newKeySet();
@@ -113,7 +113,9 @@ final class HostWork {
             inspected,
             () -> state.configuration().get().trash(),
             stopping);
-    this.upkeep = new Upkeep(host, hand, state.ledger(), state.runs(), time, inspected, stopping);
+    this.upkeep =
+        new ScheduledMaintenance(
+            host, hand, state.ledger(), state.runs(), time, inspected, stopping);
     this.copying =
         new Copying(
             host,
@@ -125,7 +127,7 @@ final class HostWork {
             time,
             state.configuration(),
             stopping,
-            Pulse::goesOn);
+            Heartbeat::goesOn);
   }
 
   HostSetup host() {
@@ -153,19 +155,19 @@ final class HostWork {
         seen = look(true);
       }
     } catch (StorageFailure failure) {
-      lookout.look(new Look.Missed(host, time.instant(), Failures.words(failure), inventory));
+      lookout.look(new PollResult.Missed(host, time.instant(), Failures.words(failure), inventory));
       return time.instant().plus(state.configuration().get().monitors().pollInterval());
     } catch (RuntimeException | Error bug) {
       // The log will say where; people must hear that nobody looks after this host.
       var reason = "%s cannot be looked at: %s".formatted(host.name(), bug);
-      lookout.look(new Look.Missed(host, time.instant(), reason, inventory));
+      lookout.look(new PollResult.Missed(host, time.instant(), reason, inventory));
       throw bug;
     }
     var cost = Duration.ofNanos(time.nanos() - began);
-    var look = new Look.Seen(host, time.instant(), seen, usage, cost);
+    var look = new PollResult.Seen(host, time.instant(), seen, usage, cost);
     errand.then(() -> lookout.look(look));
-    grow(Fresher.of(seen, usage));
-    return next(Fresher.of(seen, usage), cost);
+    grow(UsageOverlay.of(seen, usage));
+    return next(UsageOverlay.of(seen, usage), cost);
   }
 
   private boolean isTimeToSettle() {
@@ -180,16 +182,16 @@ final class HostWork {
   private boolean settle(Inventory seen) throws StorageFailure, IOException {
     settledNanos = time.nanos();
     hand.inDoubt(false);
-    var settled = Settlement.Settled.IN_PART;
+    var settled = PlanRecovery.Settled.IN_PART;
     try {
       settled = settlement.settle(seen);
       isReady = true;
     } finally {
-      if (settled == Settlement.Settled.IN_PART) {
+      if (settled == PlanRecovery.Settled.IN_PART) {
         hand.inDoubt(true);
       }
     }
-    return settled != Settlement.Settled.NOTHING;
+    return settled != PlanRecovery.Settled.NOTHING;
   }
 
   private Inventory look(boolean closely) throws StorageFailure {

@@ -202,7 +202,7 @@ public final class Ledger {
   private void remember(Open open) throws IOException {
     var intent = open.intent();
     audit.admit(intent.verb());
-    var holder = Holder.self();
+    var holder = ProcessIdentity.self();
     write(handle -> {
       forget(handle, open);
       handle.execute(
@@ -346,7 +346,7 @@ public final class Ledger {
             .map((row, context) ->
                 Map.entry(
                     row.getString("plan"),
-                    new Holder(row.getLong("process"), row.getLong("started"))))
+                    new ProcessIdentity(row.getLong("process"), row.getLong("started"))))
             .stream()
             .filter(entry -> entry.getValue().isElsewhere())
             .map(Map.Entry::getKey)

@@ -33,7 +33,7 @@ public final class PendingChange {
   /// @param change who is about to do what, to what and why, under the verb of its outcome
   /// @throws IOException if that is not durable; then the change must not be made
   public static PendingChange begin(AuditLog audit, AuditEntry change) throws IOException {
-    var self = Holder.self();
+    var self = ProcessIdentity.self();
     var decision =
         "process-%d-%d-%x"
             .formatted(self.id(), self.startTicks(), ThreadLocalRandom.current().nextLong());
@@ -61,7 +61,7 @@ public final class PendingChange {
   }
 
   /// Records of each intent whose process has ended that nobody knows what came of it. Those of
-  /// plans are left to the [Settlement].
+  /// plans are left to the [PlanRecovery].
   ///
   /// @param intents that had no outcome when the record was checked
   /// @throws IOException if that is not durable
@@ -81,8 +81,9 @@ public final class PendingChange {
     if (!parts.matches()) {
       return false;
     }
-    var holder = new Holder(Long.parseLong(parts.group(1)), Long.parseLong(parts.group(2)));
-    return !holder.equals(Holder.self()) && !holder.isElsewhere();
+    var holder =
+        new ProcessIdentity(Long.parseLong(parts.group(1)), Long.parseLong(parts.group(2)));
+    return !holder.equals(ProcessIdentity.self()) && !holder.isElsewhere();
   }
 
   private static boolean hasEndedSince(AuditLog audit, AuditEntry intent) {

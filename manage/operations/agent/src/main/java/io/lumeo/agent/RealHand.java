@@ -46,22 +46,23 @@ public final class RealHand implements Hand {
   }
 
   @Override
-  public Upshot carryOut(StorageSystem system, Decision decision, Progress progress)
+  public ActionResult carryOut(StorageSystem system, Decision decision, Progress progress)
       throws IOException {
     return switch (decision) {
       case Decision.Refuse(var intent, var reason) -> {
         ledger.note(intent, AuditResult.REFUSED, reason);
-        yield new Upshot.Refused(reason);
+        yield new ActionResult.Refused(reason);
       }
       case Decision.Leave(var intent, var reason) -> {
         ledger.note(intent, AuditResult.DONE, reason);
-        yield Upshot.Done.unchanged(reason);
+        yield ActionResult.Done.unchanged(reason);
       }
       case Decision.Act act -> act(system, act, progress);
     };
   }
 
-  private Upshot act(StorageSystem system, Decision.Act act, Progress progress) throws IOException {
+  private ActionResult act(StorageSystem system, Decision.Act act, Progress progress)
+      throws IOException {
     for (var attempt = 1; ; attempt++) {
       Plan plan;
       try {
@@ -71,7 +72,8 @@ public final class RealHand implements Hand {
         return notBegun(act, Failures.beforeTheChange(failure));
       } catch (RuntimeException bug) {
         return notBegun(
-            act, new Upshot.Failed("%s cannot plan: %s".formatted(system.name(), bug), false));
+            act,
+            new ActionResult.Failed("%s cannot plan: %s".formatted(system.name(), bug), false));
       }
       if (plan.isEmpty()) {
         return unchanged(act, plan);
@@ -82,32 +84,32 @@ public final class RealHand implements Hand {
         return upshot;
       }
       if (attempt == ATTEMPTS) {
-        return new Upshot.Failed(applied.moved(), false);
+        return new ActionResult.Failed(applied.moved(), false);
       }
     }
   }
 
-  private Upshot notBegun(Decision.Act act, Upshot upshot) throws IOException {
+  private ActionResult notBegun(Decision.Act act, ActionResult upshot) throws IOException {
     ledger.note(
         act.intent(), Failures.result(upshot), "%s; %s".formatted(act.reason(), upshot.words()));
     return upshot;
   }
 
-  private Upshot unchanged(Decision.Act act, Plan plan) throws IOException {
+  private ActionResult unchanged(Decision.Act act, Plan plan) throws IOException {
     var outcome =
         new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), plan.notes(), List.of());
-    return notBegun(act, new Upshot.Done(outcome));
+    return notBegun(act, new ActionResult.Done(outcome));
   }
 
   /// What came of applying: an upshot, or that the pool had moved.
-  private record Applied(@Nullable Upshot upshot, String moved) {}
+  private record Applied(@Nullable ActionResult upshot, String moved) {}
 
   private Applied apply(StorageSystem system, Decision.Act act, Plan plan, Progress progress)
       throws IOException {
     var isKnown = false;
     try (var _ = ledger.applying(plan)) {
       var open = ledger.begin(act.intent(), plan, act.reason());
-      var page = Transcript.Page.of(arguments -> isOf(plan, arguments));
+      var page = CommandRecorder.Page.of(arguments -> isOf(plan, arguments));
       var began = time.nanos();
       var applied = applied(system, plan, page, progress);
       var upshot = applied.upshot();
@@ -118,7 +120,7 @@ public final class RealHand implements Hand {
           page.lines(),
           Duration.ofNanos(time.nanos() - began),
           traces(upshot));
-      isKnown = !(upshot instanceof Upshot.Failed(_, var uncertain) && uncertain);
+      isKnown = !(upshot instanceof ActionResult.Failed(_, var uncertain) && uncertain);
       return applied;
     } finally {
       if (!isKnown) {
@@ -128,11 +130,11 @@ public final class RealHand implements Hand {
   }
 
   private static Applied applied(
-      StorageSystem system, Plan plan, Transcript.Page page, Progress progress) {
+      StorageSystem system, Plan plan, CommandRecorder.Page page, Progress progress) {
     var gain = TrimGain.before(system, plan);
     try {
       var outcome =
-          Transcript.<Outcome, StorageFailure>during(page, () -> system.apply(plan, progress));
+          CommandRecorder.<Outcome, StorageFailure>during(page, () -> system.apply(plan, progress));
       return new Applied(gain.of(outcome), "");
     } catch (StorageFailure.Moved moved) {
       return new Applied(null, Failures.words(moved));
@@ -141,7 +143,8 @@ public final class RealHand implements Hand {
     } catch (RuntimeException bug) {
       // Whatever a driver throws, what it did is recorded; the next look shows what that was.
       return new Applied(
-          new Upshot.Failed("%s ended unexpectedly: %s".formatted(system.name(), bug), true), "");
+          new ActionResult.Failed("%s ended unexpectedly: %s".formatted(system.name(), bug), true),
+          "");
     }
   }
 
@@ -152,8 +155,8 @@ public final class RealHand implements Hand {
   }
 
   /// What the record says of the time before and after it.
-  static Ledger.Traces traces(@Nullable Upshot upshot) {
-    if (!(upshot instanceof Upshot.Done(var outcome, var reclaimedBytes))) {
+  static Ledger.Traces traces(@Nullable ActionResult upshot) {
+    if (!(upshot instanceof ActionResult.Done(var outcome, var reclaimedBytes))) {
       return Ledger.Traces.NONE;
     }
     var after = words(outcome.difference().after());

@@ -135,11 +135,11 @@ public final class RecordedSystem extends ForwardingSystem {
     var intent =
         new Intent(author.id(), author.source(), verb, system.name(), List.of(plan.pool()));
     var open = begin(ledger, intent, plan, reason);
-    var page = Transcript.Page.of(arguments -> RealHand.isOf(plan, arguments));
+    var page = CommandRecorder.Page.of(arguments -> RealHand.isOf(plan, arguments));
     var gain = TrimGain.before(system, plan);
     var began = time.nanos();
     try {
-      var upshot = gain.of(Transcript.<Outcome, StorageFailure>during(page, work::run));
+      var upshot = gain.of(CommandRecorder.<Outcome, StorageFailure>during(page, work::run));
       ledger.end(
           open,
           Failures.result(upshot),
@@ -177,7 +177,7 @@ public final class RecordedSystem extends ForwardingSystem {
       AuditResult result,
       String reason,
       Exception failure,
-      Transcript.Page page,
+      CommandRecorder.Page page,
       Duration took)
       throws IOException {
     ledger.end(

@@ -50,13 +50,13 @@ public final class TrimGain {
   }
 
   /// Measures again, after it, and adds to what came of it how many bytes were given back.
-  Upshot.Done of(Outcome outcome) {
+  ActionResult.Done of(Outcome outcome) {
     var after = before.isEmpty() ? before : used(system, plan);
     if (after.isEmpty()) {
-      return new Upshot.Done(outcome);
+      return new ActionResult.Done(outcome);
     }
     var bytes = Math.max(0, before.getAsLong() - after.getAsLong());
-    return new Upshot.Done(
+    return new ActionResult.Done(
         outcome.alsoWith(Quantity.BYTES.text((double) bytes) + " given back"),
         OptionalLong.of(bytes));
   }

@@ -54,8 +54,8 @@ class AgentTest {
   private Thread running;
 
   /// A lookout that remembers what it was shown.
-  private static final class Watching implements Lookout {
-    final List<Look> looks = new CopyOnWriteArrayList<>();
+  private static final class Watching implements Monitoring {
+    final List<PollResult> looks = new CopyOnWriteArrayList<>();
     final List<Instant> broke = new CopyOnWriteArrayList<>();
     final List<Instant> performed = new CopyOnWriteArrayList<>();
     volatile boolean failing;
@@ -64,14 +64,14 @@ class AgentTest {
     volatile long rate;
 
     @Override
-    public void look(Look look) {
+    public void look(PollResult look) {
       looks.add(look);
     }
 
     @Override
-    public List<Duty> duties() {
+    public List<PeriodicJob> duties() {
       return List.of(
-          new Duty() {
+          new PeriodicJob() {
             @Override
             public String name() {
               return "breaking";
@@ -87,7 +87,7 @@ class AgentTest {
               return now.plusSeconds(60);
             }
           },
-          new Duty() {
+          new PeriodicJob() {
             @Override
             public String name() {
               return "counting";
@@ -121,7 +121,7 @@ class AgentTest {
 
     boolean hasSeen(String host) {
       return looks.stream()
-          .anyMatch(look -> look instanceof Look.Seen && look.host().name().equals(host));
+          .anyMatch(look -> look instanceof PollResult.Seen && look.host().name().equals(host));
     }
   }
 
@@ -251,7 +251,7 @@ class AgentTest {
     assertThat(time.instant()).isAfter(began);
     assertThat(system("one").contents().snapshotsOf(home)).hasSize(1);
     await().until(() -> watching.performed.size() > 1);
-    assertThat(watching.looks).allMatch(Look.Seen.class::isInstance);
+    assertThat(watching.looks).allMatch(PollResult.Seen.class::isInstance);
     assertThat(records("agent.start")).hasSize(1);
   }
 
@@ -270,7 +270,7 @@ class AgentTest {
         .isEqualTo(12 * GIB);
     assertThat(watching.looks)
         .anySatisfy(look ->
-            assertThat(((Look.Seen) look).usage())
+            assertThat(((PollResult.Seen) look).usage())
                 .anyMatch(sample -> sample.data() != null && sample.data().usedBytes() == 9 * GIB));
   }
 
@@ -278,9 +278,10 @@ class AgentTest {
   void aHostThatDoesNotAnswerIsShownAsThatAndLookedAtAgain() throws Exception {
     system("one").unreliable(new Random(1), 1, EnumSet.of(Mishap.IS_NOT_REACHED));
     start();
-    await().until(() -> watching.looks.stream().anyMatch(Look.Missed.class::isInstance));
-    assertThat(((Look.Missed) watching.looks.getFirst()).reason()).contains("one does not answer");
-    assertThat(((Look.Missed) watching.looks.getFirst()).last()).isNull();
+    await().until(() -> watching.looks.stream().anyMatch(PollResult.Missed.class::isInstance));
+    assertThat(((PollResult.Missed) watching.looks.getFirst()).reason())
+        .contains("one does not answer");
+    assertThat(((PollResult.Missed) watching.looks.getFirst()).last()).isNull();
 
     system("one").reliable();
     await()
@@ -294,7 +295,7 @@ class AgentTest {
   void aDriverThatBreaksEndsNoLane() throws Exception {
     system("one").unreliable(new Random(1), 1, EnumSet.of(Mishap.ANSWERS_GARBAGE));
     start();
-    await().until(() -> watching.looks.stream().anyMatch(Look.Missed.class::isInstance));
+    await().until(() -> watching.looks.stream().anyMatch(PollResult.Missed.class::isInstance));
     time.pass(Duration.ofMinutes(1));
     system("one").reliable();
     await()
@@ -589,7 +590,7 @@ class AgentTest {
     var views = new ArrayList<Trouble>();
     try (var database = Database.openToRead(place())) {
       views.addAll(Troubles.view(database).of("one"));
-      assertThat(RunBook.view(database).underWay("one")).isEmpty();
+      assertThat(RunHistory.view(database).underWay("one")).isEmpty();
     }
     assertThat(views).isEmpty();
   }

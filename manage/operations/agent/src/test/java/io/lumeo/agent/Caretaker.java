@@ -52,7 +52,7 @@ final class Caretaker {
   /// @return what failed
   List<Exception> round() throws IOException, InterruptedException {
     var failed = new ArrayList<Exception>();
-    for (var lane : List.<Lane.Round>of(work::watch, work::protect, work::upkeep, work::copy)) {
+    for (var lane : List.<WorkLoop.Round>of(work::watch, work::protect, work::upkeep, work::copy)) {
       try {
         lane.perform();
       } catch (StorageFailure | RuntimeException failure) {
@@ -63,14 +63,14 @@ final class Caretaker {
   }
 
   /// Sees nothing and foresees nothing.
-  static final class Unwatched implements Lookout {
-    private final Foresight none = Foresight.none();
+  static final class Unwatched implements Monitoring {
+    private final ForecastSource none = ForecastSource.none();
 
     @Override
-    public void look(Look look) {}
+    public void look(PollResult look) {}
 
     @Override
-    public List<Duty> duties() {
+    public List<PeriodicJob> duties() {
       return List.of();
     }
 

@@ -58,7 +58,7 @@ class HandTest {
         "as scheduled");
   }
 
-  private Upshot carryOut(Decision decision) throws IOException {
+  private ActionResult carryOut(Decision decision) throws IOException {
     return new RealHand(place.ledger(), place.time).carryOut(system, decision, Progress.none());
   }
 
@@ -89,7 +89,7 @@ class HandTest {
     var refused =
         carryOut(new Decision.Refuse(snapshot("one").intent(), "the pool is too full for it"));
 
-    assertThat(refused).isEqualTo(new Upshot.Refused("the pool is too full for it"));
+    assertThat(refused).isEqualTo(new ActionResult.Refused("the pool is too full for it"));
     assertThat(lines()).containsExactly("snapshot.create refused");
     assertThat(system.applied()).isEmpty();
   }
@@ -98,7 +98,7 @@ class HandTest {
   void aGuardOfTheSystemIsARefusalAndNotAFailure() throws IOException {
     carryOut(snapshot("one"));
 
-    assertThat(carryOut(snapshot("one"))).isInstanceOf(Upshot.Refused.class);
+    assertThat(carryOut(snapshot("one"))).isInstanceOf(ActionResult.Refused.class);
     assertThat(lines()).last().isEqualTo("snapshot.create refused");
   }
 
@@ -110,7 +110,7 @@ class HandTest {
 
     assertThat(carryOut(decision))
         .isInstanceOfSatisfying(
-            Upshot.Done.class,
+            ActionResult.Done.class,
             done -> assertThat(done.outcome().result()).isEqualTo(Outcome.Result.UNCHANGED));
     assertThat(lines()).containsExactly("snapshot.create done");
     assertThat(system.applied()).isEmpty();
@@ -155,13 +155,13 @@ class HandTest {
   void aPoolThatAlwaysMovesIsGivenUp() throws IOException {
     assertThat(carryOutWhile(100))
         .isInstanceOfSatisfying(
-            Upshot.Failed.class, failed -> assertThat(failed.uncertain()).isFalse());
+            ActionResult.Failed.class, failed -> assertThat(failed.uncertain()).isFalse());
     assertThat(place.results("snapshot.create")).containsOnly(AuditResult.FAILED).hasSize(3);
   }
 
   /// Carries out while somebody else changes the group right before the first `times` plans are
   /// applied.
-  private Upshot carryOutWhile(int times) throws IOException {
+  private ActionResult carryOutWhile(int times) throws IOException {
     var left = new int[] {times};
     var meddled =
         (StorageSystem)
@@ -331,13 +331,13 @@ class HandTest {
     var act = snapshot("one");
     var plan = system.plan(act.change());
     place.ledger().begin(act.intent(), plan, "by hand");
-    holds(Holder.of(ProcessHandle.current().parent().orElseThrow().pid()));
+    holds(ProcessIdentity.of(ProcessHandle.current().parent().orElseThrow().pid()));
     assertThat(settlement(system).isNeeded()).isFalse();
     assertThat(settle()).isTrue();
     assertThat(place.ledger().open("host")).hasSize(1);
 
     // A later process has the same number.
-    holds(new Holder(ProcessHandle.current().parent().orElseThrow().pid(), 1));
+    holds(new ProcessIdentity(ProcessHandle.current().parent().orElseThrow().pid(), 1));
     assertThat(settlement(system).isNeeded()).isTrue();
     assertThat(settle()).isTrue();
     assertThat(settlement(system).isNeeded()).isFalse();
@@ -350,9 +350,9 @@ class HandTest {
   void aProcessIsKnownByTheKernelsTicksAndNotByTheTimeOfDay() throws Exception {
     var stat = Files.readString(Path.of("/proc/self/stat"));
     var ticks = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[19];
-    assertThat(Holder.self().startTicks()).isPositive().isEqualTo(Long.parseLong(ticks));
-    assertThat(Holder.self().isElsewhere()).isFalse();
-    assertThat(Holder.of(Long.MAX_VALUE).startTicks()).isZero();
+    assertThat(ProcessIdentity.self().startTicks()).isPositive().isEqualTo(Long.parseLong(ticks));
+    assertThat(ProcessIdentity.self().isElsewhere()).isFalse();
+    assertThat(ProcessIdentity.of(Long.MAX_VALUE).startTicks()).isZero();
   }
 
   /// The look shows it as begun, and by the time that is answered it has ended.
@@ -388,7 +388,7 @@ class HandTest {
               return List.of(new UnfinishedPlan(plan, place.time.instant(), 0));
             });
     var settlement =
-        new Settlement(Workplace.host(looking), place.ledger(), place.troubles(), place.time);
+        new PlanRecovery(Workplace.host(looking), place.ledger(), place.troubles(), place.time);
 
     assertThat(settlement.settle()).isTrue();
     assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create done");
@@ -409,7 +409,7 @@ class HandTest {
                     : called.invoke(system, arguments));
   }
 
-  private void holds(Holder holder) {
+  private void holds(ProcessIdentity holder) {
     place
         .state()
         .database()
@@ -441,14 +441,14 @@ class HandTest {
     return settlement(system).settle();
   }
 
-  private Settlement settlement(StorageSystem with) {
-    return new Settlement(Workplace.host(with), place.ledger(), place.troubles(), place.time);
+  private PlanRecovery settlement(StorageSystem with) {
+    return new PlanRecovery(Workplace.host(with), place.ledger(), place.troubles(), place.time);
   }
 
   @Test
   void theRecordHoldsTheCommandsThatWereReallyRun() throws Exception {
     var commands =
-        new Transcript(
+        new CommandRecorder(
             ScriptedCommands.answering(command ->
                 command.program().equals("memory")
                     ? ScriptedCommands.failure(5, "no")

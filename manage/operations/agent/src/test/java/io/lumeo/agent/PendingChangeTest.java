@@ -27,7 +27,7 @@ class PendingChangeTest {
     try (var state = Database.open(folder.resolve("state.db"));
         var audit =
             AuditLog.open(place, state, InstantSource.system(), new Random(1), Redaction.none())) {
-      var parent = Holder.of(ProcessHandle.current().parent().orElseThrow().pid());
+      var parent = ProcessIdentity.of(ProcessHandle.current().parent().orElseThrow().pid());
       var intent = AuditEntry.of("owner", "local", "begin.volume.delete", AuditResult.DONE, "");
       for (var ticks : List.of(parent.startTicks() + 1, parent.startTicks())) {
         audit.begin(intent.about(List.of(), "process-%d-%d-0".formatted(parent.id(), ticks)));

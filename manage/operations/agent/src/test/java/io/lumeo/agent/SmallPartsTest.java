@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.agent.Upshot.Done;
+import io.lumeo.agent.ActionResult.Done;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
@@ -137,14 +137,14 @@ class SmallPartsTest {
     var rounds = new AtomicInteger();
     var succeeded = new AtomicInteger();
     var lane =
-        new Lane(
+        new WorkLoop(
             new ManualTime(Workplace.START),
             () -> {
               rounds.incrementAndGet();
               return Instant.MAX;
             },
             () -> false,
-            new Lane.Listener() {
+            new WorkLoop.Listener() {
               @Override
               public void failed(Throwable problem) {
                 throw new AssertionError(problem);

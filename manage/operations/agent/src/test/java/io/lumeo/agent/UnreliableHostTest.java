@@ -78,7 +78,7 @@ class UnreliableHostTest {
     private final List<String> written;
     private final List<PolicyTerms> policies;
     private RealHand hand;
-    private Settlement settlement;
+    private PlanRecovery settlement;
     private Protection protection;
     private GrowthRun growth;
 
@@ -104,7 +104,7 @@ class UnreliableHostTest {
       var host =
           Workplace.host(system, ScriptedCommands.answering(_ -> ScriptedCommands.success("")));
       hand = new RealHand(place.ledger(), place.time);
-      settlement = new Settlement(host, place.ledger(), place.troubles(), place.time);
+      settlement = new PlanRecovery(host, place.ledger(), place.troubles(), place.time);
       protection =
           new Protection(
               host,
@@ -112,7 +112,7 @@ class UnreliableHostTest {
               place.ledger(),
               place.runs(),
               place.troubles(),
-              Foresight.none(),
+              ForecastSource.none(),
               place.time,
               () -> Duration.ZERO,
               Set.of(),
@@ -124,7 +124,7 @@ class UnreliableHostTest {
               hand,
               AuditIndex.view(place.state().database()),
               place.troubles(),
-              Foresight.none());
+              ForecastSource.none());
     }
 
     /// What the lanes of an agent do, in a row. A crash is a restart.
@@ -139,7 +139,10 @@ class UnreliableHostTest {
         var inventory = system.inventory();
         growth.run(
             GrowthItem.of(
-                "host", inventory, place.state().configuration().get().growth(), Foresight.none()),
+                "host",
+                inventory,
+                place.state().configuration().get().growth(),
+                ForecastSource.none()),
             inventory,
             place.time.instant());
         protection.round(policies);

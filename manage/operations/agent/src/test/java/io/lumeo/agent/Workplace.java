@@ -56,7 +56,7 @@ public final class Workplace implements AutoCloseable {
             database,
             audit,
             Ledger.open(audit, database),
-            RunBook.open(database),
+            RunHistory.open(database),
             Troubles.open(database),
             new Secrets(_ -> Optional.empty()),
             time,
@@ -99,7 +99,7 @@ public final class Workplace implements AutoCloseable {
     return state.ledger();
   }
 
-  public RunBook runs() {
+  public RunHistory runs() {
     return state.runs();
   }
 

@@ -110,7 +110,7 @@ public final class AuditLog implements AutoCloseable {
       Redaction redaction)
       throws IOException {
     // Others may be adding: what looks torn outside of a turn is a line that is being written.
-    try (var _ = AuditTurn.take(place.file())) {
+    try (var _ = AuditLock.take(place.file())) {
       var log = new AuditLog(place, reserve, state, clock, random, redaction);
       try {
         log.recover();
@@ -221,7 +221,7 @@ public final class AuditLog implements AutoCloseable {
 
   private AuditRecord inTurn(AuditEntry entry, Addition addition) throws IOException {
     writing.lock();
-    try (var _ = AuditTurn.take(place.file())) {
+    try (var _ = AuditLock.take(place.file())) {
       catchUp();
       return addition.make();
     } catch (IOException e) {

@@ -1,6 +1,6 @@
 package io.lumeo.configuration;
 
-import io.lumeo.storage.Slips;
+import io.lumeo.storage.Suggestions;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -43,7 +43,7 @@ record Choice<T>(Map<String, Section<? extends T>> sections) implements Shape<T>
                   String.join(", ", names()),
                   kind.get().kind(),
                   kind.get() instanceof Yaml.Scalar scalar
-                      ? Slips.meant(scalar.text(), names())
+                      ? Suggestions.meant(scalar.text(), names())
                           .map("; did you mean '%s'?"::formatted)
                           .orElse("")
                       : ""));

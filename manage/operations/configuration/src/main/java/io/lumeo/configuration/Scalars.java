@@ -4,7 +4,7 @@ import io.lumeo.alerts.Secret;
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.CronSchedule;
 import io.lumeo.policies.CronSyntaxException;
-import io.lumeo.storage.Slips;
+import io.lumeo.storage.Suggestions;
 import java.math.BigDecimal;
 import java.net.InetAddress;
 import java.net.URI;
@@ -257,7 +257,7 @@ final class Scalars {
                 "is not one of %s%s"
                     .formatted(
                         String.join(", ", names),
-                        Slips.meant(text, names)
+                        Suggestions.meant(text, names)
                             .map("; did you mean '%s'?"::formatted)
                             .orElse("")));
           }
@@ -407,7 +407,7 @@ final class Scalars {
     throw new WrongValue(
         "is not a time zone of the IANA list%s"
             .formatted(
-                Slips.meant(text, ZoneId.getAvailableZoneIds())
+                Suggestions.meant(text, ZoneId.getAvailableZoneIds())
                     .map("; did you mean '%s'?"::formatted)
                     .orElse(", such as Europe/Berlin or UTC")));
   }

@@ -1,6 +1,6 @@
 package io.lumeo.configuration;
 
-import io.lumeo.storage.Slips;
+import io.lumeo.storage.Suggestions;
 import java.util.Collection;
 
 /// Words in messages: what was probably meant, and how a stranger's text is shown.
@@ -12,7 +12,7 @@ final class Words {
 
   /// `; did you mean 'x'?`, or which there are.
   static String suggestion(String word, Collection<String> known) {
-    return Slips.meant(word, known)
+    return Suggestions.meant(word, known)
         .map("; did you mean '%s'?"::formatted)
         .orElseGet(() ->
             known.isEmpty() || known.size() > LISTED_NAMES

@@ -30,7 +30,7 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
   /// @param here the host that has the snapshots
   /// @param there where the copies are to be
   static CopyBacklog of(
-      PolicyTerms policy, PolicyTerms copies, Inventory here, CopyPlace there, Instant now) {
+      PolicyTerms policy, PolicyTerms copies, Inventory here, CopyTarget there, Instant now) {
     var present = present(there);
     var candidates = new HashMap<String, Volume>();
     var facts = new ArrayList<>(Holdings.snapshots(there.inventory(), Set.of()));
@@ -59,13 +59,13 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
   }
 
   /// The uuids of the snapshots of which there is a whole copy, whoever made that.
-  private static Set<String> present(CopyPlace there) {
+  private static Set<String> present(CopyTarget there) {
     return wholeCopies(there)
         .flatMap(copy -> OwnTags.copiedIn(copy.tags()).stream())
         .collect(Collectors.toSet());
   }
 
-  private static Stream<Volume> wholeCopies(CopyPlace there) {
+  private static Stream<Volume> wholeCopies(CopyTarget there) {
     return Holdings.snapshotVolumes(there.inventory())
         .filter(copy ->
             copy.pool().equals(there.pool().uuid()) && OwnTags.copiedIn(copy.tags()).isPresent());
@@ -111,7 +111,7 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
   ///
   /// @param volumes their uuids
   static Optional<Instant> reached(
-      PolicyTerms policy, Set<String> volumes, Inventory here, CopyPlace there) {
+      PolicyTerms policy, Set<String> volumes, Inventory here, CopyTarget there) {
     var newest = new HashMap<String, Instant>();
     wholeCopies(there)
         .map(copy -> Holdings.facts(copy, false))

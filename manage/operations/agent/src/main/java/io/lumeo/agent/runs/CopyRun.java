@@ -44,7 +44,7 @@ public final class CopyRun {
   /// One copy that is wanted.
   ///
   /// @param name of the snapshot, for people: `vg0/home-monday`
-  public record Errand(HostSetup from, String name, CopyPlace to, CopyRequest request) {
+  public record Errand(HostSetup from, String name, CopyTarget to, CopyRequest request) {
 
     /// A copy of a snapshot.
     ///
@@ -57,7 +57,7 @@ public final class CopyRun {
         HostSetup from,
         Inventory inventory,
         Volume snapshot,
-        CopyPlace to,
+        CopyTarget to,
         String called,
         SortedSet<String> tags,
         String holder)

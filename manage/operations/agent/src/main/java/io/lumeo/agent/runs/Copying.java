@@ -7,7 +7,7 @@ import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
 import io.lumeo.agent.Ledger;
 import io.lumeo.agent.RecordedSystem;
-import io.lumeo.agent.RunBook;
+import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.TimeSource;
 import io.lumeo.agent.Trouble;
@@ -61,7 +61,7 @@ public final class Copying {
   private final Hosts hosts;
   private final Hand hand;
   private final Ledger ledger;
-  private final RunBook book;
+  private final RunHistory book;
   private final Troubles troubles;
   private final TimeSource time;
   private final Supplier<Configuration> configuration;
@@ -69,7 +69,7 @@ public final class Copying {
   private final Runnable alive;
 
   /// By the id of the copies, and for each by volume.
-  private final Map<String, Attempts> attempts = new HashMap<>();
+  private final Map<String, Backoff> attempts = new HashMap<>();
 
   /// Whether anything was copied at all up to a time that [#round] has noted.
   static boolean isReached(Instant upTo) {
@@ -91,7 +91,7 @@ public final class Copying {
       Hosts hosts,
       Hand hand,
       Ledger ledger,
-      RunBook book,
+      RunHistory book,
       Troubles troubles,
       TimeSource time,
       Supplier<Configuration> configuration,
@@ -207,14 +207,14 @@ public final class Copying {
     private final PolicyTerms policy;
     private final CopySettings settings;
     private final PolicyTerms copies;
-    private final Attempts attempts;
+    private final Backoff attempts;
     private final Inventory here;
 
     Route(PolicySettings policy, CopySettings settings, Inventory here) {
       this.policy = PolicyTerms.of(policy);
       this.settings = settings;
       this.copies = PolicyTerms.of(policy.of(settings));
-      this.attempts = Copying.this.attempts.computeIfAbsent(settings.id(), _ -> new Attempts(time));
+      this.attempts = Copying.this.attempts.computeIfAbsent(settings.id(), _ -> new Backoff(time));
       this.here = here;
     }
 
@@ -243,17 +243,17 @@ public final class Copying {
       return time.instant().plus(attempts.pause(WAY));
     }
 
-    private CopyPlace place() throws StorageFailure {
+    private CopyTarget place() throws StorageFailure {
       var target =
           hosts
               .named(settings.to())
               .orElseThrow(
                   () -> new Unreachable("%s is not looked after yet".formatted(settings.to())));
-      return CopyPlace.on(target, settings.pool());
+      return CopyTarget.on(target, settings.pool());
     }
 
     /// Of each volume the oldest that is missing, so that none waits for all of another.
-    private Instant carry(CopyPlace there) throws StorageFailure, IOException {
+    private Instant carry(CopyTarget there) throws StorageFailure, IOException {
       var selected = Holdings.uuids(policy.volumes(host.name(), here));
       var missing = CopyBacklog.of(policy, copies, here, there, time.instant()).missing();
       removeUnwanted(there, missing);
@@ -307,7 +307,7 @@ public final class Copying {
       return Optional.empty();
     }
 
-    private CopyRun.Errand errand(Volume snapshot, CopyPlace there) throws Refused {
+    private CopyRun.Errand errand(Volume snapshot, CopyTarget there) throws Refused {
       var run = Objects.requireNonNull(SnapshotTags.run(snapshot.tags()));
       return CopyRun.Errand.of(
           host,
@@ -358,7 +358,7 @@ public final class Copying {
     }
 
     /// What had begun to arrive and would not be kept any more.
-    private void removeUnwanted(CopyPlace there, Map<String, List<Volume>> missing)
+    private void removeUnwanted(CopyTarget there, Map<String, List<Volume>> missing)
         throws IOException {
       var wanted =
           missing.values().stream()

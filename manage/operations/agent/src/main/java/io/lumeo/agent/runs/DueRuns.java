@@ -2,7 +2,7 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.Intent;
 import io.lumeo.agent.Ledger;
-import io.lumeo.agent.RunBook;
+import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
 import io.lumeo.audit.AuditResult;
@@ -22,10 +22,10 @@ import java.util.SortedSet;
 /// Which runs of a host are due, with their beginning noted before anybody hears of them: a run
 /// that was handed out once is never handed out again.
 final class DueRuns {
-  private final RunBook book;
+  private final RunHistory book;
   private final Ledger ledger;
 
-  DueRuns(RunBook book, Ledger ledger) {
+  DueRuns(RunHistory book, Ledger ledger) {
     this.book = book;
     this.ledger = ledger;
   }

@@ -1,6 +1,6 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.Foresight;
+import io.lumeo.agent.ForecastSource;
 import io.lumeo.configuration.GrowthSettings;
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.GrowthDecision;
@@ -49,7 +49,7 @@ public record GrowthItem(
 
   /// Everything on a host that a rule is for. Of several rules for one thing the first holds.
   public static List<GrowthItem> of(
-      String host, Inventory inventory, List<GrowthSettings> settings, Foresight foresight) {
+      String host, Inventory inventory, List<GrowthSettings> settings, ForecastSource foresight) {
     var items = new ArrayList<GrowthItem>();
     for (var pool : inventory.pools()) {
       if (pool.kind() != Pool.Kind.VOLUME_GROUP) {
@@ -85,7 +85,7 @@ public record GrowthItem(
       Inventory inventory,
       Pool pool,
       List<GrowthSettings> settings,
-      Foresight foresight,
+      ForecastSource foresight,
       List<GrowthItem> items) {
     var name = Holdings.name(inventory, pool);
     var rule = first(host, name, settings, target -> target instanceof GrowthSettings.Pools);
@@ -204,7 +204,7 @@ public record GrowthItem(
       Usage usage,
       @Nullable Long limitBytes,
       GrowthFacts.Room room,
-      Foresight foresight,
+      ForecastSource foresight,
       Pool pool) {
     var rate = foresight.fillBytesPerHour(host, uuid, target);
     return new GrowthFacts(
@@ -229,7 +229,7 @@ public record GrowthItem(
       Inventory inventory,
       Volume volume,
       List<GrowthSettings> settings,
-      Foresight foresight,
+      ForecastSource foresight,
       List<GrowthItem> items) {
     var name = Holdings.name(inventory, volume);
     var pool = inventory.pool(volume.pool());
@@ -295,7 +295,7 @@ public record GrowthItem(
       long sizeBytes,
       Usage usage,
       @Nullable Long limitBytes,
-      Foresight foresight) {
+      ForecastSource foresight) {
     var rate = foresight.fillBytesPerHour(host, volume.uuid(), target);
     var isThin = pool.kind() != Pool.Kind.VOLUME_GROUP;
     var room =

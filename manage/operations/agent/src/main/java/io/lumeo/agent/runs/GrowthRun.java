@@ -1,14 +1,14 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.Decision;
 import io.lumeo.agent.Failures;
-import io.lumeo.agent.Foresight;
+import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.Hand;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
 import io.lumeo.agent.Trouble;
 import io.lumeo.agent.Troubles;
-import io.lumeo.agent.Upshot;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
@@ -70,7 +70,7 @@ public final class GrowthRun {
   private final Hand hand;
   private final AuditIndex audit;
   private final Troubles troubles;
-  private final Foresight foresight;
+  private final ForecastSource foresight;
 
   private final Map<String, Pause> pauses = new HashMap<>();
   private final Map<String, Instant> recorded = new HashMap<>();
@@ -101,7 +101,7 @@ public final class GrowthRun {
 
   /// @param foresight what the items that it is asked about were made with
   public GrowthRun(
-      HostSetup host, Hand hand, AuditIndex audit, Troubles troubles, Foresight foresight) {
+      HostSetup host, Hand hand, AuditIndex audit, Troubles troubles, ForecastSource foresight) {
     this.host = host;
     this.hand = hand;
     this.audit = audit;
@@ -158,7 +158,7 @@ public final class GrowthRun {
       }
     } catch (StorageFailure failure) {
       if (report.build().mayHaveChanged()) {
-        report.add(item.name(), new Upshot.Failed(Failures.words(failure), false));
+        report.add(item.name(), new ActionResult.Failed(Failures.words(failure), false));
       } else {
         runNow(item, inventory, now, report); // its plan says in the record what is wrong
       }
@@ -344,7 +344,7 @@ public final class GrowthRun {
     }
   }
 
-  private Upshot act(
+  private ActionResult act(
       GrowthItem item, Change change, String reason, Instant now, RunReport.Builder report)
       throws IOException {
     var upshot =
@@ -399,7 +399,7 @@ public final class GrowthRun {
         extend(again.get(), grow, now, report);
       }
     } catch (StorageFailure failure) {
-      report.add(item.name(), new Upshot.Failed(Failures.words(failure), false));
+      report.add(item.name(), new ActionResult.Failed(Failures.words(failure), false));
     }
   }
 
@@ -420,7 +420,7 @@ public final class GrowthRun {
           item.name(),
           hand.carryOut(host.system(), new Decision.Refuse(intent(item), reason), Progress.none()));
     } else {
-      report.add(item.name(), new Upshot.Refused(reason));
+      report.add(item.name(), new ActionResult.Refused(reason));
     }
   }
 

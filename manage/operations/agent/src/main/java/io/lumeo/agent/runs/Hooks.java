@@ -1,9 +1,9 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
 import io.lumeo.agent.Ledger;
-import io.lumeo.agent.Upshot;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.Executed;
@@ -30,7 +30,7 @@ final class Hooks {
   /// Runs the hooks of a policy that come before, in order, up to the first that fails.
   ///
   /// @return what came of the last one
-  Upshot before(HostSetup host, PolicyTerms terms, RunKey key)
+  ActionResult before(HostSetup host, PolicyTerms terms, RunKey key)
       throws IOException, InterruptedException {
     for (var hook : terms.settings().before()) {
       var intent = Intent.scheduled(terms.actor(), "hook.before", host.name(), key.policy());
@@ -46,7 +46,7 @@ final class Hooks {
   /// Runs all hooks of a policy that come after, whatever becomes of one.
   ///
   /// @return what came of the first that failed, or of all
-  Upshot after(HostSetup host, PolicyTerms terms, RunKey key)
+  ActionResult after(HostSetup host, PolicyTerms terms, RunKey key)
       throws IOException, InterruptedException {
     var first = good("all hooks ran");
     @Nullable IOException notRecorded = null;
@@ -84,7 +84,7 @@ final class Hooks {
     }
   }
 
-  private Upshot run(HostSetup host, RunKey key, Hook hook, Intent intent, Ending ending)
+  private ActionResult run(HostSetup host, RunKey key, Hook hook, Intent intent, Ending ending)
       throws IOException, InterruptedException {
     var command =
         Command.of(hook.command())
@@ -94,7 +94,7 @@ final class Hooks {
             .with("LUMEO_SCHEDULED", key.scheduledAt().toString());
     var exit = -1;
     var took = Duration.ZERO;
-    Upshot upshot;
+    ActionResult upshot;
     try {
       var result = host.commands().run(command);
       exit = result.exit();
@@ -102,12 +102,12 @@ final class Hooks {
       upshot =
           result.succeeded()
               ? good("%s ran".formatted(command.program()))
-              : new Upshot.Failed(
+              : new ActionResult.Failed(
                   "hook %s ended with status %d: %s"
                       .formatted(command.program(), exit, result.complaint()),
                   false);
     } catch (CommandFailure failure) {
-      upshot = new Upshot.Failed("hook: " + failure.getMessage(), false);
+      upshot = new ActionResult.Failed("hook: " + failure.getMessage(), false);
     } catch (InterruptedException stopped) {
       ending.record(
           ledger.line(
@@ -121,8 +121,8 @@ final class Hooks {
     return upshot;
   }
 
-  private static Upshot good(String words) {
-    return new Upshot.Done(
+  private static ActionResult good(String words) {
+    return new ActionResult.Done(
         new Outcome("", Outcome.Result.DONE, List.of(), List.of(words), List.of()));
   }
 }

@@ -1,15 +1,15 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.Foresight;
+import io.lumeo.agent.ActionResult;
+import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.Hand;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Ledger;
-import io.lumeo.agent.RunBook;
+import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.Trouble;
 import io.lumeo.agent.Troubles;
-import io.lumeo.agent.Upshot;
 import io.lumeo.configuration.TrashSettings;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotFacts;
@@ -38,7 +38,7 @@ public final class Protection {
   private static final Duration CLOCK_LIMIT = Duration.ofHours(1);
 
   private final HostSetup host;
-  private final RunBook book;
+  private final RunHistory book;
   private final Troubles troubles;
   private final InstantSource clock;
   private final Supplier<Duration> clockMoved;
@@ -62,9 +62,9 @@ public final class Protection {
       HostSetup host,
       Hand hand,
       Ledger ledger,
-      RunBook book,
+      RunHistory book,
       Troubles troubles,
-      Foresight foresight,
+      ForecastSource foresight,
       InstantSource clock,
       Supplier<Duration> clockMoved,
       Set<String> inspected,
@@ -290,7 +290,7 @@ public final class Protection {
         host.name(),
         now,
         new RunRecord.End(clock.instant(), report.result(), report.detail()));
-    if (report.lines().stream().map(RunReport.Line::upshot).allMatch(Upshot::isGood)) {
+    if (report.lines().stream().map(RunReport.Line::upshot).allMatch(ActionResult::isGood)) {
       troubles.clear(host.name(), Trouble.Kind.CLEAN_UP_FAILED, terms.id());
     } else {
       troubles.report(host.name(), Trouble.Kind.CLEAN_UP_FAILED, terms.id(), report.detail(), now);

@@ -1,10 +1,10 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.Decision;
 import io.lumeo.agent.Hand;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
-import io.lumeo.agent.Upshot;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Progress;
 import java.io.IOException;
@@ -19,7 +19,7 @@ final class Removal {
   }
 
   /// Puts a snapshot in the trash for a while.
-  Upshot trash(HostSetup host, String actor, String uuid, Duration timeToLive, String reason)
+  ActionResult trash(HostSetup host, String actor, String uuid, Duration timeToLive, String reason)
       throws IOException {
     return hand.carryOut(
         host.system(),
@@ -31,7 +31,7 @@ final class Removal {
   }
 
   /// Removes what is in the trash for good.
-  Upshot purge(HostSetup host, String actor, String uuid, String reason) throws IOException {
+  ActionResult purge(HostSetup host, String actor, String uuid, String reason) throws IOException {
     return hand.carryOut(
         host.system(),
         new Decision.Act(
@@ -42,7 +42,8 @@ final class Removal {
   }
 
   /// Removes a snapshot for good. A dry hand says what the first half would be.
-  Upshot removeNow(HostSetup host, String actor, String uuid, String reason) throws IOException {
+  ActionResult removeNow(HostSetup host, String actor, String uuid, String reason)
+      throws IOException {
     var trashed = trash(host, actor, uuid, Duration.ZERO, reason);
     return hand.isDry() || !trashed.isGood() ? trashed : purge(host, actor, uuid, reason);
   }

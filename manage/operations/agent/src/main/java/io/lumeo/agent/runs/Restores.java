@@ -1,12 +1,12 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.Decision;
 import io.lumeo.agent.Gate;
 import io.lumeo.agent.Hand;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
 import io.lumeo.agent.Ledger;
-import io.lumeo.agent.Upshot;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inspection;
@@ -59,7 +59,7 @@ public final class Restores {
   /// @param keepSnapshot whether the snapshot is still wanted afterwards
   /// @return what came of it; when the volume is in use, that says when it takes effect
   /// @throws IOException if it cannot be recorded
-  public Upshot inPlace(
+  public ActionResult inPlace(
       HostSetup host,
       Inventory inventory,
       Volume volume,
@@ -83,7 +83,7 @@ public final class Restores {
   /// @param gate the owner's rules for new volumes
   /// @throws StorageFailure if these cannot be asked
   /// @throws IOException if it cannot be recorded
-  public Upshot toNewVolume(
+  public ActionResult toNewVolume(
       HostSetup host, Volume snapshot, String name, Gate gate, Progress progress)
       throws StorageFailure, IOException {
     var change = new Change.CreateClone(snapshot.uuid(), name, true, new TreeSet<>());
@@ -137,18 +137,18 @@ public final class Restores {
   ///
   /// @param name who or what holds it; letters, digits and `_+.-`
   /// @throws IOException if it cannot be recorded
-  public Upshot hold(HostSetup host, Volume snapshot, String name) throws IOException {
+  public ActionResult hold(HostSetup host, Volume snapshot, String name) throws IOException {
     return tag(host, "snapshot.hold", snapshot, Set.of(OwnTags.hold(name)), Set.of(), name);
   }
 
   /// Releases a hold.
   ///
   /// @throws IOException if it cannot be recorded
-  public Upshot release(HostSetup host, Volume snapshot, String name) throws IOException {
+  public ActionResult release(HostSetup host, Volume snapshot, String name) throws IOException {
     return tag(host, "snapshot.release", snapshot, Set.of(), Set.of(OwnTags.hold(name)), name);
   }
 
-  private Upshot tag(
+  private ActionResult tag(
       HostSetup host,
       String verb,
       Volume snapshot,
@@ -173,7 +173,7 @@ public final class Restores {
         Progress.none());
   }
 
-  private Upshot act(
+  private ActionResult act(
       HostSetup host,
       String verb,
       List<String> targets,

@@ -1,8 +1,8 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.Hand;
 import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.Upshot;
 import io.lumeo.configuration.TrashSettings;
 import io.lumeo.policies.Retention;
 import io.lumeo.policies.RetentionPlan;
@@ -118,7 +118,7 @@ public final class RetentionRun {
     var inventory = host.system().outline();
     var snapshots = new ArrayList<>(Holdings.snapshots(inventory, inspected));
     for (var line : made.lines()) {
-      if (line.upshot() instanceof Upshot.Would(var plan)
+      if (line.upshot() instanceof ActionResult.Would(var plan)
           && plan.change() instanceof Change.CreateSnapshot change) {
         snapshots.add(wouldBe(terms, change, now));
       }

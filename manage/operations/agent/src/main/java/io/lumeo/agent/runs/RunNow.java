@@ -1,10 +1,10 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.Foresight;
+import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.Hand;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Ledger;
-import io.lumeo.agent.RunBook;
+import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
 import io.lumeo.configuration.TrashSettings;
@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 public record RunNow(
     Hand hand,
     Ledger ledger,
-    RunBook runs,
+    RunHistory runs,
     Foreseeing foresight,
     Supplier<TrashSettings> trash,
     InstantSource clock) {
@@ -39,7 +39,7 @@ public record RunNow(
   /// Looks ahead by a look at a host.
   @FunctionalInterface
   public interface Foreseeing {
-    Foresight of(HostSetup host, Inventory inventory, Instant now);
+    ForecastSource of(HostSetup host, Inventory inventory, Instant now);
   }
 
   /// What came of it on one host.

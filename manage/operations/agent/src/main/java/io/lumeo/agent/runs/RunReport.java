@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.Upshot;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -11,7 +11,7 @@ public record RunReport(List<Line> lines) {
   /// One thing that was to be done.
   ///
   /// @param object what it is about, as people name it
-  public record Line(String object, Upshot upshot) {}
+  public record Line(String object, ActionResult upshot) {}
 
   public RunReport {
     lines = List.copyOf(lines);
@@ -21,7 +21,7 @@ public record RunReport(List<Line> lines) {
   static final class Builder {
     private final List<Line> lines = new ArrayList<>();
 
-    Upshot add(String object, Upshot upshot) {
+    ActionResult add(String object, ActionResult upshot) {
       lines.add(new Line(object, upshot));
       return upshot;
     }
@@ -34,7 +34,9 @@ public record RunReport(List<Line> lines) {
   /// How the run ended. What is unsupported does not count, unless there was nothing else.
   public RunRecord.Result result() {
     var tried =
-        lines.stream().filter(line -> !(line.upshot() instanceof Upshot.Unsupported)).toList();
+        lines.stream()
+            .filter(line -> !(line.upshot() instanceof ActionResult.Unsupported))
+            .toList();
     if (tried.isEmpty() && !lines.isEmpty()) {
       return RunRecord.Result.REFUSED;
     }
@@ -45,14 +47,14 @@ public record RunReport(List<Line> lines) {
     if (good > 0) {
       return RunRecord.Result.PARTIAL;
     }
-    return tried.stream().allMatch(line -> line.upshot() instanceof Upshot.Refused)
+    return tried.stream().allMatch(line -> line.upshot() instanceof ActionResult.Refused)
         ? RunRecord.Result.REFUSED
         : RunRecord.Result.FAILED;
   }
 
   /// Whether anything may be different than before: something was done, or tried.
   public boolean mayHaveChanged() {
-    return lines.stream().anyMatch(line -> !(line.upshot() instanceof Upshot.Refused));
+    return lines.stream().anyMatch(line -> !(line.upshot() instanceof ActionResult.Refused));
   }
 
   /// In one sentence: what did not go well, or how much was done.
@@ -75,6 +77,7 @@ public record RunReport(List<Line> lines) {
   /// Whether something may have changed although it failed.
   public boolean isUncertain() {
     return lines.stream()
-        .anyMatch(line -> line.upshot() instanceof Upshot.Failed failed && failed.uncertain());
+        .anyMatch(
+            line -> line.upshot() instanceof ActionResult.Failed failed && failed.uncertain());
   }
 }

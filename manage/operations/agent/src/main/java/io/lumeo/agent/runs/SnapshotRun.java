@@ -1,12 +1,12 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.Decision;
-import io.lumeo.agent.Foresight;
+import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.Hand;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
 import io.lumeo.agent.Ledger;
-import io.lumeo.agent.Upshot;
 import io.lumeo.configuration.TrashSettings;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
@@ -32,7 +32,7 @@ import java.util.stream.Collectors;
 /// that come before were begun, those that come after run, whatever happened.
 public final class SnapshotRun {
   private final Hand hand;
-  private final Foresight foresight;
+  private final ForecastSource foresight;
   private final Supplier<TrashSettings> trash;
   private final InstantSource clock;
   private final Hooks hooks;
@@ -42,7 +42,7 @@ public final class SnapshotRun {
   public SnapshotRun(
       Hand hand,
       Ledger ledger,
-      Foresight foresight,
+      ForecastSource foresight,
       Supplier<TrashSettings> trash,
       InstantSource clock) {
     this.hand = hand;
@@ -230,7 +230,7 @@ public final class SnapshotRun {
             clock.instant()));
   }
 
-  private Upshot refuse(HostSetup host, PolicyTerms terms, Volume volume, String reason)
+  private ActionResult refuse(HostSetup host, PolicyTerms terms, Volume volume, String reason)
       throws IOException {
     return hand.carryOut(
         host.system(),
@@ -299,7 +299,7 @@ public final class SnapshotRun {
   }
 
   /// Runs only the hooks that come after: for a run that a crash ended between the two.
-  public Upshot runHooksAfter(HostSetup host, PolicyTerms terms, RunKey key)
+  public ActionResult runHooksAfter(HostSetup host, PolicyTerms terms, RunKey key)
       throws IOException, InterruptedException {
     return hooks.after(host, terms, key);
   }
@@ -361,7 +361,7 @@ public final class SnapshotRun {
     } catch (StorageFailure failure) {
       report.add(
           "group",
-          new Upshot.Failed(
+          new ActionResult.Failed(
               "the snapshots that were made of it could not be removed: " + failure.getMessage(),
               true));
     }

@@ -1,9 +1,9 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.Failures;
 import io.lumeo.agent.Hand;
 import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.Upshot;
 import io.lumeo.configuration.TrashSettings;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
@@ -42,7 +42,7 @@ public final class TrashRun {
   private final Map<String, Stuck> stuck = new HashMap<>();
 
   /// What came of it, and when that was recorded.
-  private record Stuck(Upshot upshot, Instant recordedAt) {
+  private record Stuck(ActionResult upshot, Instant recordedAt) {
     boolean isRecent(Instant now) {
       return !now.isBefore(recordedAt) && now.isBefore(recordedAt.plus(RECORD_EVERY));
     }
@@ -118,7 +118,7 @@ public final class TrashRun {
     return report.build();
   }
 
-  private Upshot remove(HostSetup host, Volume volume, Instant now) throws IOException {
+  private ActionResult remove(HostSetup host, Volume volume, Instant now) throws IOException {
     var known = stuck.get(volume.uuid());
     if (known != null && known.isRecent(now) && known.upshot().equals(obstacle(host, volume))) {
       return known.upshot();
@@ -130,7 +130,7 @@ public final class TrashRun {
             host, "agent", volume.uuid(), volume.name() + " has had its time in the trash"));
   }
 
-  private Upshot removeEarly(HostSetup host, Volume volume, Instant now) throws IOException {
+  private ActionResult removeEarly(HostSetup host, Volume volume, Instant now) throws IOException {
     var known = stuck.get(volume.uuid());
     return known != null && known.isRecent(now)
         ? known.upshot()
@@ -145,7 +145,7 @@ public final class TrashRun {
                     .formatted(volume.name())));
   }
 
-  private Upshot noted(Volume volume, Instant now, Upshot upshot) {
+  private ActionResult noted(Volume volume, Instant now, ActionResult upshot) {
     if (upshot.isGood()) {
       stuck.remove(volume.uuid());
     } else {
@@ -155,7 +155,7 @@ public final class TrashRun {
   }
 
   /// What still stands in the way, or null when nothing does. It is only asked, and not recorded.
-  private static @Nullable Upshot obstacle(HostSetup host, Volume volume) {
+  private static @Nullable ActionResult obstacle(HostSetup host, Volume volume) {
     try {
       host.system().plan(new Change.Purge(volume.uuid()));
       return null;

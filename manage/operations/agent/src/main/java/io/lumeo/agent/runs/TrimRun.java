@@ -1,11 +1,11 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.Decision;
 import io.lumeo.agent.Hand;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
 import io.lumeo.agent.TimeSource;
-import io.lumeo.agent.Upshot;
 import io.lumeo.configuration.TrimSettings;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Change;
@@ -98,7 +98,7 @@ public final class TrimRun {
         report.lines().stream()
             .map(RunReport.Line::upshot)
             .flatMap(upshot ->
-                upshot instanceof Upshot.Done(_, var bytes) && bytes.isPresent()
+                upshot instanceof ActionResult.Done(_, var bytes) && bytes.isPresent()
                     ? Stream.of(bytes.getAsLong())
                     : Stream.of())
             .toList();

@@ -1,10 +1,10 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.Failures;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
 import io.lumeo.agent.Ledger;
-import io.lumeo.agent.Upshot;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
@@ -95,7 +95,7 @@ public final class VerificationRun {
         var intent = Intent.scheduled(terms.actor(), "snapshot.verify", host.name(), uuid);
         var reason = "policy %s has no snapshot of %s to verify".formatted(terms.id(), name);
         ledger.note(intent, AuditResult.FAILED, reason);
-        report.add(name, new Upshot.Failed(reason, false));
+        report.add(name, new ActionResult.Failed(reason, false));
       } else {
         report.add(
             name,
@@ -116,7 +116,7 @@ public final class VerificationRun {
   ///
   /// @param actor who wants it
   /// @throws IOException if it cannot be recorded
-  public Upshot verify(
+  public ActionResult verify(
       HostSetup host,
       String actor,
       String uuid,
@@ -128,14 +128,14 @@ public final class VerificationRun {
     var intent = Intent.scheduled(actor, "snapshot.verify", host.name(), uuid);
     var look = ledger.beginLook(intent, uuid, "looking into " + name);
     inspected.add(uuid);
-    Upshot upshot;
+    ActionResult upshot;
     try {
       upshot = looked(host, uuid, name, sentinels, manifest, progress);
     } catch (StorageFailure.Unsupported cannotLook) {
       upshot = notVerifiable(name, Failures.words(cannotLook));
     } catch (StorageFailure | RuntimeException failure) {
       // Whatever a driver throws, the record says that nothing was proven.
-      upshot = new Upshot.Failed("%s: %s".formatted(name, failure.getMessage()), false);
+      upshot = new ActionResult.Failed("%s: %s".formatted(name, failure.getMessage()), false);
     } catch (InterruptedException stopped) {
       ledger.endLook(look, AuditResult.FAILED, name + ": it was interrupted");
       throw stopped;
@@ -146,7 +146,7 @@ public final class VerificationRun {
     return upshot;
   }
 
-  private Upshot looked(
+  private ActionResult looked(
       HostSetup host,
       String uuid,
       String name,
@@ -163,7 +163,7 @@ public final class VerificationRun {
         findings.add(
             new Finding("read the manifest", Verdict.NOT_VERIFIABLE, Failures.words(cannotLook)));
       } catch (IllegalArgumentException noManifest) {
-        return new Upshot.Failed(
+        return new ActionResult.Failed(
             "%s: its manifest %s proves nothing: %s"
                 .formatted(name, manifest.get(), noManifest.getMessage()),
             false);
@@ -234,11 +234,11 @@ public final class VerificationRun {
     }
   }
 
-  private static Upshot judged(String name, Inspection inspection) {
+  private static ActionResult judged(String name, Inspection inspection) {
     var unchecked = words(inspection.with(Verdict.NOT_VERIFIABLE));
     return switch (inspection.verdict()) {
       case FAILED ->
-          new Upshot.Failed(
+          new ActionResult.Failed(
               "%s cannot be relied on: %s".formatted(name, words(inspection.with(Verdict.FAILED))),
               false);
       case NOT_VERIFIABLE ->
@@ -250,14 +250,14 @@ public final class VerificationRun {
                 ? "%s can be read: %d checks passed".formatted(name, passed)
                 : "%s is verified in part: %d checks passed; not verifiable: %s"
                     .formatted(name, passed, unchecked);
-        yield new Upshot.Done(
+        yield new ActionResult.Done(
             new Outcome("", Outcome.Result.DONE, List.of(), List.of(effect), List.of()));
       }
     };
   }
 
-  private static Upshot notVerifiable(String name, String reason) {
-    return new Upshot.Unsupported("%s is not verifiable: %s".formatted(name, reason));
+  private static ActionResult notVerifiable(String name, String reason) {
+    return new ActionResult.Unsupported("%s is not verifiable: %s".formatted(name, reason));
   }
 
   private static String words(List<Finding> findings) {

@@ -1,11 +1,11 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.Duty;
-import io.lumeo.agent.Look;
-import io.lumeo.agent.RunBook;
+import io.lumeo.agent.PeriodicJob;
+import io.lumeo.agent.PollResult;
+import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.Trouble;
 import io.lumeo.agent.Troubles;
-import io.lumeo.agent.runs.Fresher;
+import io.lumeo.agent.runs.UsageOverlay;
 import io.lumeo.alerts.Alerting;
 import io.lumeo.alerts.MetricsPage;
 import io.lumeo.alerts.Observation;
@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 /// messages that wait are in the state file: a restart loses none.
 ///
 /// Safe for use by several threads, of which one at a time performs.
-final class AlertRound implements Duty {
+final class AlertRound implements PeriodicJob {
   private final Sight sight;
   private final Alerting alerting;
   private final ChannelMapping channels;
@@ -45,7 +45,7 @@ final class AlertRound implements Duty {
       Monitors monitors,
       ForecastRound forecasts,
       Baselines baselines,
-      RunBook runs,
+      RunHistory runs,
       Troubles troubles,
       Reserve reserve) {}
 
@@ -90,18 +90,19 @@ final class AlertRound implements Duty {
 
   /// It plans by what was seen of the host, so that no alert waits for one.
   private Optional<Advisor> advisor(String host) {
-    if (!(sight.monitors().watched(host).map(Watched::look).orElse(null)
-        instanceof Look.Seen seen)) {
+    if (!(sight.monitors().watched(host).map(HostStatus::look).orElse(null)
+        instanceof PollResult.Seen seen)) {
       return Optional.empty();
     }
     return Optional.of(
-        seen.host().advisor(Fresher.of(seen.inventory(), seen.usage()), List.of("--host", host)));
+        seen.host()
+            .advisor(UsageOverlay.of(seen.inventory(), seen.usage()), List.of("--host", host)));
   }
 
   private Alerting.Setup setup(Configuration current) {
     var inventories =
         sight.monitors().watched().stream()
-            .map(Watched::inventory)
+            .map(HostStatus::inventory)
             .filter(Objects::nonNull)
             .toList();
     return new Alerting.Setup(

@@ -1,6 +1,6 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.Duty;
+import io.lumeo.agent.PeriodicJob;
 import io.lumeo.forecasts.Baseline;
 import io.lumeo.forecasts.Baseline.Usual;
 import io.lumeo.forecasts.Measure;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /// How many operations are usual for each volume at each hour of the week: learnt once a day from
 /// what was measured. Safe for use by several threads, of which one at a time performs.
-final class Baselines implements Duty {
+final class Baselines implements PeriodicJob {
   private static final Duration EVERY = Duration.ofDays(1);
   private static final Duration SOON = Duration.ofMinutes(10);
 
@@ -64,7 +64,7 @@ final class Baselines implements Duty {
         learntAt.put(host.host(), now);
       }
     }
-    var names = monitors.watched().stream().map(Watched::host).toList();
+    var names = monitors.watched().stream().map(HostStatus::host).toList();
     learnt.keySet().retainAll(names);
     learntAt.keySet().retainAll(names);
     return now.plus(SOON);

@@ -1,6 +1,6 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.Duty;
+import io.lumeo.agent.PeriodicJob;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.configuration.Configuration;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Looks ahead on all that can be full, every hour, and at what is new at once. Safe for use by
 /// several threads, of which one at a time performs.
-final class ForecastRound implements Duty {
+final class ForecastRound implements PeriodicJob {
   private static final Duration EVERY = Duration.ofHours(1);
   private static final Duration SOON = Duration.ofMinutes(1);
   private static final Duration AT_FIRST = Duration.ofSeconds(5);
@@ -67,7 +67,7 @@ final class ForecastRound implements Duty {
   public Instant perform(Instant now) {
     var hosts = monitors.watched();
     var growth = configuration.get().growth();
-    outlooks.keySet().retainAll(hosts.stream().map(Watched::host).toList());
+    outlooks.keySet().retainAll(hosts.stream().map(HostStatus::host).toList());
     for (var host : hosts) {
       var inventory = host.inventory();
       if (inventory != null && host.isReachable() && isDue(host.host(), growth, now)) {

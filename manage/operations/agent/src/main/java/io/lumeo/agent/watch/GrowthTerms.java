@@ -1,6 +1,6 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.Foresight;
+import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.runs.GrowthItem;
 import io.lumeo.alerts.Observation;
 import io.lumeo.alerts.Observations;
@@ -73,7 +73,7 @@ record GrowthTerms(List<GrowthSettings> growth) {
   /// The file systems and snapshot stores, by uuid, that Lumeo extends before they are full, and
   /// has room to.
   Set<String> extendedVolumes(Inventory inventory, Instant now) {
-    return GrowthItem.of(inventory.system(), inventory, growth, Foresight.none()).stream()
+    return GrowthItem.of(inventory.system(), inventory, growth, ForecastSource.none()).stream()
         .filter(item -> inventory.volume(item.uuid()).isPresent())
         .filter(item -> item.decideWhenFull(now) instanceof GrowthDecision.Grow)
         .map(GrowthItem::uuid)
@@ -84,7 +84,7 @@ record GrowthTerms(List<GrowthSettings> growth) {
   /// it; what is left alone in it is part of that.
   Map<String, Long> roomForNextSteps(Inventory inventory) {
     var rooms = new HashMap<String, Long>();
-    for (var item : GrowthItem.of(inventory.system(), inventory, growth, Foresight.none())) {
+    for (var item : GrowthItem.of(inventory.system(), inventory, growth, ForecastSource.none())) {
       if (item.roomForNextStep() > 0) {
         rooms.merge(item.group(), item.roomForNextStep(), Math::max);
       }
@@ -100,7 +100,7 @@ record GrowthTerms(List<GrowthSettings> growth) {
   List<Observation> selections(List<String> hosts, Map<String, Inventory> inventories) {
     var counts = new HashMap<String, Integer>();
     inventories.forEach((host, inventory) ->
-        GrowthItem.of(host, inventory, growth, Foresight.none())
+        GrowthItem.of(host, inventory, growth, ForecastSource.none())
             .forEach(item -> counts.merge(item.settings().name(), 1, Integer::sum)));
     var seen = new ArrayList<Observation>();
     for (var rule : growth) {

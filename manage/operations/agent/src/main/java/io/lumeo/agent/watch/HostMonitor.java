@@ -1,6 +1,6 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.Look;
+import io.lumeo.agent.PollResult;
 import io.lumeo.forecasts.DiskCounters;
 import io.lumeo.forecasts.DiskRates;
 import io.lumeo.forecasts.Load;
@@ -39,22 +39,22 @@ final class HostMonitor {
   private Instant countedAt = Instant.EPOCH;
   private List<UsageSample> usage = List.of();
   private @Nullable Inventory inventory;
-  private volatile @Nullable Watched watched;
+  private volatile @Nullable HostStatus watched;
 
   HostMonitor(DiskCounting disks) {
     this.disks = disks;
   }
 
   /// All that is known now; null before the first look.
-  @Nullable Watched watched() {
+  @Nullable HostStatus watched() {
     return watched;
   }
 
   /// Takes a look at the host, and says what was measured by it.
-  synchronized Poll note(Look look) {
+  synchronized Poll note(PollResult look) {
     return switch (look) {
-      case Look.Seen seen -> note(seen);
-      case Look.Missed missed -> {
+      case PollResult.Seen seen -> note(seen);
+      case PollResult.Missed missed -> {
         inventory = missed.last() == null ? inventory : missed.last();
         publish(missed, "");
         yield new Poll(missed.at(), Map.of());
@@ -62,7 +62,7 @@ final class HostMonitor {
     };
   }
 
-  private Poll note(Look.Seen seen) {
+  private Poll note(PollResult.Seen seen) {
     inventory = seen.inventory();
     usage = seen.usage();
     var values = new HashMap<>(UsageValues.of(seen.inventory(), seen.usage()));
@@ -138,7 +138,7 @@ final class HostMonitor {
     }
   }
 
-  private Map<SeriesKey, Double> rates(Look.Seen seen) throws StorageFailure {
+  private Map<SeriesKey, Double> rates(PollResult.Seen seen) throws StorageFailure {
     var now = disks.read(seen.host(), seen.inventory().takenAt());
     var elapsed = Duration.between(countedAt, seen.at());
     var system = seen.inventory().system();
@@ -181,9 +181,9 @@ final class HostMonitor {
     return values;
   }
 
-  private void publish(Look look, String problem) {
+  private void publish(PollResult look, String problem) {
     watched =
-        new Watched(
+        new HostStatus(
             look,
             inventory,
             usage,

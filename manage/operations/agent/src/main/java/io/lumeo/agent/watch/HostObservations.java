@@ -1,6 +1,6 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.Look;
+import io.lumeo.agent.PollResult;
 import io.lumeo.agent.Trouble;
 import io.lumeo.agent.runs.TrashTags;
 import io.lumeo.alerts.Observation;
@@ -39,7 +39,7 @@ final class HostObservations {
   private static final Set<String> RELIEVED =
       Set.of("lumeo_thin_pool_data_used_bytes", "lumeo_thin_pool_time_to_full_seconds");
 
-  private final Watched host;
+  private final HostStatus host;
   private final Optional<HostOutlook> outlook;
   private final Baselines baselines;
   private final List<Trouble> troubles;
@@ -48,7 +48,7 @@ final class HostObservations {
   private final List<Observation> seen = new ArrayList<>();
 
   private HostObservations(
-      Watched host,
+      HostStatus host,
       Optional<HostOutlook> outlook,
       Baselines baselines,
       List<Trouble> troubles,
@@ -66,7 +66,7 @@ final class HostObservations {
   /// @param troubles what the agent could not do there, or found wrong
   /// @param growth the configured rules
   static List<Observation> of(
-      Watched host,
+      HostStatus host,
       Optional<HostOutlook> outlook,
       Baselines baselines,
       List<Trouble> troubles,
@@ -75,8 +75,8 @@ final class HostObservations {
     var reading = new HostObservations(host, outlook, baselines, troubles, growth, now);
     var inventory = host.inventory();
     switch (host.look()) {
-      case Look.Seen look -> reading.answering(look);
-      case Look.Missed _ ->
+      case PollResult.Seen look -> reading.answering(look);
+      case PollResult.Missed _ ->
           reading.seen.addAll(
               Observations.unreachable(
                   host.host(), inventory == null ? null : inventory.takenAt(), now));
@@ -84,7 +84,7 @@ final class HostObservations {
     return List.copyOf(reading.seen);
   }
 
-  private void answering(Look.Seen look) {
+  private void answering(PollResult.Seen look) {
     var inventory = look.inventory();
     var labels = Map.of("host", host.host());
     seen.addAll(Observations.of(inventory, look.usage(), now));

@@ -121,7 +121,7 @@ public record HostOutlook(
   }
 
   private HostOutlook withRelief(Inventory inventory) {
-    var snapshots = new SpareSnapshots(inventory, spaces);
+    var snapshots = new ReclaimableSpace(inventory, spaces);
     var found = new HashMap<String, WhatIf>();
     for (var pool : inventory.pools()) {
       var spare = snapshots.in(pool);

@@ -1,6 +1,6 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.Duty;
+import io.lumeo.agent.PeriodicJob;
 import io.lumeo.alerts.MetricsPage;
 import io.lumeo.configuration.Configuration;
 import java.io.IOException;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// taken is tried again, and keeps nothing else from going on.
 ///
 /// Safe for use by several threads, of which one at a time performs.
-final class MetricsDuty implements Duty, AutoCloseable {
+final class MetricsDuty implements PeriodicJob, AutoCloseable {
   private static final Duration EVERY = Duration.ofSeconds(15);
 
   private final MetricsPage page;

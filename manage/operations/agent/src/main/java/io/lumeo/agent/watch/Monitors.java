@@ -1,9 +1,9 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.Errand;
 import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.Look;
-import io.lumeo.agent.Watcher;
+import io.lumeo.agent.PollListener;
+import io.lumeo.agent.PollResult;
+import io.lumeo.agent.Prefetch;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.MonitorSettings;
@@ -25,7 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /// Measures every host at each of its polls, and keeps what was measured. Safe for use by several
 /// threads.
-final class Monitors implements Watcher {
+final class Monitors implements PollListener {
   private static final Map<Measure, Measure> USED_OF =
       Map.of(
           Measure.DATA_SIZE,
@@ -50,7 +50,7 @@ final class Monitors implements Watcher {
   }
 
   @Override
-  public void look(Look look) {
+  public void look(PollResult look) {
     var poll = hosts.computeIfAbsent(look.host().name(), any -> new HostMonitor(disks)).note(look);
     if (!poll.values().isEmpty()) {
       samples.add(poll);
@@ -58,26 +58,26 @@ final class Monitors implements Watcher {
   }
 
   @Override
-  public Errand errand(HostSetup host, boolean anew) {
-    return new Errand(disks.questions(host, anew));
+  public Prefetch errand(HostSetup host, boolean anew) {
+    return new Prefetch(disks.questions(host, anew));
   }
 
   /// What is known of each host that was looked at, by name.
-  List<Watched> watched() {
+  List<HostStatus> watched() {
     return hosts.values().stream()
         .map(HostMonitor::watched)
         .filter(Objects::nonNull)
-        .sorted(Comparator.comparing(Watched::host))
+        .sorted(Comparator.comparing(HostStatus::host))
         .toList();
   }
 
-  Optional<Watched> watched(String host) {
+  Optional<HostStatus> watched(String host) {
     var monitor = hosts.get(host);
     return monitor == null ? Optional.empty() : Optional.ofNullable(monitor.watched());
   }
 
   /// How fast everything that can be full suddenly fills now.
-  static Map<SeriesKey, FastBurn> burns(Watched host) {
+  static Map<SeriesKey, FastBurn> burns(HostStatus host) {
     var inventory = host.inventory();
     if (inventory == null) {
       return Map.of();
@@ -98,11 +98,11 @@ final class Monitors implements Watcher {
     return burns;
   }
 
-  private static Instant now(Watched host) {
+  private static Instant now(HostStatus host) {
     return host.look().at();
   }
 
-  private static Map<SeriesKey, Double> limits(Inventory inventory, Watched host) {
+  private static Map<SeriesKey, Double> limits(Inventory inventory, HostStatus host) {
     var sizes = UsageValues.of(inventory, host.usage());
     var limits = new HashMap<SeriesKey, Double>();
     sizes.forEach((key, size) -> {

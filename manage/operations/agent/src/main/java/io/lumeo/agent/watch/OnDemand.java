@@ -1,8 +1,8 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.Foresight;
-import io.lumeo.agent.Look;
-import io.lumeo.agent.RunBook;
+import io.lumeo.agent.ForecastSource;
+import io.lumeo.agent.PollResult;
+import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.Troubles;
 import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.Alerting;
@@ -40,7 +40,7 @@ import java.util.stream.Stream;
 ///
 /// @param database the state file, open for reading at least
 /// @param looks at the hosts, one of each
-public record OnDemand(Configuration configuration, Database database, List<Look> looks) {
+public record OnDemand(Configuration configuration, Database database, List<PollResult> looks) {
 
   public OnDemand {
     looks = List.copyOf(looks);
@@ -65,10 +65,12 @@ public record OnDemand(Configuration configuration, Database database, List<Look
   /// All that fills on a host, what is full first before the others.
   ///
   /// @param foreseen what [#forecast] says of it
-  public List<Filling> fillings(HostOutlook foreseen) {
+  public List<UsageForecast> fillings(HostOutlook foreseen) {
     var inventory = inventory(foreseen.host()).stream().toList();
     var rules = AlertMapping.settings(configuration, inventory).rules();
-    return inventory.stream().flatMap(seen -> Filling.of(seen, foreseen, rules).stream()).toList();
+    return inventory.stream()
+        .flatMap(seen -> UsageForecast.of(seen, foreseen, rules).stream())
+        .toList();
   }
 
   /// What something would do to the day on which a pool is full.
@@ -76,15 +78,15 @@ public record OnDemand(Configuration configuration, Database database, List<Look
   /// @param foreseen what [#forecast] says of its host
   /// @return nothing if the host has no such pool
   public Optional<WhatIf> whatIf(
-      HostOutlook foreseen, Pool pool, Supposition supposition, Instant now) {
+      HostOutlook foreseen, Pool pool, Scenario supposition, Instant now) {
     return inventory(foreseen.host())
         .flatMap(inventory ->
-            new Suppositions(configuration, inventory, foreseen, now).whatIf(pool, supposition));
+            new Scenarios(configuration, inventory, foreseen, now).whatIf(pool, supposition));
   }
 
   /// What would help a pool, in one sentence; empty when nothing is known that would.
   public static Optional<String> relief(HostOutlook foreseen, Pool pool) {
-    return Optional.ofNullable(foreseen.relief().get(pool.uuid())).map(Suppositions::text);
+    return Optional.ofNullable(foreseen.relief().get(pool.uuid())).map(Scenarios::text);
   }
 
   /// What the volumes of a host are asked for, beside what such volumes could do on its machine;
@@ -99,41 +101,41 @@ public record OnDemand(Configuration configuration, Database database, List<Look
   private Optional<Inventory> inventory(String host) {
     return watched().stream()
         .filter(any -> any.host().equals(host))
-        .map(Watched::inventory)
+        .map(HostStatus::inventory)
         .filter(Objects::nonNull)
         .findFirst();
   }
 
-  private List<Watched> watched() {
+  private List<HostStatus> watched() {
     return looks.stream()
         .map(look ->
             switch (look) {
-              case Look.Seen seen ->
-                  new Watched(seen, seen.inventory(), seen.usage(), Map.of(), Map.of(), "");
-              case Look.Missed missed ->
-                  new Watched(missed, missed.last(), List.of(), Map.of(), Map.of(), "");
+              case PollResult.Seen seen ->
+                  new HostStatus(seen, seen.inventory(), seen.usage(), Map.of(), Map.of(), "");
+              case PollResult.Missed missed ->
+                  new HostStatus(missed, missed.last(), List.of(), Map.of(), Map.of(), "");
             })
         .toList();
   }
 
   /// What growth and snapshots are to know of the future, as the agent would foresee it. What it
   /// remembers of the last minutes comes from the state file here, minute by minute.
-  public Foresight foresight(Instant now) {
+  public ForecastSource foresight(Instant now) {
     var samples = Samples.openToRead(database);
-    var hosts = new HashMap<String, Watched>();
+    var hosts = new HashMap<String, HostStatus>();
     var outlooks = new HashMap<String, HostOutlook>();
     for (var host : watched()) {
       hosts.put(host.host(), remembering(host, samples));
       forecast(host.host(), now).ifPresent(outlook -> outlooks.put(host.host(), outlook));
     }
-    return new Foreseen(
+    return new GrowthForecasts(
         host -> Optional.ofNullable(hosts.get(host)),
         host -> Optional.ofNullable(outlooks.get(host)),
         ChangeRates.view(database),
         () -> now);
   }
 
-  private static Watched remembering(Watched host, Samples samples) {
+  private static HostStatus remembering(HostStatus host, Samples samples) {
     var inventory = host.inventory();
     if (inventory == null || !host.isReachable()) {
       return host;
@@ -142,7 +144,7 @@ public record OnDemand(Configuration configuration, Database database, List<Look
     var used = new HashMap<SeriesKey, List<Sample>>();
     HostMonitor.fills(UsageValues.of(inventory, host.usage()), inventory)
         .forEach((key, value) -> used.put(key, recent(samples, key, new Sample(now, value))));
-    return new Watched(host.look(), inventory, host.usage(), used, host.loads(), host.problem());
+    return new HostStatus(host.look(), inventory, host.usage(), used, host.loads(), host.problem());
   }
 
   private static List<Sample> recent(Samples samples, SeriesKey key, Sample current) {
@@ -163,7 +165,7 @@ public record OnDemand(Configuration configuration, Database database, List<Look
         new ReportSources(
             database,
             AuditIndex.view(database)::find,
-            RunBook.view(database),
+            RunHistory.view(database),
             Troubles.view(database),
             Samples.openToRead(database),
             this::watched,
@@ -180,7 +182,8 @@ public record OnDemand(Configuration configuration, Database database, List<Look
 
   /// All that fires and is not silenced, gravest first.
   public List<Notice> standing(Instant now) {
-    var inventories = watched().stream().map(Watched::inventory).filter(Objects::nonNull).toList();
+    var inventories =
+        watched().stream().map(HostStatus::inventory).filter(Objects::nonNull).toList();
     return StoredAlerts.view(database)
         .standing(AlertMapping.settings(configuration, inventories), now);
   }

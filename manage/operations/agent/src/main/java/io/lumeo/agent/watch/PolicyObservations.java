@@ -1,10 +1,10 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.RunBook;
+import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.Trouble;
-import io.lumeo.agent.runs.CopyStanding;
+import io.lumeo.agent.runs.CopyStatus;
 import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.agent.runs.TrashTags;
 import io.lumeo.alerts.Observation;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param runs which runs were made, and how they ended
 /// @param policies the configured ones
-record PolicyObservations(RunBook runs, List<PolicySettings> policies) {
+record PolicyObservations(RunHistory runs, List<PolicySettings> policies) {
   /// A run may take this long before it is missed.
   static final Duration GRACE = Duration.ofMinutes(10);
 
@@ -57,7 +57,7 @@ record PolicyObservations(RunBook runs, List<PolicySettings> policies) {
       @Nullable Instant lastVerified,
       Instant overdueAt,
       int snapshots,
-      List<CopyStanding> copies) {
+      List<CopyStatus> copies) {
     boolean isOverdue(Instant now) {
       return now.isAfter(overdueAt);
     }
@@ -97,7 +97,7 @@ record PolicyObservations(RunBook runs, List<PolicySettings> policies) {
               lastVerified(policy.id(), host),
               timetable.overdueAt(last.orElse(begunAt), GRACE),
               inventory == null ? 0 : (int) snapshots(policy.id(), inventory).count(),
-              CopyStanding.of(runs, policy, host));
+              CopyStatus.of(runs, policy, host));
         });
   }
 
@@ -211,7 +211,7 @@ record PolicyObservations(RunBook runs, List<PolicySettings> policies) {
 
   /// How far the copies on another host are.
   private static List<Observation> copied(
-      String policy, CopyStanding standing, List<Trouble> troubles) {
+      String policy, CopyStatus standing, List<Trouble> troubles) {
     var copies = standing.copies();
     var upTo = standing.upTo();
     var labels = Map.of("host", standing.from(), "policy", policy, "target", copies.to());

@@ -1,6 +1,6 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.RunBook;
+import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
 import io.lumeo.alerts.Ping;
@@ -33,7 +33,7 @@ final class PolicyPings {
   private static final System.Logger LOG = System.getLogger(PolicyPings.class.getName());
 
   private final Database database;
-  private final RunBook runs;
+  private final RunHistory runs;
   private final Consumer<Ping> pinger;
 
   /// What was signalled and is not in the state file, as that took no writes.
@@ -45,7 +45,7 @@ final class PolicyPings {
   /// @param ended whether its end was
   private record Signalled(Instant scheduled, boolean ended) {}
 
-  private PolicyPings(Database database, RunBook runs, Consumer<Ping> pinger) {
+  private PolicyPings(Database database, RunHistory runs, Consumer<Ping> pinger) {
     this.database = database;
     this.runs = runs;
     this.pinger = pinger;
@@ -53,7 +53,7 @@ final class PolicyPings {
 
   /// @param pinger sends a ping, at least once
   /// @throws StateException if a newer program wrote the state file
-  static PolicyPings open(Database database, RunBook runs, Consumer<Ping> pinger)
+  static PolicyPings open(Database database, RunHistory runs, Consumer<Ping> pinger)
       throws StateException {
     database.migrate("policy-pings", SCRIPTS);
     return new PolicyPings(database, runs, pinger);

@@ -1,6 +1,6 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.Duty;
+import io.lumeo.agent.PeriodicJob;
 import io.lumeo.audit.Verification;
 import java.io.IOException;
 import java.time.Duration;
@@ -8,7 +8,7 @@ import java.time.Instant;
 
 /// Checks the record of what was done, at the start and then every day: a chain that nobody looks
 /// at proves nothing. Safe for use by several threads, of which one at a time performs.
-final class RecordCheck implements Duty {
+final class RecordCheck implements PeriodicJob {
   private static final Duration EVERY = Duration.ofDays(1);
 
   private final Verifier verifier;

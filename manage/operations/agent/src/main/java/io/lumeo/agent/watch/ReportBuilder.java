@@ -230,7 +230,7 @@ final class ReportBuilder {
     return growths;
   }
 
-  private List<String> notes(Watched host, Inventory inventory) {
+  private List<String> notes(HostStatus host, Inventory inventory) {
     var notes = new ArrayList<String>();
     if (holds(Content.FORECASTS)) {
       inventory.pools().forEach(pool -> notes.addAll(capacity(inventory, pool)));
@@ -255,7 +255,7 @@ final class ReportBuilder {
     return notes;
   }
 
-  private SnapshotCost snapshotCost(Watched host) {
+  private SnapshotCost snapshotCost(HostStatus host) {
     var machine = host.look().host().commands().host();
     return new SnapshotCost(
         facts.measured().stream()
@@ -287,7 +287,7 @@ final class ReportBuilder {
     return notes;
   }
 
-  private List<String> slowVolumes(Watched host, Inventory inventory) {
+  private List<String> slowVolumes(HostStatus host, Inventory inventory) {
     var notes = new ArrayList<String>();
     for (var volume : inventory.volumes()) {
       var loads = host.loads().getOrDefault(volume.uuid(), List.of());

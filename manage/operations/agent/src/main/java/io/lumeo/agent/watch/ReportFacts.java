@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// @param demands what volumes are asked for beside what they can do, by host
 record ReportFacts(
     Configuration configuration,
-    List<Watched> hosts,
+    List<HostStatus> hosts,
     Map<String, HostOutlook> outlooks,
     Map<String, List<Sample>> histories,
     Map<String, List<PolicyObservations.Standing>> standings,
@@ -44,7 +44,7 @@ record ReportFacts(
     Baseline.@Nullable Usual usual(String host, String uuid, Instant at);
   }
 
-  Optional<Watched> host(String name) {
+  Optional<HostStatus> host(String name) {
     return hosts.stream().filter(host -> host.host().equals(name)).findFirst();
   }
 

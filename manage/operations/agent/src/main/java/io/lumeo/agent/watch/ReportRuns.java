@@ -1,6 +1,6 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.Duty;
+import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.watch.ReportStore.Post;
 import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.AlertText;
@@ -44,7 +44,7 @@ import java.util.function.Supplier;
 /// while the agent was down is made up for as its timetable says.
 ///
 /// Safe for use by several threads, of which one at a time performs.
-final class ReportRuns implements Duty {
+final class ReportRuns implements PeriodicJob {
   private static final int KEPT = 100;
   private static final Duration FIRST_PERIOD = Duration.ofDays(7);
   private static final Duration LONGEST_WAIT = Duration.ofHours(1);

@@ -1,6 +1,6 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.RunBook;
+import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.Trouble;
 import io.lumeo.agent.Troubles;
 import io.lumeo.alerts.StoredAlerts;
@@ -35,10 +35,10 @@ import java.util.function.Supplier;
 record ReportSources(
     Database database,
     Function<AuditQuery, List<AuditRecord>> audit,
-    RunBook runs,
+    RunHistory runs,
     Troubles troubles,
     Samples samples,
-    Supplier<List<Watched>> hosts,
+    Supplier<List<HostStatus>> hosts,
     Function<String, Optional<HostOutlook>> outlooks,
     ReportFacts.Habits habits)
     implements ReportRuns.Facts {
@@ -50,7 +50,7 @@ record ReportSources(
   @Override
   public ReportFacts of(Configuration configuration, Instant from, Instant now) {
     var known = hosts.get();
-    var inventories = known.stream().map(Watched::inventory).filter(Objects::nonNull).toList();
+    var inventories = known.stream().map(HostStatus::inventory).filter(Objects::nonNull).toList();
     var measured = measured(database);
     var foreseen = new HashMap<String, HostOutlook>();
     var histories = new HashMap<String, List<Sample>>();
@@ -83,7 +83,7 @@ record ReportSources(
 
   /// What volumes were asked for, by host.
   static Map<String, List<Demand>> demands(
-      List<Watched> hosts, List<TuningResult> measured, Samples samples, Instant now) {
+      List<HostStatus> hosts, List<TuningResult> measured, Samples samples, Instant now) {
     var demands = new HashMap<String, List<Demand>>();
     for (var host : hosts) {
       var inventory = host.inventory();

@@ -1,12 +1,12 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.Duty;
+import io.lumeo.agent.PeriodicJob;
 import io.lumeo.forecasts.Samples;
 import java.time.Duration;
 import java.time.Instant;
 
 /// Rolls up what was measured, every quarter of an hour.
-final class SamplesRound implements Duty {
+final class SamplesRound implements PeriodicJob {
   private static final Duration EVERY = Duration.ofMinutes(15);
 
   private final Samples samples;

@@ -1,7 +1,7 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.Duty;
-import io.lumeo.agent.Look;
+import io.lumeo.agent.PeriodicJob;
+import io.lumeo.agent.PollResult;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
@@ -15,7 +15,7 @@ import java.util.concurrent.Executors;
 
 /// Reads what snapshots hold alone, four times a day. It takes minutes where there is much, so a
 /// thread of its own does it, one pool after the other, while alerts go on.
-final class SnapshotSpaceRound implements Duty, AutoCloseable {
+final class SnapshotSpaceRound implements PeriodicJob, AutoCloseable {
   private static final Duration EVERY = Duration.ofHours(6);
   private static final Duration SOON = Duration.ofMinutes(10);
 
@@ -38,7 +38,7 @@ final class SnapshotSpaceRound implements Duty, AutoCloseable {
   @Override
   public Instant perform(Instant now) {
     for (var host : monitors.watched()) {
-      if (host.look() instanceof Look.Seen seen) {
+      if (host.look() instanceof PollResult.Seen seen) {
         for (var pool : seen.inventory().pools()) {
           if (hasThinSnapshots(seen.inventory(), pool) && isDue(pool, now)) {
             begunAt.put(pool.uuid(), now);
@@ -61,7 +61,7 @@ final class SnapshotSpaceRound implements Duty, AutoCloseable {
     return last == null || last.isAfter(now) || !last.plus(EVERY).isAfter(now);
   }
 
-  private void read(Look.Seen host, Pool pool) {
+  private void read(PollResult.Seen host, Pool pool) {
     try {
       var read = host.host().system().snapshotSpace(pool.uuid());
       spaces.keep(host.inventory().system(), pool.uuid(), read);

@@ -1,12 +1,12 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.agent.AgentState;
-import io.lumeo.agent.Duty;
-import io.lumeo.agent.Errand;
 import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.Look;
-import io.lumeo.agent.Lookout;
+import io.lumeo.agent.Monitoring;
 import io.lumeo.agent.PendingChange;
+import io.lumeo.agent.PeriodicJob;
+import io.lumeo.agent.PollResult;
+import io.lumeo.agent.Prefetch;
 import io.lumeo.alerts.AddressRule;
 import io.lumeo.alerts.Alerting;
 import io.lumeo.alerts.Delivery;
@@ -45,7 +45,7 @@ import java.util.stream.Collectors;
 /// next round on.
 ///
 /// Safe for use by several threads.
-public final class Watch implements Lookout {
+public final class Watch implements Monitoring {
   private static final System.Logger LOG = System.getLogger(Watch.class.getName());
   private static final Duration PING_TIMEOUT = Duration.ofSeconds(10);
 
@@ -53,14 +53,14 @@ public final class Watch implements Lookout {
   private final Monitors monitors;
   private final SnapshotSpaceRound snapshots;
   private final ForecastRound forecasts;
-  private final Foreseen foresight;
+  private final GrowthForecasts foresight;
   private final Alerting alerting;
   private final ReportRuns reports;
   private final MetricsDuty metrics;
   private final MetricsPage page;
   private final InstantSource clock;
   private final Supplier<Configuration> configuration;
-  private final List<Duty> duties;
+  private final List<PeriodicJob> duties;
 
   /// What differs between a machine and a test.
   ///
@@ -92,7 +92,7 @@ public final class Watch implements Lookout {
             new RuleChanges(database),
             spaces,
             configuration);
-    foresight = new Foreseen(monitors::watched, forecasts::outlook, changes, state.time());
+    foresight = new GrowthForecasts(monitors::watched, forecasts::outlook, changes, state.time());
     var baselines = new Baselines(monitors, samples, around.zone());
     alerting =
         new Alerting(
@@ -152,7 +152,7 @@ public final class Watch implements Lookout {
   /// Makes the lookouts of agents.
   ///
   /// @param version of this program
-  public static Lookout.Factory factory(String version) {
+  public static Monitoring.Factory factory(String version) {
     return state -> open(state, version);
   }
 
@@ -206,21 +206,21 @@ public final class Watch implements Lookout {
   }
 
   @Override
-  public void look(Look look) {
-    var before = monitors.watched(look.host().name()).map(Watched::inventory);
+  public void look(PollResult look) {
+    var before = monitors.watched(look.host().name()).map(HostStatus::inventory);
     monitors.look(look);
-    if (before.isPresent() && look instanceof Look.Seen seen) {
+    if (before.isPresent() && look instanceof PollResult.Seen seen) {
       alerting.inform(Extensions.between(before.get(), seen.inventory()));
     }
   }
 
   @Override
-  public Errand errand(HostSetup host, boolean anew) {
+  public Prefetch errand(HostSetup host, boolean anew) {
     return monitors.errand(host, anew);
   }
 
   @Override
-  public List<Duty> duties() {
+  public List<PeriodicJob> duties() {
     return duties;
   }
 
@@ -240,20 +240,20 @@ public final class Watch implements Lookout {
   }
 
   /// The latest look at each host that was looked at, by name.
-  public List<Look> looks() {
-    return monitors.watched().stream().map(Watched::look).toList();
+  public List<PollResult> looks() {
+    return monitors.watched().stream().map(HostStatus::look).toList();
   }
 
   /// All that fills on a host, what is full first before the others; nothing before it was looked
   /// at and ahead.
-  public List<Filling> fillings(String host) {
-    var inventory = monitors.watched(host).map(Watched::inventory);
+  public List<UsageForecast> fillings(String host) {
+    var inventory = monitors.watched(host).map(HostStatus::inventory);
     var outlook = forecasts.outlook(host);
     if (inventory.isEmpty() || outlook.isEmpty()) {
       return List.of();
     }
     var rules = AlertMapping.settings(configuration.get(), List.of(inventory.get())).rules();
-    return Filling.of(inventory.get(), outlook.get(), rules);
+    return UsageForecast.of(inventory.get(), outlook.get(), rules);
   }
 
   /// All that fires, is about to, or did lately, with what people are to know of each; what fires

@@ -73,7 +73,7 @@ class CopyRunTest {
 
   private static CopyRun.Errand errand(HostSetup from, Volume snapshot, HostSetup to)
       throws StorageFailure {
-    var there = CopyPlace.on(to, Optional.empty());
+    var there = CopyTarget.on(to, Optional.empty());
     return CopyRun.Errand.of(
         from,
         from.system().inventory(),
@@ -204,16 +204,16 @@ class CopyRunTest {
   void aCopyIsPutWhereItIsSaid() throws StorageFailure {
     backup.thinPool("vg1", "slow", GIB, GIB);
     var host = Workplace.host(backup);
-    assertThatThrownBy(() -> CopyPlace.on(host, Optional.empty()))
+    assertThatThrownBy(() -> CopyTarget.on(host, Optional.empty()))
         .hasMessageContaining("say which: vg1/copies, vg1/slow");
-    assertThatThrownBy(() -> CopyPlace.on(host, Optional.of("vg1/quick")))
+    assertThatThrownBy(() -> CopyTarget.on(host, Optional.of("vg1/quick")))
         .hasMessageContaining("no thin pool vg1/quick to hold copies; it has vg1/copies, vg1/slow");
-    var slow = CopyPlace.on(host, Optional.of("vg1/slow"));
+    var slow = CopyTarget.on(host, Optional.of("vg1/slow"));
     assertThat(slow.pool().name()).isEqualTo("slow");
-    assertThat(CopyPlace.on(host, Optional.of("slow")).pool()).isEqualTo(slow.pool());
+    assertThat(CopyTarget.on(host, Optional.of("slow")).pool()).isEqualTo(slow.pool());
     assertThat(slow.freeName("a b", "home@monday")).isEqualTo("a_b.home_monday");
     backup.thinVolume("slow", "a.x", GIB);
-    assertThat(CopyPlace.on(host, Optional.of("vg1/slow")).freeName("a", "x")).isEqualTo("a.x.2");
+    assertThat(CopyTarget.on(host, Optional.of("vg1/slow")).freeName("a", "x")).isEqualTo("a.x.2");
     assertThat(slow.freeName("a".repeat(100), "home-20260301T120000Z"))
         .hasSizeLessThan(100)
         .endsWith("a.home-20260301T120000Z");

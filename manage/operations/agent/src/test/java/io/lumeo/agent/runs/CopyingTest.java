@@ -4,9 +4,9 @@ import static io.lumeo.agent.Workplace.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.ClockWatch;
-import io.lumeo.agent.Foresight;
+import io.lumeo.agent.ForecastSource;
+import io.lumeo.agent.PlanRecovery;
 import io.lumeo.agent.RealHand;
-import io.lumeo.agent.Settlement;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.Trouble;
 import io.lumeo.agent.Workplace;
@@ -132,7 +132,7 @@ class CopyingTest {
         place.ledger(),
         place.runs(),
         place.troubles(),
-        Foresight.none(),
+        ForecastSource.none(),
         place.time,
         () -> Duration.ZERO,
         Set.of(),
@@ -182,7 +182,7 @@ class CopyingTest {
   void copiesAreProvenToBeReadableWhereTheyAre() throws Exception {
     configure(POLICY + COPIES + "        verification: {schedule: 0 4 * * *}\n");
     var upkeep =
-        new Upkeep(
+        new ScheduledMaintenance(
             Workplace.host(backup),
             new RealHand(place.ledger(), place.time),
             place.ledger(),
@@ -259,7 +259,7 @@ class CopyingTest {
         .matches(trouble -> trouble.kind() == Trouble.Kind.COPY_FAILED)
         .matches(trouble -> trouble.object().equals(ID))
         .matches(trouble -> trouble.reason().equals("backup does not answer"));
-    assertThat(CopyStanding.of(place.runs(), configuration.policies().getFirst(), "host"))
+    assertThat(CopyStatus.of(place.runs(), configuration.policies().getFirst(), "host"))
         .as("alerts and reports hear of it, though it was never reached")
         .singleElement()
         .matches(standing -> standing.upTo() == null);
@@ -398,7 +398,7 @@ class CopyingTest {
   private void settle() throws Exception {
     for (var system : List.of(source, backup)) {
       assertThat(
-              new Settlement(Workplace.host(system), place.ledger(), place.troubles(), place.time)
+              new PlanRecovery(Workplace.host(system), place.ledger(), place.troubles(), place.time)
                   .settle())
           .isTrue();
     }

@@ -4,7 +4,7 @@ import static io.lumeo.agent.Workplace.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.DryHand;
-import io.lumeo.agent.Foresight;
+import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.Hand;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.RealHand;
@@ -47,7 +47,7 @@ class GrowthRunTest {
   private MemorySystem system;
   private String home;
   private GrowthRun growth;
-  private Foresight foresight = Foresight.none();
+  private ForecastSource foresight = ForecastSource.none();
 
   @BeforeEach
   void open() throws IOException {
@@ -217,8 +217,8 @@ class GrowthRunTest {
     assertThat(thin().metadata().sizeBytes()).isEqualTo(GIB * 3 / 2);
   }
 
-  private static Foresight dataFullInTwoHours() {
-    return new Foresight() {
+  private static ForecastSource dataFullInTwoHours() {
+    return new ForecastSource() {
       @Override
       public OptionalLong fillBytesPerHour(String system, String uuid, GrowthTarget target) {
         return OptionalLong.of(0);
@@ -239,7 +239,7 @@ class GrowthRunTest {
   }
 
   /// What is foreseen in the test at the time of the question.
-  private final class Foreseeing implements Foresight {
+  private final class Foreseeing implements ForecastSource {
     @Override
     public OptionalLong fillBytesPerHour(String system, String uuid, GrowthTarget target) {
       return foresight.fillBytesPerHour(system, uuid, target);
@@ -698,10 +698,10 @@ class GrowthRunTest {
   void theLatestFiguresCountAndNotTheInventorys() throws Exception {
     var old = system.inventory();
     system.write(home, 9 * GIB);
-    var fresh = Fresher.of(old, system.usage());
+    var fresh = UsageOverlay.of(old, system.usage());
 
     assertThat(fresh.pool("thin").orElseThrow().data().usedBytes()).isEqualTo(9 * GIB);
     assertThat(fresh.volume(home).orElseThrow().data().usedBytes()).isEqualTo(9 * GIB);
-    assertThat(Fresher.of(old, List.of())).isEqualTo(old);
+    assertThat(UsageOverlay.of(old, List.of())).isEqualTo(old);
   }
 }

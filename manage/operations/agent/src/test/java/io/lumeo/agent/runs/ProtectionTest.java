@@ -4,8 +4,9 @@ import static io.lumeo.agent.Workplace.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.DryHand;
-import io.lumeo.agent.Foresight;
+import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.Gate;
 import io.lumeo.agent.Hand;
 import io.lumeo.agent.HostSetup;
@@ -13,7 +14,6 @@ import io.lumeo.agent.RealHand;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.Trouble;
-import io.lumeo.agent.Upshot;
 import io.lumeo.agent.Workplace;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.commands.Command;
@@ -108,7 +108,7 @@ class ProtectionTest {
         place.ledger(),
         place.runs(),
         place.troubles(),
-        Foresight.none(),
+        ForecastSource.none(),
         place.time,
         () -> clockMoved,
         inspected,
@@ -288,7 +288,7 @@ class ProtectionTest {
 
   private RunReport run(Hand hand, PolicyTerms terms, RunKey key, Set<String> volumes)
       throws Exception {
-    return new SnapshotRun(hand, place.ledger(), Foresight.none(), () -> trashed, place.time)
+    return new SnapshotRun(hand, place.ledger(), ForecastSource.none(), () -> trashed, place.time)
         .run(host(), terms, key, new TreeSet<>(volumes));
   }
 
@@ -320,7 +320,7 @@ class ProtectionTest {
     assertThat(names()).hasSize(3);
     assertThat(place.results("snapshot.hold")).containsExactly(AuditResult.DONE);
     assertThat(restores.hold(host(), snapshots().getFirst(), "no way!"))
-        .isInstanceOf(Upshot.Refused.class);
+        .isInstanceOf(ActionResult.Refused.class);
   }
 
   @Test

@@ -3,14 +3,14 @@ package io.lumeo.agent.runs;
 import static io.lumeo.agent.Workplace.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.ClockWatch;
 import io.lumeo.agent.DryHand;
-import io.lumeo.agent.Foresight;
+import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.RealHand;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
-import io.lumeo.agent.Upshot;
 import io.lumeo.agent.Workplace;
 import io.lumeo.configuration.TrashSettings;
 import io.lumeo.policies.RunKey;
@@ -109,7 +109,7 @@ class TenYearsTest {
           place.ledger(),
           place.runs(),
           place.troubles(),
-          Foresight.none(),
+          ForecastSource.none(),
           place.time,
           clock::moved,
           Set.of(),
@@ -242,7 +242,7 @@ class TenYearsTest {
             : new SnapshotRun(
                     dry,
                     history.place.ledger(),
-                    Foresight.none(),
+                    ForecastSource.none(),
                     TrashSettings::standard,
                     history.place.time)
                 .run(
@@ -255,7 +255,7 @@ class TenYearsTest {
             .runAfter(made, history.host, history.terms, Set.of(), now, history.clock.moved());
     var foretold = new TreeSet<String>();
     for (var line : made.lines()) {
-      if (line.upshot() instanceof Upshot.Would(var plan)
+      if (line.upshot() instanceof ActionResult.Would(var plan)
           && plan.change() instanceof Change.CreateSnapshot change) {
         foretold.add("+" + change.name());
       }

@@ -1,7 +1,7 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.Look;
+import io.lumeo.agent.PollResult;
 import io.lumeo.commands.Commands;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.policies.RunKey;
@@ -211,17 +211,17 @@ final class Fleet {
   }
 
   /// A look that finds the host as it is.
-  Look.Seen seen(Instant at) {
+  PollResult.Seen seen(Instant at) {
     return seen(at, List.of());
   }
 
-  Look.Seen seen(Instant at, List<UsageSample> usage) {
-    return new Look.Seen(setup(), at, inventory(at), usage, Duration.ofMillis(40));
+  PollResult.Seen seen(Instant at, List<UsageSample> usage) {
+    return new PollResult.Seen(setup(), at, inventory(at), usage, Duration.ofMillis(40));
   }
 
   /// A look that finds no host.
-  Look.Missed missed(Instant at, @Nullable Inventory last) {
-    return new Look.Missed(setup(), at, name + " does not answer", last);
+  PollResult.Missed missed(Instant at, @Nullable Inventory last) {
+    return new PollResult.Missed(setup(), at, name + " does not answer", last);
   }
 
   HostSetup setup() {

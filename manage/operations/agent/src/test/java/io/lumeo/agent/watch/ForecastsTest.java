@@ -44,7 +44,7 @@ class ForecastsTest {
   private Configuration configuration = Configured.with("");
   private ForecastRound round;
   private Instant historyAt = NOW;
-  private Foreseen foreseen;
+  private GrowthForecasts foreseen;
 
   @BeforeEach
   void open() throws StateException {
@@ -61,7 +61,7 @@ class ForecastsTest {
             new RuleChanges(database),
             SnapshotSpaces.open(database),
             () -> configuration);
-    foreseen = new Foreseen(monitors::watched, round::outlook, changes, () -> NOW);
+    foreseen = new GrowthForecasts(monitors::watched, round::outlook, changes, () -> NOW);
   }
 
   @AfterEach

@@ -193,9 +193,9 @@ class MonitorsTest {
   void aHostThatIsNotConfiguredAnyMoreIsForgotten() {
     monitors.look(Fleet.host("db1").seen(START));
     monitors.look(Fleet.host("old").seen(START));
-    assertThat(monitors.watched()).extracting(Watched::host).containsExactly("db1", "old");
+    assertThat(monitors.watched()).extracting(HostStatus::host).containsExactly("db1", "old");
     monitors.retain(Configured.with(""));
-    assertThat(monitors.watched()).extracting(Watched::host).containsExactly("db1");
+    assertThat(monitors.watched()).extracting(HostStatus::host).containsExactly("db1");
   }
 
   private double last(String uuid, Measure measure) {

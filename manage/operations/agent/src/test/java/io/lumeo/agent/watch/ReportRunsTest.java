@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.icegreen.greenmail.util.GreenMail;
 import com.icegreen.greenmail.util.GreenMailUtil;
 import com.icegreen.greenmail.util.ServerSetup;
-import io.lumeo.agent.Look;
+import io.lumeo.agent.PollResult;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.Trouble;
@@ -208,7 +208,7 @@ class ReportRunsTest {
       }
       measured(station);
       var now = station.now;
-      List<Look> looks = List.of(host.seen(now), Fleet.host("web1").missed(now, null));
+      List<PollResult> looks = List.of(host.seen(now), Fleet.host("web1").missed(now, null));
       var demand = new OnDemand(station.configuration, station.database, looks);
       var all = demand.report(settings(station, "all"), Duration.ofDays(1), now);
       assertThat(all.hosts()).extracting(one -> one.name()).containsExactly("db1", "web1");

@@ -65,7 +65,7 @@ class SnapshotSpaceTest {
 
   @Test
   void theOldestGiveBackWhatOnlyTheyShareAndOthersOnlyTheirOwn() {
-    var snapshots = new SpareSnapshots(inventory, spaces);
+    var snapshots = new ReclaimableSpace(inventory, spaces);
     assertThat(snapshots.freedBytes(pool, Set.of("a-01-uuid", "a-02-uuid"))).isEqualTo(4 * GIB);
     assertThat(snapshots.freedBytes(pool, Set.of("a-02-uuid", "a-03-uuid"))).isEqualTo(2 * GIB);
     assertThat(snapshots.freedBytes(pool, Set.of("a-01-uuid", "a-03-uuid"))).isEqualTo(3 * GIB);
@@ -84,16 +84,16 @@ class SnapshotSpaceTest {
         Configured.with(
             "policies: [{id: p, volumes: [{name: a}], schedule: '@monthly',"
                 + " retention: {daily: 0, weekly: 0, monthly: 12}}]\n");
-    var suppositions = new Suppositions(configuration, inventory, outlook, NOW);
-    var six = suppositions.whatIf(pool, new Supposition.Keep("p", Bucket.MONTH, 6)).orElseThrow();
+    var suppositions = new Scenarios(configuration, inventory, outlook, NOW);
+    var six = suppositions.whatIf(pool, new Scenario.Keep("p", Bucket.MONTH, 6)).orElseThrow();
     assertThat(six.bytes()).isEqualTo(12.0 * GIB);
     assertThat(six.change()).isEqualTo("p keeping 6 monthly snapshots");
     assertThat(six.gained()).isBetween(Duration.ofDays(23), Duration.ofDays(25));
-    var none = suppositions.whatIf(pool, new Supposition.Keep("", Bucket.MONTH, 0)).orElseThrow();
+    var none = suppositions.whatIf(pool, new Scenario.Keep("", Bucket.MONTH, 0)).orElseThrow();
     assertThat(none.bytes()).as("the newest two stay").isEqualTo(20.0 * GIB);
-    var three = suppositions.whatIf(pool, new Supposition.DeleteOldest(3)).orElseThrow();
+    var three = suppositions.whatIf(pool, new Scenario.DeleteOldest(3)).orElseThrow();
     assertThat(three.bytes()).isEqualTo(6.0 * GIB);
-    assertThat(suppositions.whatIf(pool, new Supposition.Keep("q", Bucket.MONTH, 0)))
+    assertThat(suppositions.whatIf(pool, new Scenario.Keep("q", Bucket.MONTH, 0)))
         .hasValueSatisfying(other -> assertThat(other.bytes()).isZero());
   }
 

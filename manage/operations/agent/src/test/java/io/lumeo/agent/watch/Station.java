@@ -1,9 +1,9 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.agent.AgentState;
-import io.lumeo.agent.Duty;
 import io.lumeo.agent.Ledger;
-import io.lumeo.agent.RunBook;
+import io.lumeo.agent.PeriodicJob;
+import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.TimeSource;
 import io.lumeo.agent.Troubles;
 import io.lumeo.audit.AuditLog;
@@ -50,7 +50,7 @@ final class Station implements AutoCloseable {
   final List<String> told = new ArrayList<>();
   final Map<String, DiskCounters> counters = new HashMap<>();
   int programEnds;
-  RunBook runs;
+  RunHistory runs;
   Troubles troubles;
   AuditLog audit;
   Watch watch;
@@ -83,7 +83,7 @@ final class Station implements AutoCloseable {
             () -> now,
             new Random(1),
             Redaction.none());
-    runs = RunBook.open(database);
+    runs = RunHistory.open(database);
     troubles = Troubles.open(database);
     watch =
         Watch.open(
@@ -160,7 +160,7 @@ final class Station implements AutoCloseable {
     }
   }
 
-  Duty duty(String name) {
+  PeriodicJob duty(String name) {
     return watch.duties().stream()
         .filter(duty -> duty.name().equals(name))
         .findFirst()

@@ -1,0 +1,121 @@
+package io.lumeo.accounts;
+
+import java.net.InetAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+
+/// How often somebody may try to log in: failures are counted for each user and for each address,
+/// over some time. Kept in memory only, and no more of it than an attacker can be let have.
+final class LogInRateLimit {
+  static final Duration WINDOW = Duration.ofMinutes(10);
+  static final int MOST_FOR_USER = 10;
+
+  /// Several people may share an address.
+  static final int MOST_FOR_ADDRESS = 50;
+
+  private static final int MOST_KEPT = 10_000;
+
+  /// From where users have logged in lately: `user … at …`. Whoever guesses elsewhere does not lock
+  /// them out there.
+  private final LinkedHashSet<String> known = new LinkedHashSet<>();
+
+  /// The instants of the latest failures, by `user …` or `address …`, the oldest key first.
+  private final Map<String, ArrayDeque<Instant>> failures = new LinkedHashMap<>();
+
+  /// How long to wait before the next attempt is looked at; zero for not at all.
+  synchronized Duration waitFor(String user, String address, Instant now) {
+    var one = waitFor(person(user, address), MOST_FOR_USER, now);
+    var other = waitFor(place(address), MOST_FOR_ADDRESS, now);
+    return one.compareTo(other) > 0 ? one : other;
+  }
+
+  private Duration waitFor(String key, int most, Instant now) {
+    var times = failures.get(key);
+    if (times == null || times.size() < most) {
+      return Duration.ZERO;
+    }
+    var wait = Duration.between(now, times.getFirst().plus(WINDOW));
+    return wait.isNegative() ? Duration.ZERO : wait;
+  }
+
+  /// Counts an attempt as failed before it is looked at, as many may come at once; [#succeeded]
+  /// takes it back.
+  ///
+  /// @return how long to wait instead; zero if it may be looked at
+  synchronized Duration begin(String user, String address, Instant now) {
+    var wait = waitFor(user, address, now);
+    if (wait.isZero()) {
+      failed(user, address, now);
+    }
+    return wait;
+  }
+
+  /// The same for an attempt that names no user.
+  synchronized Duration begin(String address, Instant now) {
+    var wait = waitFor(place(address), MOST_FOR_ADDRESS, now);
+    if (wait.isZero()) {
+      failed(place(address), MOST_FOR_ADDRESS, now);
+    }
+    return wait;
+  }
+
+  synchronized void failed(String user, String address, Instant now) {
+    failed(person(user, address), MOST_FOR_USER, now);
+    failed(place(address), MOST_FOR_ADDRESS, now);
+  }
+
+  private void failed(String key, int most, Instant now) {
+    var times = failures.remove(key);
+    if (times == null) {
+      times = new ArrayDeque<>();
+    }
+    times.addLast(now);
+    if (times.size() > most) {
+      times.removeFirst();
+    }
+    failures.put(key, times);
+    if (failures.size() > MOST_KEPT) {
+      failures.remove(failures.keySet().iterator().next());
+    }
+  }
+
+  /// Who knows the password need not pay for those who guessed.
+  synchronized void succeeded(String user, String address) {
+    failures.remove(person(user, address));
+    succeeded(address);
+    known.add("user %s at %s".formatted(user, place(address)));
+    if (known.size() > MOST_KEPT) {
+      known.removeFirst();
+    }
+  }
+
+  synchronized void succeeded(String address) {
+    var times = failures.get(place(address));
+    if (times != null) {
+      times.pollLast();
+    }
+  }
+
+  private String person(String user, String address) {
+    var here = "user %s at %s".formatted(user, place(address));
+    return known.contains(here) ? here : "user " + user;
+  }
+
+  /// Whoever has an address of IPv6 has the network around it: as many more as there are.
+  private static String place(String address) {
+    return "address "
+        + (address.contains(":")
+            ? HexFormat.of().formatHex(InetAddress.ofLiteral(address).getAddress(), 0, 8)
+            : address);
+  }
+
+  /// How much it keeps.
+  synchronized int size() {
+    return failures.size();
+  }
+}

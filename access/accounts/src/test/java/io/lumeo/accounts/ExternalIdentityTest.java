@@ -1,0 +1,174 @@
+package io.lumeo.accounts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.state.Database;
+import io.lumeo.state.StateException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// People for whom a provider vouches, and users who are shut out.
+class ExternalIdentityTest {
+  private static final String PROVIDER = "https://login.example.com";
+  private static final String PASSWORD = "correct horse battery";
+  private static final int CHEAP = 4;
+
+  @TempDir Path folder;
+
+  private Instant now = Instant.parse("2026-12-19T12:00:00Z");
+  private Database database;
+  private Accounts accounts;
+
+  @BeforeEach
+  void open() throws StateException {
+    database = Database.open(folder.resolve("state.db"));
+    accounts = Accounts.open(database, () -> now, CHEAP);
+  }
+
+  @AfterEach
+  void close() {
+    database.close();
+  }
+
+  private LogIn logIn(String subject, String name, @Nullable Role role) throws IOException {
+    return accounts.logIn(() -> new ExternalIdentity(PROVIDER, subject, name, role), "10.0.0.1");
+  }
+
+  private LogIn.Done enter(String subject, String name, Role role) throws IOException {
+    return (LogIn.Done) logIn(subject, name, role);
+  }
+
+  private static String why(LogIn barred) {
+    return ((LogIn.Barred) barred).why();
+  }
+
+  @Test
+  void whoComesForTheFirstTimeBecomesAUserWithTheRoleOfTheDay() throws Exception {
+    assertThat(enter("7", "ada", Role.VIEWER).session().role()).isEqualTo(Role.VIEWER);
+    assertThat(accounts.users())
+        .containsExactly(new User("ada", Role.VIEWER, false, PROVIDER, now, now));
+
+    var again = enter("7", "ada.lovelace", Role.OPERATOR);
+
+    assertThat(again.session().user()).as("the name stays").isEqualTo("ada");
+    assertThat(again.session().role()).isEqualTo(Role.OPERATOR);
+    assertThat(accounts.users()).hasSize(1);
+  }
+
+  @Test
+  void theSessionEndsWithTheDay() throws Exception {
+    var secret = enter("7", "ada", Role.VIEWER).secret();
+
+    for (int hour = 0; hour < 11; hour++) {
+      now = now.plus(Duration.ofHours(1));
+      assertThat(accounts.session(secret)).isPresent();
+    }
+    now = now.plus(Duration.ofHours(1));
+    assertThat(accounts.session(secret)).isEmpty();
+  }
+
+  @Test
+  void whoLostItsGroupsIsOutAtTheNextLogIn() throws Exception {
+    var secret = enter("7", "ada", Role.ADMINISTRATOR).secret();
+
+    assertThat(why(logIn("7", "ada", null))).contains("none of the groups of 'ada' has a role");
+    assertThat(accounts.session(secret)).isEmpty();
+    assertThat(why(logIn("8", "bob", null))).contains("ask an administrator");
+    assertThat(accounts.users()).extracting(User::name).containsExactly("ada");
+  }
+
+  @Test
+  void nobodyTakesTheNameOfAnother() throws Exception {
+    accounts.addUser("ada", Role.ADMINISTRATOR, PASSWORD);
+    enter("8", "bob", Role.VIEWER);
+
+    assertThat(why(logIn("7", "ada", Role.VIEWER))).contains("another user 'ada'");
+    assertThat(why(logIn("9", "bob", Role.VIEWER))).contains("another user 'bob'");
+    assertThat(why(logIn("10", "owner", Role.VIEWER))).contains("another user 'owner'");
+    assertThat(accounts.user("ada").role()).isEqualTo(Role.ADMINISTRATOR);
+  }
+
+  @Test
+  void aNameThatWouldMisleadIsMadeHarmless() throws Exception {
+    assertThat(enter("1", "<Ada Lovelace>", Role.VIEWER).session().user())
+        .isEqualTo("Ada-Lovelace-");
+    assertThat(enter("2", "-".repeat(9), Role.VIEWER).session().user()).matches("user-[0-9a-f]{8}");
+    assertThat(enter("3", "x".repeat(99), Role.VIEWER).session().user()).hasSize(64);
+  }
+
+  @Test
+  void whatTheProviderGivesIsNotGivenHere() throws Exception {
+    enter("7", "ada", Role.VIEWER);
+
+    assertThatThrownBy(() -> accounts.changeUser("ada", null, PASSWORD))
+        .isInstanceOf(StorageException.Unsupported.class)
+        .hasMessageContaining("no password here");
+    assertThatThrownBy(() -> accounts.changeUser("ada", Role.ADMINISTRATOR, null))
+        .isInstanceOf(StorageException.Unsupported.class)
+        .hasMessageContaining("its groups at " + PROVIDER);
+    assertThat(accounts.changeUser("ada", Role.VIEWER, null).role()).isEqualTo(Role.VIEWER);
+    assertThat(accounts.logIn("ada", "", "a")).isEqualTo(new LogIn.Refused());
+    assertThat(accounts.logIn("ada", PASSWORD, "a")).isEqualTo(new LogIn.Refused());
+  }
+
+  @Test
+  void whoIsShutOutIsLoggedOutAndStaysOut() throws Exception {
+    accounts.addUser("bob", Role.ADMINISTRATOR, PASSWORD);
+    var bob = ((LogIn.Done) accounts.logIn("bob", PASSWORD, "a")).secret();
+    var ada = enter("7", "ada", Role.VIEWER).secret();
+
+    accounts.disableUser("ada", true);
+    assertThat(accounts.disableUser("bob", true).disabled()).isTrue();
+
+    assertThat(accounts.session(ada)).isEmpty();
+    assertThat(accounts.session(bob)).isEmpty();
+    assertThat(why(logIn("7", "ada", Role.VIEWER))).contains("ada is shut out");
+    assertThat(why(accounts.logIn("bob", PASSWORD, "a"))).contains("bob is shut out");
+    assertThat(accounts.logIn("bob", "a guess, no more", "a")).isEqualTo(new LogIn.Refused());
+    accounts.disableUser("ada", false);
+    assertThat(logIn("7", "ada", Role.VIEWER)).isInstanceOf(LogIn.Done.class);
+  }
+
+  @Test
+  void theProviderIsNotAskedForThoseWhoTryTooOften() throws Exception {
+    for (int i = 0; i < LogInRateLimit.MOST_FOR_ADDRESS; i++) {
+      enter("7", "ada", Role.VIEWER); // costs nothing
+    }
+    for (int i = 0; i < LogInRateLimit.MOST_FOR_ADDRESS; i++) {
+      assertThatThrownBy(() -> accounts.logIn(ExternalIdentityTest::refuse, "10.0.0.1"))
+          .hasMessage("no such code");
+    }
+
+    assertThat(accounts.logIn(ExternalIdentityTest::refuse, "10.0.0.1"))
+        .isEqualTo(new LogIn.TooMany(LogInRateLimit.WINDOW));
+    assertThatThrownBy(() -> accounts.logIn(ExternalIdentityTest::refuse, "10.0.0.2"))
+        .hasMessage("no such code");
+  }
+
+  private static ExternalIdentity refuse() throws IOException {
+    throw new IOException("no such code");
+  }
+
+  @Test
+  void theHighestRoleOfAllGroupsHolds() {
+    var roles =
+        new GroupRoles(
+            Map.of(Role.ADMINISTRATOR, List.of("heads"), Role.VIEWER, List.of("staff", "guests")));
+
+    assertThat(roles.of(List.of("staff", "heads"))).contains(Role.ADMINISTRATOR);
+    assertThat(roles.of(List.of("cooks", "guests"))).contains(Role.VIEWER);
+    assertThat(roles.of(List.of("cooks"))).isEmpty();
+    assertThat(roles.of(List.of())).isEmpty();
+  }
+}

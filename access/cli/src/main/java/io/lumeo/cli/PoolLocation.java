@@ -1,0 +1,74 @@
+package io.lumeo.cli;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.thin.PoolFiles;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/// Which pool a command is about: a directory that `lumeo up` serves or could serve, or two files.
+public class PoolLocation {
+  static final String DEFAULT_DIRECTORY = "lumeo-data";
+
+  /// Made by picocli, which then fills it.
+  protected PoolLocation() {}
+
+  @Option(
+      names = "--dir",
+      paramLabel = "DIR",
+      description = "The pool's directory (default: $LUMEO_DIR, else ./" + DEFAULT_DIRECTORY + ").",
+      defaultValue = "${env:LUMEO_DIR:-" + DEFAULT_DIRECTORY + "}")
+  Path directory = Path.of(DEFAULT_DIRECTORY);
+
+  @Mixin TwoFiles twoFiles = new TwoFiles();
+
+  /// Whether the pool is in a directory, where a server can be found.
+  boolean isDirectory() {
+    return !twoFiles.areGiven();
+  }
+
+  Path directory() {
+    return directory;
+  }
+
+  /// The folder whose record is told of changes: also when its metadata is named as a file.
+  Optional<Path> home() {
+    var metadata = twoFiles.metadata;
+    if (metadata == null) {
+      return Optional.of(directory).filter(Files::isDirectory);
+    }
+    var file = metadata.toAbsolutePath();
+    return Optional.ofNullable(file.getParent())
+        .filter(
+            folder -> Files.isDirectory(folder) && PoolFiles.in(folder).metadata().equals(file));
+  }
+
+  PoolFiles files() throws StorageException {
+    return isDirectory() ? PoolFiles.in(directory) : twoFiles.files();
+  }
+
+  /// For what needs only the metadata, which may then be named alone.
+  PoolFiles filesOrMetadata() throws StorageException {
+    return twoFiles.metadata == null ? files() : PoolFiles.ofMetadata(twoFiles.metadata);
+  }
+
+  /// Takes a `file` that was given as a parameter, if any, as if it stood behind `--meta`.
+  void takeMetadata(@Nullable Path file) throws StorageException {
+    if (file != null) {
+      if (twoFiles.metadata != null) {
+        throw new StorageException.InvalidArgument(
+            "the metadata is named twice; give FILE or --meta");
+      }
+      twoFiles.metadata = file;
+    }
+  }
+
+  /// As the user would write it to name the same pool again.
+  @Override
+  public String toString() {
+    return isDirectory() ? directory.toString() : twoFiles.toString();
+  }
+}

@@ -1,0 +1,48 @@
+package io.lumeo.cli.operations;
+
+import io.lumeo.agent.watch.Scenario;
+import io.lumeo.cli.Size;
+import io.lumeo.policies.Bucket;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.stream.Collectors;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
+
+/// A supposition as people write it: `volume=200G`, `delete=14`, `monthly=6`, `homes.monthly=6`.
+final class ScenarioOption implements ITypeConverter<Scenario> {
+  private static final Map<String, Bucket> BUCKETS =
+      Arrays.stream(Bucket.values()).collect(Collectors.toMap(Bucket::adverb, bucket -> bucket));
+
+  @Override
+  public Scenario convert(String text) {
+    var equals = text.indexOf('=');
+    var what = equals < 0 ? text : text.substring(0, equals);
+    var value = equals < 0 ? "" : text.substring(equals + 1);
+    return switch (what) {
+      case "volume" -> new Scenario.NewVolume(new Size.Converter().convert(value).bytes());
+      case "delete" -> new Scenario.DeleteOldest(count(text, value));
+      default -> {
+        var dot = what.lastIndexOf('.');
+        var bucket = BUCKETS.get(what.substring(dot + 1));
+        if (bucket == null) {
+          throw unknown(text);
+        }
+        yield new Scenario.Keep(what.substring(0, Math.max(0, dot)), bucket, count(text, value));
+      }
+    };
+  }
+
+  private static int count(String text, String value) {
+    if (!value.matches("[0-9]{1,6}")) {
+      throw unknown(text);
+    }
+    return Integer.parseInt(value);
+  }
+
+  private static TypeConversionException unknown(String text) {
+    return new TypeConversionException(
+        "'%s' is nothing that can be supposed; write volume=200G, delete=14 or monthly=6"
+            .formatted(text));
+  }
+}

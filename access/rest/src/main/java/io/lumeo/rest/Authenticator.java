@@ -1,0 +1,107 @@
+package io.lumeo.rest;
+
+import io.lumeo.accounts.Accounts;
+import io.lumeo.accounts.Caller;
+import io.lumeo.accounts.Caller.Via;
+import io.lumeo.accounts.Role;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// Decides who asks, and turns away who asks for another host or shows nothing that holds.
+///
+/// A page from elsewhere in the user's browser can make any name lead here, and can make the
+/// browser send a cookie; it cannot put our name into `Host`, nor does it know what a change must
+/// show.
+final class Authenticator {
+  static final String CSRF = "X-CSRF-Token";
+
+  /// Whoever calls us by an address was not led here by a name.
+  private static final Pattern ADDRESS =
+      Pattern.compile("\\d{1,3}(?:\\.\\d{1,3}){3}|\\[[0-9a-f:.]+]");
+
+  private final Set<String> hosts;
+  private final Token token;
+  private final @Nullable Accounts accounts;
+
+  /// @param hosts by which this server may be called, in lower case
+  /// @param token of its owner
+  /// @param accounts of others, if there can be any
+  Authenticator(Set<String> hosts, Token token, @Nullable Accounts accounts) {
+    this.hosts = hosts;
+    this.token = token;
+    this.accounts = accounts;
+  }
+
+  /// Turns away whoever was led here by another name, or by a page from elsewhere.
+  void checkWay(Request request) throws HttpProblem {
+    var host = request.authority().replaceFirst(":\\d+$", "").toLowerCase(Locale.ROOT);
+    if (!hosts.contains(host) && !ADDRESS.matcher(host).matches()) {
+      throw new HttpProblem(
+          Problem.Kind.FOREIGN_HOST,
+          ("the request is for '%s'; ask for localhost or 127.0.0.1, or add the name to the"
+                  + " configuration")
+              .formatted(request.authority()));
+    }
+    var origin = request.headers().find("Origin").map(text -> text.replaceFirst("^https?://", ""));
+    if (request.isChange() && origin.isPresent() && !origin.get().equals(request.authority())) {
+      throw new HttpProblem(
+          Problem.Kind.DENIED, "a page of '%s' may change nothing here".formatted(origin.get()));
+    }
+  }
+
+  /// Who asks.
+  ///
+  /// @throws HttpProblem if nothing is shown that holds
+  Caller identify(Request request) throws HttpProblem {
+    var authorization = request.headers().find("Authorization");
+    return authorization.isPresent() ? byToken(authorization.get(), request) : bySession(request);
+  }
+
+  private Caller byToken(String authorization, Request request) throws HttpProblem {
+    if (token.isShownBy(authorization)) {
+      return new Caller(Accounts.OWNER, Role.ADMINISTRATOR, Via.OWNER, request.address());
+    }
+    if (accounts == null || !authorization.startsWith("Bearer ")) {
+      throw unknown();
+    }
+    return accounts
+        .token(authorization.substring("Bearer ".length()))
+        .map(known ->
+            new Caller(known.name(), known.role(), Via.TOKEN, request.address(), known.scopes()))
+        .orElseThrow(Authenticator::unknown);
+  }
+
+  private Caller bySession(Request request) throws HttpProblem {
+    var cookie = SessionCookie.of(request.authority(), false);
+    var secret = request.headers().find("Cookie").flatMap(cookie::in);
+    if (accounts == null || secret.isEmpty()) {
+      throw unknown();
+    }
+    var session = accounts.session(secret.get()).orElseThrow(Authenticator::unknown);
+    if (request.isChange() && !isSame(session.csrf(), request.headers().find(CSRF).orElse(""))) {
+      throw new HttpProblem(
+          Problem.Kind.DENIED,
+          "a change needs the header '%s' with what GET /api/v1/session gave; load the page anew"
+              .formatted(CSRF));
+    }
+    return new Caller(session.user(), session.role(), Via.SESSION, request.address());
+  }
+
+  private static boolean isSame(String secret, String shown) {
+    return MessageDigest.isEqual(
+        secret.getBytes(StandardCharsets.UTF_8), shown.getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static HttpProblem unknown() {
+    return new HttpProblem(
+        Problem.Kind.UNAUTHORIZED,
+        "log in, or send 'Authorization: Bearer …' with a token: the content of the file 'token' in"
+            + " the server's directory, or one that an administrator made",
+        "WWW-Authenticate",
+        "Bearer realm=\"lumeo\"");
+  }
+}

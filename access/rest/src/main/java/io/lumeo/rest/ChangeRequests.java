@@ -1,0 +1,237 @@
+package io.lumeo.rest;
+
+import io.lumeo.accounts.Caller;
+import io.lumeo.accounts.Role;
+import io.lumeo.block.StorageException;
+import io.lumeo.thin.Progress;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Has changes made as the caller wishes: once, however often it asks; as a task, so that it need
+/// not wait; and only to the version of an object that it has seen.
+final class ChangeRequests {
+  private static final int LOCKS = 64;
+
+  private final Router router;
+  private final RequestAudit testimony;
+  private final @Nullable Tasks tasks;
+  private final @Nullable IdempotencyCache replies;
+  private final Bulkheads bulkheads;
+  private final List<ReentrantLock> locks =
+      Stream.generate(ReentrantLock::new).limit(LOCKS).toList();
+
+  /// @param tasks or null when nothing can be remembered
+  /// @param replies the same
+  ChangeRequests(
+      Router router,
+      Auditor witness,
+      @Nullable Tasks tasks,
+      @Nullable IdempotencyCache replies,
+      Bulkheads bulkheads) {
+    this.router = router;
+    this.testimony = new RequestAudit(witness);
+    this.tasks = tasks;
+    this.replies = replies;
+    this.bulkheads = bulkheads;
+  }
+
+  /// Asked just before a change is made; it is not made if this throws.
+  @FunctionalInterface
+  private interface Start {
+    Start ALWAYS = () -> {};
+
+    void allow() throws IOException;
+  }
+
+  /// On a worker, and within the route's deadline. Logging in has limits of its own, and nothing
+  /// may keep somebody from logging out.
+  Answer make(Route route, Call call, Request request) throws IOException {
+    testimony.admit(route, request, call.caller());
+    if (route.role() == null || Verb.of(route).equals(AuditEvent.LOG_OUT)) {
+      return once(route, call, request, Start.ALWAYS);
+    }
+    request.body().raw(); // no worker, lock or intent waits for a client that sends slowly
+    var pending = new PendingAnswer(route, call.progress());
+    return bulkheads.change(
+        route,
+        call.caller(),
+        request.exchange(),
+        pending,
+        () -> once(route, call.watchedBy(pending), request, pending::begin));
+  }
+
+  private Answer once(Route route, Call call, Request request, Start start) throws IOException {
+    var key = call.headers().find("Idempotency-Key");
+    if (key.isEmpty() || route.role() == null) {
+      return soonOrNow(route, call, request, start);
+    }
+    if (replies == null) {
+      throw new StorageException.Unsupported(
+          "this server remembers nothing, so it cannot tell a repeated request; leave out"
+              + " Idempotency-Key");
+    }
+    var caller = call.caller();
+    return replies.once(
+        key.get(),
+        // Whoever may do something else by now, or has only the name, is answered anew.
+        "%s %s %s %s".formatted(caller.via(), caller.name(), caller.role(), caller.scopes()),
+        fingerprint(request),
+        () -> soonOrNow(route, call, request, start));
+  }
+
+  private static String fingerprint(Request request) throws IOException {
+    var text = new ByteArrayOutputStream();
+    text.writeBytes(
+        "%s %s %s\n"
+            .formatted(request.method(), request.rawPath(), new TreeMap<>(request.query()))
+            .getBytes(StandardCharsets.UTF_8));
+    text.writeBytes(request.body().raw());
+    return EntityTag.hash(text.toByteArray());
+  }
+
+  /// As a task, if the caller would rather not wait.
+  private Answer soonOrNow(Route route, Call call, Request request, Start start)
+      throws IOException {
+    var isAsked = request.header("Prefer").contains("respond-async") && route.role() != null;
+    if (tasks == null || !isAsked) {
+      return inTurn(route, call, request, start);
+    }
+    request.body().raw(); // while the client still sends it
+    start.allow();
+    var object = RequestAudit.object(route, request);
+    var task =
+        tasks.start(
+            call.caller(),
+            route.summary() + ": " + object,
+            Verb.of(route),
+            object,
+            progress -> {
+              var answer = inTurn(route, call.watchedBy(progress), request, Start.ALWAYS);
+              // Everybody sees tasks.
+              return route.role() == Role.ADMINISTRATOR ? null : answer.keptTree();
+            });
+    return Answer.accepted(TaskResources.TASKS + "/" + task.id(), task);
+  }
+
+  /// Changes of fields take turns for each object, or two could both find the version that they
+  /// want. Others may take long, and wait for nobody unless they ask for a version.
+  private Answer inTurn(Route route, Call call, Request request, Start start) throws IOException {
+    var match = call.headers().find("If-Match");
+    if (match.isEmpty() && !route.isUpdate()) {
+      return witnessed(route, call, request, match, start);
+    }
+    request.body().raw(); // or whoever sends slowly would keep the others waiting
+    var object = Router.decode(route.pathOfObject(request.rawPath())); // however it is written
+    var lock = locks.get(Math.floorMod(object.hashCode(), LOCKS));
+    awaitTurn(lock, route);
+    try {
+      return witnessed(route, call, request, match, start);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private static void awaitTurn(ReentrantLock lock, Route route) throws IOException {
+    try {
+      if (!lock.tryLock(route.deadline().toNanos(), TimeUnit.NANOSECONDS)) {
+        throw PendingAnswer.notBegun(route);
+      }
+    } catch (InterruptedException _) {
+      throw Workers.stopping();
+    }
+  }
+
+  private Answer witnessed(
+      Route route, Call call, Request request, Optional<String> match, Start start)
+      throws IOException {
+    var deed = testimony.begin(route, request, call.caller());
+    try {
+      var before = look(route, request, call.caller());
+      if (match.isPresent()) {
+        requireVersion(match.get(), before, request);
+      }
+      requireSomethingToDelete(route, before);
+      start.allow();
+      deed.intend(before.tree());
+      var answer = route.action().answer(call);
+      deed.done(answer, before.tree(), after(route, request, call.caller(), deed.wantedNames()));
+      return answer;
+    } catch (IOException | RuntimeException e) {
+      deed.failed(e);
+      throw e;
+    }
+  }
+
+  /// Refuses before an intent takes room. What is shown of a system may be out of date, so there
+  /// the change itself decides.
+  private static void requireSomethingToDelete(Route route, Look now) throws StorageException {
+    if (now.absence() != null && route.method().equals("DELETE") && !isOfSystem(route)) {
+      throw now.absence();
+    }
+  }
+
+  private static boolean isOfSystem(Route route) {
+    return route.template().contains("{system}");
+  }
+
+  /// The object after a change. A system answers with its plan, so what it has made is looked up.
+  private @Nullable Object after(Route route, Request request, Caller caller, List<String> made) {
+    if (made.isEmpty() || !isOfSystem(route)) {
+      return look(route, request, caller).tree();
+    }
+    var name = URLEncoder.encode(made.getFirst(), StandardCharsets.UTF_8);
+    return look(request.rawPath() + "/" + name, caller).tree();
+  }
+
+  private static void requireVersion(String match, Look now, Request request) throws HttpProblem {
+    if (now.tag().isEmpty() || !EntityTag.isIn(match, now.tag().get())) {
+      throw new HttpProblem(
+          Problem.Kind.CHANGED,
+          "%s is no longer what you have seen; read it again, and then decide"
+              .formatted(request.rawPath()));
+    }
+  }
+
+  /// An object as its own GET shows it.
+  ///
+  /// @param tree null when there is no such object
+  /// @param tag its version
+  /// @param absence what its GET said, if that was that there is none
+  private record Look(
+      @Nullable Object tree, Optional<String> tag, StorageException.@Nullable NotFound absence) {
+    static final Look NOTHING = new Look(null, Optional.empty(), null);
+  }
+
+  /// Shows the object that a change is made to, if it is made to one. That it cannot be shown stops
+  /// nobody: whoever makes the change will say what is wrong.
+  private Look look(Route route, Request request, Caller caller) {
+    return route.hasObject() ? look(route.pathOfObject(request.rawPath()), caller) : Look.NOTHING;
+  }
+
+  private Look look(String rawPath, Caller caller) {
+    try {
+      var found = router.find("GET", rawPath);
+      if (!(found instanceof Router.Found.Resource(var get, var named))) {
+        return Look.NOTHING;
+      }
+      var body = ReceivedBody.none();
+      var call = new Call(caller, named, Map.of(), _ -> Optional.empty(), body, Progress.NONE);
+      var tree = get.action().answer(call).keptTree();
+      return new Look(tree, EntityTag.of(get, tree), null);
+    } catch (StorageException.NotFound absence) {
+      return new Look(null, Optional.empty(), absence);
+    } catch (IOException e) {
+      return Look.NOTHING;
+    }
+  }
+}

@@ -1,0 +1,137 @@
+package io.lumeo.rest;
+
+import io.lumeo.accounts.Caller;
+import io.lumeo.block.StorageException;
+import io.lumeo.thin.Progress;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/// Finds out who asks and what is asked, and has it done. Knows nothing of the web server.
+final class Dispatcher {
+  /// What is not of the console.
+  private static final Pattern RESOURCE = Pattern.compile("/(?:api|metrics|health|debug)(?:/.*)?");
+
+  private static final Logger LOG = System.getLogger(Dispatcher.class.getName());
+
+  private final Authenticator doorkeeper;
+  private final Router router;
+  private final ChangeRequests changes;
+  private final ConsoleFiles console;
+  private final Bulkheads bulkheads;
+
+  Dispatcher(
+      Authenticator doorkeeper,
+      Router router,
+      ChangeRequests changes,
+      ConsoleFiles console,
+      Bulkheads bulkheads) {
+    this.doorkeeper = doorkeeper;
+    this.router = router;
+    this.changes = changes;
+    this.console = console;
+    this.bulkheads = bulkheads;
+  }
+
+  /// Whatever happens, there is an answer.
+  Answer answer(Request request, Progress progress) {
+    try {
+      doorkeeper.checkWay(request);
+      return RESOURCE.matcher(request.rawPath()).matches()
+          ? resource(request, progress)
+          : page(request);
+    } catch (IOException e) {
+      return Answer.of(e);
+    } catch (RuntimeException e) {
+      LOG.log(Level.ERROR, request + " failed", e);
+      return Answer.of(e);
+    }
+  }
+
+  private Answer page(Request request) throws IOException {
+    if (request.isChange()) {
+      throw otherMethods(request, "GET");
+    }
+    return console.answer(request.rawPath()).orElseThrow(() -> nothing(request));
+  }
+
+  /// Who may not ask learns nothing of what there is.
+  private Answer resource(Request request, Progress progress) throws IOException {
+    var found = router.find(request.method(), request.rawPath());
+    var isOpen = found instanceof Router.Found.Resource(var route, _) && route.role() == null;
+    var caller = isOpen ? Caller.nobody(request.address()) : doorkeeper.identify(request);
+    if (isOpen) {
+      request.body().isOfStranger();
+    } else {
+      request.exchange().authenticated(caller);
+    }
+    return switch (found) {
+      case Router.Found.Resource(var asked, var named) ->
+          resource(request, asked, call(request, caller, named, progress));
+      case Router.Found.OtherMethods(var allowed) -> throw otherMethods(request, allowed);
+      case Router.Found.Nothing() -> throw nothing(request);
+    };
+  }
+
+  private static Call call(
+      Request request, Caller caller, Map<String, String> named, Progress progress) {
+    return new Call(caller, named, request.query(), request.headers(), request.body(), progress);
+  }
+
+  private Answer resource(Request request, Route route, Call call) throws IOException {
+    refuseUnknown(request, route);
+    if (route.isChange() && !isRehearsal(route, call)) {
+      return changes.make(route, call, request);
+    }
+    route.admit(call.caller(), request.rawPath());
+    return read(request, route, call)
+        .guardedBy(() -> route.admit(doorkeeper.identify(request), request.rawPath()));
+  }
+
+  /// What is open to everybody is small and at hand, and events are shared: neither needs a slot.
+  private Answer read(Request request, Route route, Call call) throws IOException {
+    if (route.role() == null || route.gives().equals(Shape.other(EventStream.MEDIA_TYPE))) {
+      return tagged(route, call);
+    }
+    if (request.isChange()) {
+      request.body().raw(); // no worker waits for a client that sends slowly
+    }
+    return bulkheads.answer(route, call, request.exchange(), asked -> tagged(route, asked));
+  }
+
+  private static Answer tagged(Route route, Call call) throws IOException {
+    var answer = route.action().answer(call);
+    return route.gives() instanceof Shape.One && !route.isChange()
+        ? EntityTag.of(route, answer).map(tag -> answer.with("ETag", tag)).orElse(answer)
+        : answer;
+  }
+
+  /// Whether it is only asked what would be done: that changes nothing, and is not written down as
+  /// if it had.
+  private static boolean isRehearsal(Route route, Call call) throws StorageException {
+    return route.queries().containsKey(Route.DRY_RUN) && call.flag(Route.DRY_RUN);
+  }
+
+  private static void refuseUnknown(Request request, Route route) throws StorageException {
+    for (var name : request.query().keySet()) {
+      if (!route.queries().containsKey(name)) {
+        throw new StorageException.InvalidArgument(
+            "query parameter '%s' is not known to %s".formatted(name, route.template()));
+      }
+    }
+  }
+
+  private static StorageException nothing(Request request) {
+    return new StorageException.NotFound("there is no resource " + request.rawPath());
+  }
+
+  private static HttpProblem otherMethods(Request request, String allowed) {
+    return new HttpProblem(
+        Problem.Kind.METHOD_NOT_ALLOWED,
+        "%s does not take %s; it takes %s".formatted(request.rawPath(), request.method(), allowed),
+        "Allow",
+        allowed);
+  }
+}

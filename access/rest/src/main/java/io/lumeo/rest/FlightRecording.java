@@ -1,0 +1,113 @@
+package io.lumeo.rest;
+
+import io.lumeo.block.StorageException;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.text.ParseException;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import jdk.jfr.Configuration;
+import jdk.jfr.FlightRecorder;
+import jdk.jfr.FlightRecorderListener;
+import jdk.jfr.Recording;
+import jdk.jfr.RecordingState;
+import jdk.jfr.consumer.RecordingFile;
+
+/// Records what the Java process does, with the JDK's flight recorder, one recording at a time.
+final class FlightRecording {
+  static final String MEDIA_TYPE = "application/octet-stream";
+
+  private static final String DEFAULT_SECONDS = "30";
+  private static final int MOST_SECONDS = 300;
+
+  /// Events that hold environments, command lines, properties or the messages of exceptions.
+  /// Secrets are in all of these, and recordings are handed to others.
+  private static final Set<String> CONFIDENTIAL =
+      Set.of(
+          "jdk.InitialEnvironmentVariable",
+          "jdk.InitialSecurityProperty",
+          "jdk.InitialSystemProperty",
+          "jdk.JVMInformation",
+          "jdk.JavaAgent",
+          "jdk.JavaErrorThrow",
+          "jdk.JavaExceptionThrow",
+          "jdk.NativeAgent",
+          "jdk.ProcessStart",
+          "jdk.SecurityPropertyModification",
+          "jdk.StringFlag",
+          "jdk.StringFlagChanged",
+          "jdk.SystemProcess");
+
+  /// It is sent from memory; of a larger one the beginning is dropped.
+  private static final long MOST_BYTES = 16 << 20;
+
+  private final Semaphore turn = new Semaphore(1);
+
+  /// Records for the time that the call names, and then sends it.
+  Answer answer(Call call) throws IOException {
+    var duration = Duration.ofSeconds(seconds(call.query("seconds").orElse(DEFAULT_SECONDS)));
+    if (!turn.tryAcquire()) {
+      throw new StorageException.Busy("a recording is under way; wait until it is done");
+    }
+    try {
+      return Answer.of(200, MEDIA_TYPE, record(duration))
+          .with("Content-Disposition", "attachment; filename=\"lumeo.jfr\"");
+    } finally {
+      turn.release();
+    }
+  }
+
+  private static int seconds(String text) throws StorageException {
+    if (!text.matches("[1-9]\\d{0,2}") || Integer.parseInt(text) > MOST_SECONDS) {
+      throw new StorageException.InvalidArgument(
+          "query parameter 'seconds' must be a whole number from 1 to " + MOST_SECONDS);
+    }
+    return Integer.parseInt(text);
+  }
+
+  private static byte[] record(Duration duration) throws IOException {
+    var file = Files.createTempFile("lumeo", ".jfr");
+    var over = new CountDownLatch(1);
+    try (var recording = new Recording(Configuration.getConfiguration("default"))) {
+      FlightRecorder.addListener(
+          new FlightRecorderListener() {
+            @Override
+            public void recordingStateChanged(Recording changed) {
+              if (changed.equals(recording) && changed.getState() == RecordingState.STOPPED) {
+                over.countDown();
+                FlightRecorder.removeListener(this);
+              }
+            }
+          });
+      CONFIDENTIAL.forEach(recording::disable);
+      recording.setMaxSize(MOST_BYTES);
+      recording.setDuration(duration);
+      recording.start();
+      over.await();
+      recording.dump(file);
+      return scrubbed(file);
+    } catch (ParseException e) {
+      throw new IOException("the JDK's settings for recordings cannot be read", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("the recording was interrupted");
+    } finally {
+      Files.delete(file);
+    }
+  }
+
+  /// A recording also gets the events that any other recording of the process has enabled.
+  private static byte[] scrubbed(Path file) throws IOException {
+    var clean = Files.createTempFile("lumeo", ".jfr");
+    try (var events = new RecordingFile(file)) {
+      events.write(clean, event -> !CONFIDENTIAL.contains(event.getEventType().getName()));
+      return Files.readAllBytes(clean);
+    } finally {
+      Files.delete(clean);
+    }
+  }
+}

@@ -1,0 +1,161 @@
+package io.lumeo.rest;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.state.Database;
+import io.lumeo.state.StateException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.jdbi.v3.core.Handle;
+
+/// What was answered to changes that carried an `Idempotency-Key`, for a day: who lost the answer
+/// can send the same request again, and it is not made twice.
+///
+/// Only what went well is kept; what was refused or failed may be tried again.
+final class IdempotencyCache {
+  private static final Duration KEPT = Duration.ofDays(1);
+  private static final int LONGEST_KEY = 200;
+
+  private static final List<String> SCRIPTS =
+      List.of(
+          """
+          CREATE TABLE reply (
+            key TEXT PRIMARY KEY,
+            request TEXT NOT NULL,
+            run TEXT NOT NULL,
+            at INTEGER NOT NULL,
+            status INTEGER,
+            type TEXT,
+            headers TEXT,
+            body BLOB);
+          """,
+          """
+          CREATE INDEX reply_at ON reply (at);
+          """);
+
+  private final Database database;
+  private final InstantSource clock;
+
+  /// Tells what is under way from what was when the process was killed.
+  private final String run = UUID.randomUUID().toString();
+
+  private IdempotencyCache(Database database, InstantSource clock) {
+    this.database = database;
+    this.clock = clock;
+  }
+
+  static IdempotencyCache open(Database database, InstantSource clock) throws StateException {
+    database.migrate("replies", SCRIPTS);
+    return new IdempotencyCache(database, clock);
+  }
+
+  /// A change that may have been made already.
+  interface Change {
+    Answer make() throws IOException;
+  }
+
+  /// Makes the change, or answers as the first time.
+  ///
+  /// @param owner who asks; others may use the same keys
+  /// @param request the method, path and body, or a hash of them
+  Answer once(String key, String owner, String request, Change change) throws IOException {
+    if (key.isBlank() || key.length() > LONGEST_KEY) {
+      throw new StorageException.InvalidArgument(
+          "an Idempotency-Key has 1 to %d characters".formatted(LONGEST_KEY));
+    }
+    var id = EntityTag.hash((owner + "\n" + key).getBytes(StandardCharsets.UTF_8));
+    var known = begin(id, request);
+    if (known.isPresent()) {
+      return known.get().answer(request, run);
+    }
+    var isDone = false;
+    try {
+      var answer = change.make();
+      keep(id, answer);
+      isDone = true;
+      return answer;
+    } finally {
+      if (!isDone) {
+        database.write(handle -> handle.execute("DELETE FROM reply WHERE key = ?", id));
+      }
+    }
+  }
+
+  /// Notes that it is being made, unless it was before.
+  private Optional<Kept> begin(String id, String request) {
+    long now = clock.millis();
+    return database.write(handle -> {
+      handle.execute("DELETE FROM reply WHERE at < ?", now - KEPT.toMillis());
+      var known = find(handle, id);
+      if (known.isEmpty()) {
+        handle.execute(
+            "INSERT INTO reply (key, request, run, at) VALUES (?, ?, ?, ?)", id, request, run, now);
+      }
+      return known;
+    });
+  }
+
+  private static Optional<Kept> find(Handle handle, String id) {
+    return handle
+        .select("SELECT * FROM reply WHERE key = ?", id)
+        .map((row, _) ->
+            new Kept(
+                row.getString("request"),
+                row.getString("run"),
+                row.getInt("status"),
+                row.getString("type"),
+                row.getString("headers"),
+                row.getBytes("body")))
+        .findOne();
+  }
+
+  private void keep(String id, Answer answer) {
+    var body = answer.kept() instanceof Answer.Whole(var bytes) ? bytes : new byte[0];
+    var headers = new TreeMap<>(answer.headers());
+    headers.remove("Set-Cookie"); // which is a secret
+    database.write(handle ->
+        handle.execute(
+            "UPDATE reply SET status = ?, type = ?, headers = ?, body = ? WHERE key = ?",
+            answer.status(),
+            answer.mediaType(),
+            new String(Json.write(headers), StandardCharsets.UTF_8),
+            body,
+            id));
+  }
+
+  /// What is known of a key.
+  ///
+  /// @param status 0 while it is not answered
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Kept(
+      String request, String run, int status, String type, String headers, byte[] body) {
+
+    Answer answer(String asked, String now) throws IOException {
+      if (!request.equals(asked)) {
+        throw new HttpProblem(
+            Problem.Kind.KEY_REUSED,
+            "this Idempotency-Key came with another request before; take a new one for each");
+      }
+      if (status == 0) {
+        throw new StorageException.Busy(
+            run.equals(now)
+                ? "this very request is still under way; ask again in a moment"
+                : "the server ended while it did this; see whether it is done, and take a new key if"
+                    + " it is not");
+      }
+      var answer = Answer.of(status, type, body);
+      if (Json.read(headers.getBytes(StandardCharsets.UTF_8)) instanceof Map<?, ?> map) {
+        for (var header : map.entrySet()) {
+          answer = answer.with((String) header.getKey(), (String) header.getValue());
+        }
+      }
+      return answer.with("Idempotent-Replayed", "true");
+    }
+  }
+}

@@ -1,0 +1,27 @@
+package io.lumeo.rest.operations;
+
+import io.lumeo.rest.Call;
+import io.lumeo.storage.Progress;
+
+/// Tells the caller how far something is, and stops it when the caller wants that.
+final class CallProgress implements Progress {
+  private final Call call;
+  private long done;
+  private long total;
+
+  CallProgress(Call call) {
+    this.call = call;
+  }
+
+  @Override
+  public void report(String what, long nowDone, long nowTotal) {
+    done = nowDone;
+    total = nowTotal;
+    call.isAt(done, total);
+  }
+
+  @Override
+  public boolean isCancelled() {
+    return !call.isAt(done, total);
+  }
+}

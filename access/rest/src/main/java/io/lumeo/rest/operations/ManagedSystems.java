@@ -1,0 +1,155 @@
+package io.lumeo.rest.operations;
+
+import io.lumeo.accounts.Caller;
+import io.lumeo.agent.AgentState;
+import io.lumeo.agent.EmbeddedAgent;
+import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.PollResult;
+import io.lumeo.agent.watch.Watch;
+import io.lumeo.block.StorageException;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.ConfigurationFolder;
+import io.lumeo.configuration.HostSettings;
+import io.lumeo.configuration.HostSettings.LumeoPool;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageFailure;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// All that is looked after, as the resources ask for it: the agent of this process, what it has
+/// seen and what it is told.
+///
+/// @param files of the configuration
+/// @param changed what systems held right after they were changed here, by their names: who has
+///   made a change sees it, though the agent looks again a moment later
+public record ManagedSystems(
+    EmbeddedAgent agent, Watch watch, ConfigurationFolder files, Map<String, Inventory> changed) {
+
+  public ManagedSystems(EmbeddedAgent agent, Watch watch, ConfigurationFolder files) {
+    this(agent, watch, files, new ConcurrentHashMap<>());
+  }
+
+  /// One configured system, and the latest look at it if there was one.
+  record Member(HostSettings settings, Optional<PollResult> look, @Nullable Inventory changed) {
+    String name() {
+      return settings.name();
+    }
+
+    /// The means to do something there.
+    ///
+    /// @throws StorageException.Failed if nobody has looked at it yet
+    HostSetup setup() throws StorageException {
+      return look.map(PollResult::host)
+          .orElseThrow(() ->
+              new StorageException.Failed(
+                  "%s was not looked at yet; try again in a moment".formatted(name())));
+    }
+
+    /// What it holds, as far as is known. A pool of Lumeo's own is cheap to ask, and says what is
+    /// so now; a host is not kept busy by those who watch it.
+    Optional<Inventory> inventory() {
+      if (settings.location() instanceof LumeoPool && look.isPresent()) {
+        try {
+          return Optional.of(look.get().host().system().inventory());
+        } catch (StorageFailure _) {
+          return Optional.ofNullable(known()); // that it does not answer, its look will say
+        }
+      }
+      return Optional.ofNullable(known());
+    }
+
+    private @Nullable Inventory known() {
+      var seen =
+          switch (look.orElse(null)) {
+            case PollResult.Seen latest -> latest.inventory();
+            case PollResult.Missed missed -> missed.last();
+            case null -> null;
+          };
+      return changed == null || (seen != null && seen.takenAt().isAfter(changed.takenAt()))
+          ? seen
+          : changed;
+    }
+  }
+
+  /// Has a system looked at closely soon, and what it holds now shown until then.
+  void hasChanged(HostSetup host) {
+    try {
+      changed.put(host.name(), host.system().inventory());
+    } catch (StorageFailure _) {
+      changed.remove(host.name()); // that it does not answer, its look will say
+    }
+    agent.refresh(host.name());
+  }
+
+  AgentState state() {
+    return agent.state();
+  }
+
+  Configuration configuration() {
+    return state().configuration().get();
+  }
+
+  /// As finely as moments are kept.
+  Instant now() {
+    return state().time().instant().truncatedTo(ChronoUnit.MILLIS);
+  }
+
+  /// All configured systems, in the order of the file.
+  List<Member> members() {
+    var looks =
+        watch.looks().stream().collect(Collectors.toMap(look -> look.host().name(), look -> look));
+    return configuration().hosts().stream()
+        .map(host ->
+            new Member(host, Optional.ofNullable(looks.get(host.name())), changed.get(host.name())))
+        .toList();
+  }
+
+  /// One of them, or all.
+  ///
+  /// @throws StorageException.NotFound if there is none of that name
+  List<Member> members(Optional<String> name) throws StorageException {
+    if (name.isEmpty()) {
+      return members();
+    }
+    return List.of(member(name.get()));
+  }
+
+  Member member(String name) throws StorageException {
+    return members().stream()
+        .filter(member -> member.name().equals(name))
+        .findFirst()
+        .orElseThrow(() ->
+            new StorageException.NotFound(
+                "there is no system '%s'; the configuration has %s"
+                    .formatted(
+                        name,
+                        configuration().hosts().stream()
+                            .map(HostSettings::name)
+                            .collect(Collectors.joining(", ")))));
+  }
+
+  /// What all systems hold that were ever seen, or one of them.
+  List<Inventory> inventories(Optional<String> system) throws StorageException {
+    var inventories = new ArrayList<Inventory>();
+    for (var member : members(system)) {
+      member.inventory().ifPresent(inventories::add);
+    }
+    return inventories;
+  }
+
+  /// Who wants something, as the record calls people.
+  static String actor(Caller caller) {
+    return switch (caller.via()) {
+      case OWNER, NOBODY -> caller.name();
+      case TOKEN -> "token:" + caller.name();
+      case SESSION -> "user:" + caller.name();
+    };
+  }
+}

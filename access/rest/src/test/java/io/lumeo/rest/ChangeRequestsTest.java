@@ -1,0 +1,193 @@
+package io.lumeo.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.accounts.Caller;
+import io.lumeo.accounts.Role;
+import io.lumeo.block.StorageException;
+import io.lumeo.pools.VolumeRequest;
+import io.lumeo.pools.VolumeView;
+import io.lumeo.thin.Progress;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// What makes a change safe to send: keys, versions, and a witness.
+class ChangeRequestsTest {
+  private static final String VOLUME = "{\"name\":\"v\",\"sizeBytes\":1048576}";
+
+  @TempDir Path directory;
+
+  private Api api;
+
+  @BeforeEach
+  void serve() throws Exception {
+    api = new Api(directory);
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    api.close();
+  }
+
+  @Test
+  void aChangeWithAKeyIsMadeOnceAndAnsweredTwice() throws Exception {
+    var first = api.own("POST", "/api/v1/volumes", VOLUME, "Idempotency-Key", "k1");
+    var again = api.own("POST", "/api/v1/volumes", VOLUME, "Idempotency-Key", "k1");
+
+    assertThat(first.statusCode()).isEqualTo(201);
+    assertThat(again.statusCode()).isEqualTo(201);
+    assertThat(again.body()).isEqualTo(first.body());
+    assertThat(again.headers().firstValue("Location")).hasValue("/api/v1/volumes/v");
+    assertThat(again.headers().firstValue("Idempotent-Replayed")).hasValue("true");
+    assertThat(api.deeds).hasSize(1);
+
+    var other = VOLUME.replace("\"v\"", "\"w\"");
+    var reused = api.own("POST", "/api/v1/volumes", other, "Idempotency-Key", "k1");
+    assertThat(reused.statusCode()).isEqualTo(422);
+    assertThat(api.volumes.list()).extracting(VolumeView::name).containsExactly("v");
+  }
+
+  /// What was refused may be possible later.
+  @Test
+  void aRefusalIsNotKept() throws Exception {
+    api.volumes.create(VolumeRequest.empty("v", Api.MIB));
+    assertThat(api.own("POST", "/api/v1/volumes", VOLUME, "Idempotency-Key", "k1").statusCode())
+        .isEqualTo(409);
+    api.own("DELETE", "/api/v1/volumes/v", "");
+
+    assertThat(api.own("POST", "/api/v1/volumes", VOLUME, "Idempotency-Key", "k1").statusCode())
+        .isEqualTo(201);
+  }
+
+  /// Another may have the same idea of a key.
+  @Test
+  void aKeyBelongsToWhoeverSentIt() throws Exception {
+    var token = api.accounts.issue("ci", Role.OPERATOR, List.of(), null, "bob");
+    api.own("POST", "/api/v1/volumes", VOLUME, "Idempotency-Key", "k1");
+
+    var response =
+        api.send(
+            "POST",
+            "/api/v1/volumes",
+            VOLUME,
+            "Idempotency-Key",
+            "k1",
+            "Authorization",
+            "Bearer " + token.secret());
+
+    assertThat(response.statusCode()).isEqualTo(409);
+  }
+
+  @Test
+  void theSecretOfATokenIsNotKeptForWhoAsksAgain() throws Exception {
+    var wanted = "{\"name\":\"ci\",\"role\":\"viewer\"}";
+    var first = api.own("POST", "/api/v1/tokens", wanted, "Idempotency-Key", "k1");
+    var again = api.own("POST", "/api/v1/tokens", wanted, "Idempotency-Key", "k1");
+
+    assertThat(Api.json(first).get("secret")).isNotNull();
+    assertThat(Api.json(again).get("secret")).isNull();
+    assertThat(Api.json(again).get("id")).isEqualTo(Api.json(first).get("id"));
+  }
+
+  @Test
+  void aChangeIsMadeOnlyToTheVersionThatWasSeen() throws Exception {
+    api.volumes.create(VolumeRequest.empty("v", Api.MIB));
+    var path = "/api/v1/volumes/v";
+    var seen = api.own("GET", path, "").headers().firstValue("ETag").orElseThrow();
+
+    var mine = api.own("PATCH", path, "{\"tags\":[\"mine\"]}", "If-Match", seen);
+    var late = api.own("PATCH", path, "{\"tags\":[\"late\"]}", "If-Match", seen);
+
+    assertThat(mine.statusCode()).isEqualTo(200);
+    assertThat(late.statusCode()).isEqualTo(412);
+    assertThat(late.body()).contains("urn:lumeo:problem:changed", "read it again");
+    assertThat(api.volumes.get("v").tags()).containsExactly("mine");
+    assertThat(api.own("DELETE", path, "", "If-Match", seen).statusCode()).isEqualTo(412);
+    var now = api.own("GET", path + "?usage=true", "").headers().firstValue("ETag").orElseThrow();
+    assertThat(api.own("DELETE", path, "", "If-Match", now).statusCode()).isEqualTo(204);
+  }
+
+  @Test
+  void aLongListComesInPieces() throws Exception {
+    for (var name : new String[] {"d", "b", "a", "e", "c"}) {
+      api.volumes.create(VolumeRequest.empty(name, Api.MIB));
+    }
+
+    var names = new ArrayList<Object>();
+    var next = "?limit=2";
+    while (!next.isEmpty()) {
+      var page = api.own("GET", "/api/v1/volumes" + next, "");
+      ((List<?>) Api.tree(page)).forEach(item -> names.add(((Map<?, ?>) item).get("name")));
+      next =
+          page.headers().firstValue("Link").orElse("").replaceFirst("^<(.*)>; rel=\"next\"$", "$1");
+      api.volumes.delete("b", Progress.NONE);
+      api.volumes.create(VolumeRequest.empty("b", Api.MIB));
+    }
+
+    assertThat(names).containsExactly("a", "b", "c", "d", "e");
+    assertThat(api.own("GET", "/api/v1/volumes?limit=0", "").statusCode()).isEqualTo(400);
+  }
+
+  @Test
+  void whatIsDifferentAfterwardsIsWrittenDown() throws Exception {
+    api.own("POST", "/api/v1/volumes", VOLUME);
+    api.own("PATCH", "/api/v1/volumes/v", "{\"name\":\"w\",\"tags\":[\"b\"]}");
+    api.own("DELETE", "/api/v1/volumes/w", "");
+    api.own("DELETE", "/api/v1/volumes/none", "");
+
+    assertThat(api.deeds)
+        .extracting(AuditEvent::verb)
+        .containsExactly("volume.create", "volume.change", "volume.delete", "volume.delete");
+    var made = api.deeds.get(0);
+    assertThat(made.object()).isEqualTo("volumes/v");
+    assertThat(made.before()).isEmpty();
+    assertThat(made.after()).containsEntry("name", "v").containsEntry("sizeBytes", "1048576");
+    var changed = api.deeds.get(1);
+    assertThat(changed.object()).isEqualTo("volumes/v");
+    assertThat(changed.before()).isEqualTo(Map.of("name", "v", "tags", "[]"));
+    assertThat(changed.after()).isEqualTo(Map.of("name", "w", "tags", "[\"b\"]"));
+    assertThat(api.deeds.get(2).before()).containsEntry("name", "w");
+    assertThat(api.deeds.get(2).after()).isEmpty();
+    assertThat(api.deeds.get(3).outcome()).isEqualTo(AuditEvent.Outcome.REFUSED);
+    assertThat(api.deeds.get(3).problem()).contains("'none'");
+  }
+
+  @Test
+  void noRouteChangesAnythingBeforeItsIntentIsWrittenDown(@TempDir Path other) throws Exception {
+    var failing =
+        new Auditor() {
+          @Override
+          public void saw(AuditEvent deed) {}
+
+          @Override
+          public Auditor.Ending begin(Caller caller, String verb, List<String> targets)
+              throws IOException {
+            throw new StorageException.OutOfSpace(verb + " " + targets);
+          }
+        };
+    try (var full = new Api(other, pool -> pool, builder -> builder.witness(failing))) {
+      full.volumes.create(VolumeRequest.empty("v", Api.MIB));
+      var before = full.volumes.list();
+      for (var route : full.server.routes()) {
+        if (route.isChange() && !route.template().endsWith("/session")) {
+          var path = route.template().replaceAll("\\{\\w+}", "v");
+          var status = full.own(route.method(), path, "{}").statusCode();
+          assertThat(status)
+              .as(path)
+              .isIn(route.method().equals("DELETE") ? List.of(404, 507) : List.of(507));
+        }
+      }
+      assertThat(
+              full.own("POST", "/api/v1/snapshots", "[{\"name\":\"s\",\"origin\":\"v\"}]").body())
+          .contains("snapshot.create [snapshots/s]");
+      assertThat(full.volumes.list()).isEqualTo(before);
+    }
+  }
+}

@@ -1,0 +1,52 @@
+package io.lumeo.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.accounts.Caller;
+import io.lumeo.thin.Progress;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import jdk.jfr.Configuration;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class FlightRecordingTest {
+  @Test
+  void aRecordingHoldsNoEnvironmentAndNoCommandLine(@TempDir Path folder) throws Exception {
+    var secret = UUID.randomUUID().toString();
+    var neighbour = new ProcessBuilder("grep", secret).start();
+    try (var other = new Recording(Configuration.getConfiguration("default"))) {
+      other.start();
+      var bytes = record();
+
+      var text = new String(bytes, StandardCharsets.ISO_8859_1);
+      assertThat(List.of(secret, System.getenv("PATH"))).noneMatch(text::contains);
+      assertThat(RecordingFile.readAllEvents(Files.write(folder.resolve("lumeo.jfr"), bytes)))
+          .extracting(event -> event.getEventType().getName())
+          .contains("jdk.GCConfiguration")
+          .doesNotContain("jdk.InitialSystemProperty", "jdk.JVMInformation");
+    } finally {
+      neighbour.destroy();
+    }
+  }
+
+  private static byte[] record() throws IOException {
+    var call =
+        new Call(
+            Caller.nobody("::1"),
+            Map.of(),
+            Map.of("seconds", "1"),
+            _ -> Optional.empty(),
+            () -> new byte[0],
+            Progress.NONE);
+    return ((Answer.Whole) new FlightRecording().answer(call).content()).bytes();
+  }
+}

@@ -1,0 +1,52 @@
+package io.lumeo.copies;
+
+import io.lumeo.storage.Extent;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.OutOfSpace;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.Usage;
+import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.Words;
+import java.util.List;
+import java.util.Objects;
+
+/// The room in the pool that is to hold a copy. Others write there too, and when a pool is full it
+/// is not only the copy that stops but every volume in it: so nothing is written that has no room.
+///
+/// @param system that has the pool
+/// @param pool as it was when the copy was planned
+record TargetSpace(StorageSystem system, Pool pool) {
+
+  /// Guards that the pool had room for parts of a copy when it was looked at.
+  void check(List<Extent> parts) throws OutOfSpace {
+    check(parts, pool.data());
+  }
+
+  /// Guards that it has room for them now.
+  void checkNow(List<Extent> parts) throws StorageFailure {
+    var now =
+        system.usage().stream()
+            .filter(sample -> sample.uuid().equals(pool.uuid()))
+            .map(UsageSample::data)
+            .filter(Objects::nonNull)
+            .findFirst();
+    check(parts, now.orElse(pool.data()));
+  }
+
+  private void check(List<Extent> parts, Usage data) throws OutOfSpace {
+    long needed = Extent.coveredBytes(parts, pool.unitBytes());
+    long missing = needed - data.freeBytes();
+    if (missing > 0) {
+      throw new OutOfSpace(
+          "the copy takes up to %s more, and %s on %s has %s free; %s more is needed"
+              .formatted(
+                  Words.bytes(needed),
+                  pool.name(),
+                  system.name(),
+                  Words.bytes(data.freeBytes()),
+                  Words.bytes(missing)),
+          missing);
+    }
+  }
+}

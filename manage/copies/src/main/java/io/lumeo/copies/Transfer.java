@@ -1,0 +1,144 @@
+package io.lumeo.copies;
+
+import io.lumeo.storage.Delta;
+import io.lumeo.storage.Extent;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.RunDigest;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Cancelled;
+import io.lumeo.storage.StorageFailure.CommandFailed;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.VolumeParts;
+import io.lumeo.storage.Words;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+
+/// Carries what differs from a snapshot to its copy, load by load. Each load is compared after it
+/// has arrived, by a sum that each side computes where the bytes lie; after an interruption the
+/// same sums tell which loads are there already.
+///
+/// @param snapshot the uuid of what is read from `source`
+/// @param copy the uuid of what is written to on `target`
+/// @param room what there is for it
+record Transfer(
+    StorageSystem source,
+    String snapshot,
+    StorageSystem target,
+    String copy,
+    TargetSpace room,
+    Progress progress) {
+  /// The most of one load: what is carried again at most, and compared at once.
+  static final long LOAD_BYTES = 1L << 30;
+
+  /// The most parts of a volume in one load: a host shows them as one device for a while.
+  static final int LOAD_EXTENTS = 2048;
+
+  /// Carries all of it, as far as it is not there, and says so on the way.
+  ///
+  /// @param resumes whether some of it may have arrived before
+  /// @return how much was carried
+  long carry(Delta delta, boolean resumes) throws StorageFailure {
+    for (var load : loads(delta.emptied())) {
+      try (var to = target.open(copy, load, true)) {
+        to.empty();
+      }
+    }
+    long carried = 0;
+    long done = 0;
+    boolean mayBeThere = resumes;
+    for (var load : loads(delta.written())) {
+      try (var from = source.open(snapshot, load, false);
+          var to = target.open(copy, load, true)) {
+        // Loads go one after the other: behind the first that is missing nothing has arrived, and
+        // nothing needs to be read only to see that.
+        mayBeThere = mayBeThere && Arrays.equals(from.digest(), to.digest());
+        if (!mayBeThere) {
+          room.checkNow(load);
+          carry(from, to, done, delta.bytes());
+          carried += from.sizeBytes();
+        }
+        done += from.sizeBytes();
+      }
+    }
+    progress.report("copy", done, delta.bytes());
+    return carried;
+  }
+
+  /// While one piece is written, the next one is read.
+  private void carry(VolumeParts from, VolumeParts to, long before, long total)
+      throws StorageFailure {
+    var digest = new RunDigest();
+    try (var reader = Executors.newSingleThreadExecutor(Thread.ofVirtual().factory())) {
+      var next = reader.submit(() -> read(from, 0));
+      for (long at = 0; at < from.sizeBytes(); ) {
+        progress.report("copy", before + at, total);
+        if (progress.isCancelled()) {
+          throw new Cancelled(
+              "copying was stopped after %s of %s; the next attempt goes on from there, and carries again what is no whole %s yet"
+                  .formatted(
+                      Words.bytes(before + at), Words.bytes(total), Words.bytes(LOAD_BYTES)));
+        }
+        var piece = await(next);
+        long behind = at + piece.remaining();
+        if (behind < from.sizeBytes()) {
+          next = reader.submit(() -> read(from, behind));
+        }
+        digest.add(piece);
+        to.write(at, piece);
+        at = behind;
+      }
+    }
+    if (!Arrays.equals(digest.end(), to.digest())) {
+      throw new CommandFailed(
+          "what has arrived on %s is not what was read on %s; look at the disks and the network between them, then copy again"
+              .formatted(target.name(), source.name()));
+    }
+  }
+
+  private static ByteBuffer read(VolumeParts from, long at) throws StorageFailure {
+    return from.read(at, (int) Math.min(VolumeParts.MOST_BYTES, from.sizeBytes() - at));
+  }
+
+  private static ByteBuffer await(Future<ByteBuffer> piece) throws StorageFailure {
+    try {
+      return piece.get();
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof StorageFailure failure) {
+        throw failure;
+      }
+      throw new IllegalStateException(e.getCause());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new Cancelled("copying was interrupted; the next attempt goes on from there");
+    }
+  }
+
+  /// Cuts extents into loads.
+  static List<List<Extent>> loads(List<Extent> extents) {
+    var loads = new ArrayList<List<Extent>>();
+    var load = new ArrayList<Extent>();
+    long room = LOAD_BYTES;
+    for (var extent : extents) {
+      for (long at = extent.offset(); at < extent.end(); ) {
+        var part = new Extent(at, Math.min(room, extent.end() - at));
+        load.add(part);
+        room -= part.lengthBytes();
+        at = part.end();
+        if (room == 0 || load.size() == LOAD_EXTENTS) {
+          loads.add(List.copyOf(load));
+          load.clear();
+          room = LOAD_BYTES;
+        }
+      }
+    }
+    if (!load.isEmpty()) {
+      loads.add(List.copyOf(load));
+    }
+    return loads;
+  }
+}

@@ -1,0 +1,63 @@
+package io.lumeo.agent.runs;
+
+import io.lumeo.agent.TimeSource;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/// What has failed lately and is to be left alone for a while: a minute at first, then twice as
+/// long each time, and never for more than an hour.
+final class Backoff {
+  private static final Duration SHORTEST = Duration.ofMinutes(1);
+  private static final Duration LONGEST = Duration.ofHours(1);
+
+  private final TimeSource time;
+  private final SortedMap<String, Failure> failures = new TreeMap<>();
+
+  private record Failure(int times, long nanos, String reason) {
+    Duration pause() {
+      var pause = SHORTEST.multipliedBy(1L << Math.min(times - 1, 6));
+      return pause.compareTo(LONGEST) > 0 ? LONGEST : pause;
+    }
+  }
+
+  Backoff(TimeSource time) {
+    this.time = time;
+  }
+
+  /// How long to leave something alone yet; zero for not at all.
+  Duration pause(String what) {
+    var failure = failures.get(what);
+    if (failure == null) {
+      return Duration.ZERO;
+    }
+    var left = failure.pause().minusNanos(time.nanos() - failure.nanos());
+    return left.isNegative() ? Duration.ZERO : left;
+  }
+
+  /// How often it has failed since it last went well.
+  int failures(String what) {
+    var failure = failures.get(what);
+    return failure == null ? 0 : failure.times();
+  }
+
+  /// Why each that fails does.
+  List<String> reasons() {
+    return failures.values().stream().map(Failure::reason).distinct().toList();
+  }
+
+  void failed(String what, String reason) {
+    failures.put(what, new Failure(failures(what) + 1, time.nanos(), reason));
+  }
+
+  void succeeded(String what) {
+    failures.remove(what);
+  }
+
+  /// Forgets whatever nobody wants to attempt any more.
+  void keepOnly(Set<String> wanted) {
+    failures.keySet().retainAll(wanted);
+  }
+}

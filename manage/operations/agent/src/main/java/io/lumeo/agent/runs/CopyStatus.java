@@ -1,0 +1,35 @@
+package io.lumeo.agent.runs;
+
+import io.lumeo.agent.RunHistory;
+import io.lumeo.agent.Task;
+import io.lumeo.configuration.CopySettings;
+import io.lumeo.configuration.PolicySettings;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// How far the copies of one host's snapshots have come, for one policy and one other host.
+///
+/// @param from the host that has the snapshots
+/// @param begunAt when somebody first saw to it
+/// @param upTo all that is wanted up to then is there; null as long as a volume has no copy
+public record CopyStatus(
+    CopySettings copies, String from, Instant begunAt, @Nullable Instant upTo) {
+
+  /// Those of a policy, of one host's snapshots.
+  public static List<CopyStatus> of(RunHistory runs, PolicySettings policy, String host) {
+    return policy.copies().stream().flatMap(copies -> of(runs, copies, host).stream()).toList();
+  }
+
+  private static Optional<CopyStatus> of(RunHistory runs, CopySettings copies, String host) {
+    var task = Task.copy(copies.id());
+    return runs.firstSeen(task, host)
+        .map(begunAt ->
+            new CopyStatus(
+                copies,
+                host,
+                begunAt,
+                runs.settledUpTo(task, host).filter(Copying::isReached).orElse(null)));
+  }
+}

@@ -1,0 +1,79 @@
+package io.lumeo.agent.runs;
+
+import io.lumeo.agent.HostSetup;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.NotFound;
+import io.lumeo.storage.StorageFailure.Refused;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/// Where copies of another host's snapshots go.
+///
+/// @param inventory of the host, with what is there already
+/// @param pool that holds them: one of LVM's thin pools, or one of Lumeo's own
+public record CopyTarget(HostSetup host, Inventory inventory, Pool pool) {
+  /// Finds it.
+  ///
+  /// @param pool its name, `vg0/thin` or `thin`; empty for the only one that the host has
+  /// @throws StorageFailure if the host cannot be looked at, or has no such pool
+  public static CopyTarget on(HostSetup host, Optional<String> pool) throws StorageFailure {
+    var inventory = host.system().outline();
+    var all =
+        inventory.pools().stream().filter(one -> one.kind() != Pool.Kind.VOLUME_GROUP).toList();
+    var meant =
+        all.stream().filter(one -> pool.isEmpty() || isCalled(inventory, one, pool.get())).toList();
+    if (meant.size() == 1) {
+      return new CopyTarget(host, inventory, meant.getFirst());
+    }
+    throw meant.isEmpty()
+        ? new NotFound(
+            "%s has no thin pool%s to hold copies; %s"
+                .formatted(
+                    host.name(),
+                    pool.map(name -> " " + name).orElse(""),
+                    all.isEmpty()
+                        ? "make one with 'lumeo lvm pool create'"
+                        : "it has " + names(inventory, all)))
+        : new Refused(
+            "%s has several pools that could hold copies; say which: %s"
+                .formatted(host.name(), names(inventory, meant)));
+  }
+
+  /// With its group or alone, as everywhere.
+  private static boolean isCalled(Inventory inventory, Pool pool, String name) {
+    return List.of(pool.uuid(), pool.name(), inventory.nameOf(pool)).contains(name);
+  }
+
+  private static String names(Inventory inventory, List<Pool> pools) {
+    return pools.stream().map(inventory::nameOf).collect(Collectors.joining(", "));
+  }
+
+  /// As people name a volume that is in the pool: `vg0/home`.
+  public String nameOf(String volume) {
+    var pooled = inventory.nameOf(pool);
+    var slash = pooled.indexOf('/');
+    return (slash < 0 ? pooled : pooled.substring(0, slash)) + "/" + volume;
+  }
+
+  /// A name for a copy that nothing has there and that says where it came from:
+  /// `alpha.home-monday`.
+  ///
+  /// @param from the host's name
+  public String freeName(String from, String snapshot) {
+    var full = (from + "." + snapshot).replaceAll("[^A-Za-z0-9+_.-]", "_");
+    var name = inventory.snapshotNames(pool.uuid()).safe(full.replaceFirst("^-+", ""));
+    var free = name;
+    for (int number = 2; isTaken(free); number++) {
+      free = name + "." + number;
+    }
+    return free;
+  }
+
+  private boolean isTaken(String name) {
+    return inventory.volumes().stream()
+        .anyMatch(volume -> inventory.nameOf(volume).equals(nameOf(name)));
+  }
+}

@@ -1,0 +1,99 @@
+package io.lumeo.agent.watch;
+
+import io.lumeo.agent.Gate;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.forecasts.Forecast;
+import io.lumeo.forecasts.Forecaster;
+import io.lumeo.forecasts.Measure;
+import io.lumeo.forecasts.OverProvisioning;
+import io.lumeo.forecasts.Samples;
+import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.state.Database;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/// Whether a pool may promise another volume its size, or one of them more, by the owner's limits.
+///
+/// @param state what the agent has measured, if it has
+public record OverProvisioningGuard(Configuration configuration, Optional<Database> state) {
+  private static final Duration HISTORY = Duration.ofDays(60);
+
+  /// Whether a change may promise something, so that there is something to be asked.
+  public static boolean concern(Change change) {
+    return change instanceof Change.CreateVolume
+        || change instanceof Change.CreateClone
+        || change instanceof Change.ExtendVolume;
+  }
+
+  /// What stands against a change.
+  public Gate.Verdict judge(Inventory inventory, Change change, Instant now) {
+    return switch (change) {
+      case Change.CreateVolume volume ->
+          judge(inventory, inventory.pool(volume.pool()), volume.sizeBytes(), now);
+      case Change.CreateClone clone ->
+          inventory
+              .volume(clone.source())
+              .map(source ->
+                  judge(inventory, inventory.pool(source.pool()), source.sizeBytes(), now))
+              .orElse(new Gate.Open());
+      case Change.ExtendVolume extended ->
+          inventory
+              .volume(extended.volume())
+              .filter(volume -> volume.sizeBytes() < extended.sizeBytes())
+              .map(volume ->
+                  judge(
+                      inventory,
+                      inventory.pool(volume.pool()),
+                      extended.sizeBytes() - volume.sizeBytes(),
+                      now))
+              .orElse(new Gate.Open());
+      default -> new Gate.Open();
+    };
+  }
+
+  private Gate.Verdict judge(Inventory inventory, Optional<Pool> pool, long newBytes, Instant now) {
+    if (pool.isEmpty() || pool.get().kind() == Pool.Kind.VOLUME_GROUP) {
+      return new Gate.Open();
+    }
+    var limits = configuration.overProvisioning();
+    var terms = new GrowthTerms(configuration.growth());
+    var admission =
+        OverProvisioning.of(inventory, pool.get(), terms.reachableBytes(inventory, pool.get()))
+            .admit(
+                newBytes,
+                pool.get().data().freeBytes(),
+                dayGrowthBytes(inventory.system(), pool.get(), now),
+                limits.promisedPercent() / 100.0,
+                limits.freePercent() / 100.0);
+    if (admission.admitted()) {
+      return new Gate.Open();
+    }
+    return switch (limits.action()) {
+      case WARN -> new Gate.Warned(admission.reason());
+      case REFUSE -> new Gate.Closed(admission.reason());
+    };
+  }
+
+  /// What a day may add in nine of ten cases; 0 when nobody knows.
+  private double dayGrowthBytes(String system, Pool pool, Instant now) {
+    var key = new SeriesKey(system, pool.uuid(), Measure.DATA_USED);
+    return state
+        .map(database ->
+            Samples.openToRead(database)
+                .histories(List.of(key), now.minus(HISTORY), now)
+                .getOrDefault(key, List.of()))
+        .map(history -> Forecaster.look(history, List.of(), now))
+        .filter(Forecast.class::isInstance)
+        .map(Forecast.class::cast)
+        .map(forecast ->
+            Math.max(
+                0,
+                forecast.at(forecast.from().plus(Duration.ofDays(1))).high() - forecast.current()))
+        .orElse(0.0);
+  }
+}

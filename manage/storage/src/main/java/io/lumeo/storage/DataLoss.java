@@ -1,0 +1,73 @@
+package io.lumeo.storage;
+
+import java.util.Optional;
+
+/// What a change takes away that somebody may still want: what a person is told before it is made.
+public final class DataLoss {
+  private DataLoss() {}
+
+  /// In one sentence; empty when nothing is lost.
+  ///
+  /// @param inventory of the system that is changed
+  public static Optional<String> of(Change change, Inventory inventory) {
+    return Optional.ofNullable(
+        switch (change) {
+          case Change.Trash(var volume, _) ->
+              "%s goes into the trash and nobody can use it there"
+                  .formatted(volume(inventory, volume));
+          case Change.Purge(var volume) ->
+              "%s is lost for good".formatted(volume(inventory, volume));
+          case Change.RollBack(var volume, var snapshot, _, var safety) ->
+              safety == null
+                  ? "%s becomes what %s is, and what it holds now is lost"
+                      .formatted(volume(inventory, volume), volume(inventory, snapshot))
+                  : "%s becomes what %s is; what it holds now is kept in the snapshot %s"
+                      .formatted(volume(inventory, volume), volume(inventory, snapshot), safety);
+          case Change.RepairPoolMetadata(var pool) ->
+              "the metadata of %s are replaced by what can be read of them"
+                  .formatted(pool(inventory, pool));
+          case Change.RestoreGroupMetadata(var group, var backup) ->
+              "the metadata of %s become those of %s".formatted(pool(inventory, group), backup);
+          case Change.CreateSnapshot _,
+              Change.CreateClone _,
+              Change.CreateVolume _,
+              Change.BeginCopy _,
+              Change.CompleteCopy _,
+              Change.CreateThinPool _,
+              Change.ExtendVolume _,
+              Change.GrowFileSystem _,
+              Change.ExtendSnapshotStore _,
+              Change.ExtendPoolData _,
+              Change.ExtendPoolMetadata _,
+              Change.Maintain _,
+              Change.AddDevices _,
+              Change.Trim _,
+              Change.SetDiscards _,
+              Change.SetErrorIfNoSpace _,
+              Change.Activate _,
+              Change.Unlock _,
+              Change.Lock _,
+              Change.Rename _,
+              Change.SetTags _,
+              Change.RestoreFromTrash _,
+              Change.SetSelfExtension _ ->
+              null;
+        });
+  }
+
+  /// In the trash it has a name that nobody gave it.
+  private static String volume(Inventory inventory, String uuid) {
+    var volume = inventory.volume(uuid);
+    if (volume.isEmpty()) {
+      return uuid;
+    }
+    var name = inventory.nameOf(volume.get());
+    return OwnTags.trashedNameIn(volume.get().tags())
+        .map(was -> name.substring(0, name.lastIndexOf('/') + 1) + was)
+        .orElse(name);
+  }
+
+  private static String pool(Inventory inventory, String uuid) {
+    return inventory.pool(uuid).map(inventory::nameOf).orElse(uuid);
+  }
+}
