@@ -23,5 +23,10 @@
       <groupId>io.lumeo</groupId>
       <artifactId>alerts</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>testing</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -2,7 +2,6 @@ package io.lumeo.lvm;
 
 import io.lumeo.lvm.HostState.Content;
 import io.lumeo.lvm.TargetStatus.ThinPool;
-import io.lumeo.storage.LvmNameRules;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure.Busy;
 import io.lumeo.storage.StorageFailure.OutOfSpace;

@@ -65,7 +65,7 @@ final class InventoryMapping {
     return new Pool(
         group.uuid(),
         group.name(),
-        Pool.Kind.VOLUME_GROUP,
+        LvmTraits.volumeGroup(group.name()),
         null,
         new Usage(group.sizeBytes(), group.sizeBytes() - free(group)),
         metadata(group),
@@ -114,7 +114,7 @@ final class InventoryMapping {
     return new Pool(
         pool.uuid(),
         pool.name(),
-        Pool.Kind.THIN_POOL,
+        LvmTraits.thinPool(group.name()),
         group.uuid(),
         data == null ? new Usage(pool.sizeBytes(), 0) : data,
         UsageMapping.metadata(pool, status),

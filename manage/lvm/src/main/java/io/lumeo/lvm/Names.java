@@ -1,6 +1,5 @@
 package io.lumeo.lvm;
 
-import io.lumeo.storage.LvmNameRules;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.Words;

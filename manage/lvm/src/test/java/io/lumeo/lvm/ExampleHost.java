@@ -113,7 +113,7 @@ final class ExampleHost {
         .extracting(Pool::name)
         .containsExactlyInAnyOrder("main", "wide", "half", "pool");
     var main = inventory.pool("main").orElseThrow();
-    assertThat(main.kind()).isEqualTo(Pool.Kind.VOLUME_GROUP);
+    assertThat(main.traits().term()).isEqualTo("volume group");
     assertThat(main.unitBytes()).isEqualTo(4 * MIB);
     assertThat(main.data().sizeBytes()).isEqualTo(896 * MIB);
     assertThat(main.sequence()).isGreaterThan(10);
@@ -121,7 +121,7 @@ final class ExampleHost {
     assertThat(main.can(Capability.ADD_DEVICES)).isTrue();
 
     var pool = inventory.pool("pool").orElseThrow();
-    assertThat(pool.kind()).isEqualTo(Pool.Kind.THIN_POOL);
+    assertThat(pool.traits().term()).isEqualTo("thin pool");
     assertThat(pool.parent()).isEqualTo(main.uuid());
     assertThat(pool.unitBytes()).isEqualTo(64 << 10);
     assertThat(pool.data().sizeBytes()).isEqualTo(200 * MIB);

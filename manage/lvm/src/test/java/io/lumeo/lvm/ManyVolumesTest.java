@@ -27,7 +27,7 @@ class ManyVolumesTest {
     assertThat(inventory.volumes())
         .allMatch(volume -> volume.data() != null && volume.data().usedBytes() == 8865792L * 512);
     assertThat(inventory.pools())
-        .filteredOn(pool -> pool.kind() == Pool.Kind.THIN_POOL)
+        .filteredOn(Pool::isThin)
         .allMatch(pool -> pool.data().usedBytes() == 700_000L * 65536);
     assertThat(state.warnings()).isEmpty();
     assertThat(new UsageReader(host).usage(state)).hasSize(COUNT + 100);

@@ -6,6 +6,9 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Layout;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolRemedies;
+import io.lumeo.storage.PoolTraits;
+import io.lumeo.storage.SnapshotNames;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
@@ -13,12 +16,29 @@ import io.lumeo.thin.DiscardMode;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// A Lumeo pool in the words of the model.
 final class PoolInventory {
+  private static final PoolTraits TRAITS =
+      new PoolTraits(
+          "Lumeo pool",
+          true,
+          false,
+          null,
+          false,
+          SnapshotNames.PLAIN,
+          new PoolRemedies(
+              Map.of(
+                  "extend-pool-data", "lumeo pool extend --data-size {value}",
+                  "extend-pool-metadata", "lumeo pool extend --meta-size {value}"),
+              "Stop who has the pool open; its check says how to go on.",
+              "lumeo pool check",
+              "Make room on the file system that holds the files of {name}."));
+
   private static final int LEAST_THRESHOLD = 50;
   private static final int LARGEST_THRESHOLD = 99;
 
@@ -57,7 +77,7 @@ final class PoolInventory {
     return new Pool(
         pool.uuid(),
         pool.name(),
-        Pool.Kind.LUMEO_POOL,
+        TRAITS,
         null,
         data(pool),
         metadata(pool),

@@ -97,7 +97,7 @@ class PoolSystemTest {
     var seen = inventory.pools().getFirst();
     assertThat(inventory.system()).isEqualTo("pool");
     assertThat(inventory.takenAt()).isEqualTo(NOW);
-    assertThat(seen.kind()).isEqualTo(Pool.Kind.LUMEO_POOL);
+    assertThat(seen.traits().label()).isEqualTo("lumeo-pool");
     assertThat(seen.uuid()).isEqualTo(pool.pool());
     assertThat(seen.data()).isEqualTo(new Usage(16 * MIB, BLOCK));
     assertThat(seen.metadata()).isNotNull();

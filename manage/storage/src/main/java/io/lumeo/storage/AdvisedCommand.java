@@ -3,56 +3,69 @@ package io.lumeo.storage;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/// The command of Lumeo's that makes a change. Sizes are absolute, so that a command which two
-/// people run extends once.
+/// The command line that makes a change: the driver's own if it has one, else the shared one. Sizes
+/// are absolute, so that a command which two people run extends once.
 record AdvisedCommand(Inventory inventory) {
 
   /// @throws IllegalArgumentException if it is a kind of change that nothing recommends
   String of(Change change) {
     return switch (change) {
       case Change.ExtendPoolData(var pool, var bytes) ->
-          extendPool(pool, "--data", "--data-size", bytes);
+          line(change, pool, size(bytes), "lumeo lvm pool extend {name} --data {value}");
       case Change.ExtendPoolMetadata(var pool, var bytes) ->
-          extendPool(pool, "--metadata", "--meta-size", bytes);
+          line(change, pool, size(bytes), "lumeo lvm pool extend {name} --metadata {value}");
       case Change.ExtendVolume(var volume, var bytes, var with)
           when with == Change.WithFileSystem.GROW ->
-          lvm("volume extend", volume, size(bytes));
-      case Change.GrowFileSystem(var volume) -> lvm("volume extend", volume);
-      case Change.ExtendSnapshotStore(var snapshot, var bytes) ->
-          lvm("snapshot extend", snapshot, size(bytes));
-      case Change.AddDevices(var group, var devices) ->
-          lvm("group extend", group, devices.toArray(String[]::new));
-      case Change.RepairPoolMetadata(var pool) -> lvm("pool repair", pool);
-      case Change.SetDiscards(var pool, var mode) -> lvm("pool discard", pool, mode);
+          line(change, volume, size(bytes), "lumeo lvm volume extend {name} {value}");
+      case Change.GrowFileSystem(var volume) ->
+          line(change, volume, "", "lumeo lvm volume extend {name}");
+      case Change.SetDiscards(var pool, var mode) ->
+          line(change, pool, Words.quoted(mode), "lumeo lvm pool discard {name} {value}");
       case Change.SetSelfExtension(var pool, var rule) when rule != null ->
-          lvm("pool autoextend", pool)
-              + " --threshold %d --step %d".formatted(rule.thresholdPercent(), rule.stepPercent());
-      case Change.Activate(var volume, var active) when active -> lvm("volume activate", volume);
-      case Change.Trash(var volume, var time) ->
-          lvm("volume remove", volume, "--keep-for", span(time));
-      case Change.Purge(var volume) -> lvm("trash purge", volume);
-      case Change.Maintain(var target, var task) -> lvm("maintain " + task.word(), target);
-      default -> throw new IllegalArgumentException("no advice is to " + change.kind());
+          line(
+              change,
+              pool,
+              "--threshold %d --step %d".formatted(rule.thresholdPercent(), rule.stepPercent()),
+              "lumeo lvm pool autoextend {name} {value}");
+      case Change.Trash trash ->
+          line(
+              change,
+              trash.volume(),
+              span(trash.timeToLive()),
+              "lumeo lvm volume remove {name} --keep-for {value}");
+      case Change.Purge purge -> line(change, purge.volume(), "", "lumeo lvm trash purge {name}");
+      case Change.ExtendSnapshotStore(var snapshot, var bytes) ->
+          line(change, snapshot, size(bytes), null);
+      case Change.AddDevices(var pool, var devices) ->
+          line(
+              change,
+              pool,
+              devices.stream().map(Words::quoted).collect(Collectors.joining(" ")),
+              null);
+      case Change.RepairPoolMetadata(var pool) -> line(change, pool, "", null);
+      case Change.Activate(var volume, var active) when active -> line(change, volume, "", null);
+      case Change.Maintain(var target, var task) -> line(change, target, task.word(), null);
+      default -> throw notAdvised(change);
     };
   }
 
-  private String extendPool(String pool, String lvmOption, String ownOption, long bytes) {
-    return inventory.pool(pool).orElseThrow().kind() == Pool.Kind.LUMEO_POOL
-        ? "lumeo pool extend %s %s".formatted(ownOption, size(bytes))
-        : lvm("pool extend", pool, lvmOption, size(bytes));
+  /// @param uuid of the pool or volume that is changed
+  /// @param shared the command that works on every system, or null if only drivers have one
+  private String line(Change change, String uuid, String value, @Nullable String shared) {
+    var volume = inventory.volume(uuid);
+    var pool = inventory.pool(volume.map(Volume::pool).orElse(uuid)).orElseThrow();
+    var template = pool.traits().remedies().commands().getOrDefault(change.kind(), shared);
+    if (template == null) {
+      throw notAdvised(change);
+    }
+    var name = volume.map(inventory::nameOf).orElseGet(() -> inventory.nameOf(pool));
+    return template.replace("{name}", Words.quoted(name)).replace("{value}", value);
   }
 
-  private String lvm(String verb, String uuid, String... arguments) {
-    var name =
-        inventory
-            .pool(uuid)
-            .map(inventory::nameOf)
-            .orElseGet(() -> inventory.nameOf(inventory.volume(uuid).orElseThrow()));
-    return Stream.concat(Stream.of(name), Stream.of(arguments))
-        .map(Words::quoted)
-        .collect(Collectors.joining(" ", "lumeo lvm " + verb + " ", ""));
+  private static IllegalArgumentException notAdvised(Change change) {
+    return new IllegalArgumentException("no advice is to " + change.kind());
   }
 
   /// In the largest unit that gives a whole number.

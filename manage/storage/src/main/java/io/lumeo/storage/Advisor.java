@@ -58,11 +58,23 @@ public final class Advisor {
     }
   }
 
-  /// A fifth more data space for a pool, or as much as fits.
+  /// A fifth more data space for a pool, or as much as fits. Deleting frees nothing by itself, so
+  /// whoever has a full pool or something in its trash is told how to free space at once.
   public List<Advice> extendData(Pool pool) {
     long size = pool.data().sizeBytes();
-    return extend(
-        pool, size, size / STEP_DIVISOR, bytes -> new Change.ExtendPoolData(pool.uuid(), bytes));
+    var advice =
+        new ArrayList<>(
+            extend(
+                pool,
+                size,
+                size / STEP_DIVISOR,
+                bytes -> new Change.ExtendPoolData(pool.uuid(), bytes)));
+    if (pool.health().state() == Health.State.OUT_OF_SPACE || hasTrash(pool)) {
+      advice.add(
+          Advice.manual(
+              "What is in the trash still holds space: purge it, or delete with --now to free space at once."));
+    }
+    return List.copyOf(advice);
   }
 
   /// Twice the metadata space for a pool, or as much as fits: it is small, and worst when full.
@@ -79,11 +91,11 @@ public final class Advisor {
         && (metadata == null || pool.data().ratio() >= metadata.ratio())) {
       return extendData(pool);
     }
-    // The kernel keeps some metadata blocks back, so those of LVM's pools never show as wholly
-    // used.
     boolean isFull =
         pool.health().state() == Health.State.OUT_OF_SPACE
-            || (pool.kind() == Pool.Kind.THIN_POOL && metadata != null && metadata.ratio() >= 0.5);
+            || (pool.traits().hiddenMetadataReserve()
+                && metadata != null
+                && metadata.ratio() >= 0.5);
     return isFull ? extendMetadata(pool) : check(pool);
   }
 
@@ -113,7 +125,7 @@ public final class Advisor {
             bytes -> new Change.ExtendSnapshotStore(snapshot.uuid(), bytes));
   }
 
-  /// Another device for a volume group: a physical volume that is free, if there is one.
+  /// Another device for a pool: one that is free, if there is one.
   public List<Advice> addDevice(Pool group) {
     var advice =
         inventory.devices().stream()
@@ -122,21 +134,13 @@ public final class Advisor {
             .filter(this::isAccepted)
             .findFirst()
             .map(this::command);
-    return List.of(
-        advice.orElseGet(() ->
-            Advice.manual(
-                "Attach a blank disk and add it to group %s (see 'lumeo lvm group extend --help')."
-                    .formatted(group.name()))));
+    return List.of(advice.orElseGet(() -> manual(group.traits().remedies().addSpace(), group)));
   }
 
   /// The next step towards the removal of a volume: into the trash, or out of it for good. A
   /// classic snapshot is not kept there, as it would go on slowing its origin.
   public List<Advice> remove(Volume volume) {
-    if (poolOf(volume).kind() == Pool.Kind.LUMEO_POOL) {
-      return List.of(
-          Advice.manual("Delete %s if it is no longer needed.".formatted(volume.name())));
-    }
-    if (!volume.tags().contains(OwnTags.MANAGED)) {
+    if (poolOf(volume).traits().foreignVolumes() && !volume.tags().contains(OwnTags.MANAGED)) {
       return List.of(
           Advice.manual(
               "Lumeo did not make %s; if it is no longer needed, remove it with the tool that did."
@@ -150,23 +154,20 @@ public final class Advisor {
     return propose(new Change.Trash(volume.uuid(), classic ? Duration.ZERO : IN_THE_TRASH));
   }
 
-  /// The repair of a pool that has failed.
+  /// The repair of a pool that has failed, or its check if its driver has no command to repair it.
   public List<Advice> repair(Pool pool) {
-    return pool.kind() == Pool.Kind.LUMEO_POOL
-        ? check(pool)
-        : propose(new Change.RepairPoolMetadata(pool.uuid()));
+    var repair = new Change.RepairPoolMetadata(pool.uuid());
+    return pool.traits().remedies().commands().containsKey(repair.kind())
+        ? propose(repair)
+        : check(pool);
   }
 
   /// The check of a pool's metadata. No plan does that: all that uses the pool has to stop first.
   public List<Advice> check(Pool pool) {
-    return pool.kind() == Pool.Kind.LUMEO_POOL
-        ? List.of(
-            Advice.manual("Stop who has the pool open; its check says how to go on."),
-            look("lumeo pool check"))
-        : List.of(
-            Advice.manual(
-                "Stop all that uses %s, and start it with a check (\"A pool needs a check\" in the handbook)."
-                    .formatted(inventory.nameOf(pool))));
+    var remedies = pool.traits().remedies();
+    var how = manual(remedies.check(), pool);
+    var command = remedies.checkCommand();
+    return command == null ? List.of(how) : List.of(how, look(command));
   }
 
   /// A command of Lumeo's that only looks, with the options by which it finds the system.
@@ -178,7 +179,7 @@ public final class Advisor {
   /// stripes, mirrors and the spare take, so the size is found by bisection.
   private List<Advice> extend(Pool pool, long nowBytes, long moreBytes, LongFunction<Change> to) {
     var group = Optional.ofNullable(pool.parent()).flatMap(inventory::pool).orElse(pool);
-    boolean isGroup = group.kind() == Pool.Kind.VOLUME_GROUP;
+    boolean isGroup = !group.isThin();
     long unit = isGroup ? Math.max(1, group.unitBytes()) : OWN_UNIT_BYTES;
     long fits = Math.ceilDiv(nowBytes, unit) + 1;
     try {
@@ -199,6 +200,16 @@ public final class Advisor {
       }
     }
     return propose(to.apply(fits * unit));
+  }
+
+  private boolean hasTrash(Pool pool) {
+    return inventory.volumes().stream()
+        .filter(volume -> volume.pool().equals(pool.uuid()))
+        .anyMatch(volume -> OwnTags.trashedUntilIn(volume.tags()).isPresent());
+  }
+
+  private Advice manual(String template, Pool pool) {
+    return Advice.manual(template.replace("{name}", inventory.nameOf(pool)));
   }
 
   private boolean isAccepted(Change change) {

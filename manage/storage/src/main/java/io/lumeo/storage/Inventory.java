@@ -68,11 +68,7 @@ public record Inventory(
 
   /// How snapshots are named in the pool of that uuid.
   public SnapshotNames snapshotNames(String pool) {
-    return new SnapshotNames(
-        pool(pool)
-            .filter(one -> one.kind() != Pool.Kind.LUMEO_POOL)
-            .map(one -> outermost(one).name())
-            .orElse(null));
+    return pool(pool).map(one -> one.traits().snapshotNames()).orElse(SnapshotNames.PLAIN);
   }
 
   private Pool outermost(Pool pool) {

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 /// What volumes draw their space from.
 ///
 /// @param uuid its identity, for life; names may change
+/// @param traits its fixed properties, as its driver declares them
 /// @param parent the uuid of the pool that it draws from itself (a thin pool's volume group), or
 ///   null
 /// @param data use of its data space; of a volume group, what is allocated
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public record Pool(
     String uuid,
     String name,
-    Kind kind,
+    PoolTraits traits,
     @Nullable String parent,
     Usage data,
     @Nullable Usage metadata,
@@ -37,7 +38,7 @@ public record Pool(
   public Pool(
       String uuid,
       String name,
-      Kind kind,
+      PoolTraits traits,
       @Nullable String parent,
       Usage data,
       @Nullable Usage metadata,
@@ -50,7 +51,7 @@ public record Pool(
     this(
         uuid,
         name,
-        kind,
+        traits,
         parent,
         data,
         metadata,
@@ -62,12 +63,6 @@ public record Pool(
         capabilities,
         Layout.PLAIN,
         null);
-  }
-
-  public enum Kind {
-    VOLUME_GROUP,
-    THIN_POOL,
-    LUMEO_POOL
   }
 
   /// What a pool's system does by itself when the pool fills.
@@ -86,6 +81,11 @@ public record Pool(
   /// @param errorIfNoSpace whether a write that finds the pool full fails at once, and does not
   ///   wait
   public record Options(String discards, boolean zeroNewBlocks, boolean errorIfNoSpace) {}
+
+  /// Whether its volumes take space when they are written, not when they are created.
+  public boolean isThin() {
+    return traits.thin();
+  }
 
   public boolean can(Capability capability) {
     return capabilities.contains(capability);

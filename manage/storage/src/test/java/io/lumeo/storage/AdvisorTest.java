@@ -3,18 +3,21 @@ package io.lumeo.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class AdvisorTest {
   private static final long MIB = 1 << 20;
-  private static final Pool GROUP = pool("vg", Pool.Kind.VOLUME_GROUP, Health.State.OK, 0);
-  private static final Pool THIN = pool("thin", Pool.Kind.THIN_POOL, Health.State.READ_ONLY, 15);
-  private static final Pool OWN = pool("own", Pool.Kind.LUMEO_POOL, Health.State.OUT_OF_SPACE, 1);
+  private static final Pool GROUP = pool("vg", traits(false), Health.State.OK, 0);
+  private static final Pool THIN = pool("thin", traits(true), Health.State.READ_ONLY, 15);
+  private static final Pool OWN = pool("own", ownTraits(), Health.State.OUT_OF_SPACE, 1);
   private static final Volume DATA = volume("data", Volume.Kind.THICK, Health.State.OK);
+  private static final Volume PHOTOS = volume("photos", Volume.Kind.THIN, Health.State.OK);
   private static final Volume SNAPSHOT =
       volume("snap", Volume.Kind.CLASSIC_SNAPSHOT, Health.State.OK);
   private static final Volume LOST =
@@ -74,13 +77,23 @@ class AdvisorTest {
   }
 
   @Test
-  void aPoolGetsWhatItLacksByTheCommandOfItsKind() {
+  void whereNoOtherToolMakesVolumesEachCanBeRemoved() {
+    assertThat(accepting.remove(PHOTOS))
+        .extracting(Advice::change)
+        .containsExactly(new Change.Trash("photos", Duration.ofDays(7)));
+  }
+
+  @Test
+  void aPoolGetsWhatItLacksByTheCommandOfItsDriver() {
     says(accepting.extendWhatIsFull(THIN), "lumeo lvm pool extend vg/thin --metadata 32M --sudo");
-    says(accepting.extendWhatIsFull(OWN), "lumeo pool extend --data-size 1200M --sudo");
     says(
-        accepting.extendWhatIsFull(pool("own", OWN.kind(), Health.State.OUT_OF_SPACE, 16)),
+        accepting.extendWhatIsFull(OWN),
+        "lumeo pool extend --data-size 1200M --sudo",
+        "What is in the trash still holds space: purge it, or delete with --now to free space at once.");
+    says(
+        accepting.extendWhatIsFull(pool("own", OWN.traits(), Health.State.OUT_OF_SPACE, 16)),
         "lumeo pool extend --meta-size 32M --sudo");
-    assertThat(accepting.extendWhatIsFull(pool("thin", THIN.kind(), Health.State.READ_ONLY, 1)))
+    assertThat(accepting.extendWhatIsFull(pool("thin", THIN.traits(), Health.State.READ_ONLY, 1)))
         .isEqualTo(accepting.check(THIN));
     says(accepting.repair(THIN), "lumeo lvm pool repair vg/thin --sudo");
     assertThat(accepting.repair(OWN).getLast().line())
@@ -125,19 +138,51 @@ class AdvisorTest {
             "here",
             Instant.EPOCH,
             List.of(GROUP, THIN, OWN),
-            List.of(DATA, SNAPSHOT, LOST, TRASHED),
+            List.of(DATA, SNAPSHOT, LOST, TRASHED, PHOTOS),
             List.of(free),
             List.of()),
         planning,
         List.of("--sudo"));
   }
 
-  private static Pool pool(String name, Pool.Kind kind, Health.State state, long metadataMib) {
+  static PoolTraits traits(boolean thin) {
+    var remedies =
+        new PoolRemedies(
+            Map.of(
+                "add-devices", "lumeo lvm group extend {name} {value}",
+                "extend-snapshot-store", "lumeo lvm snapshot extend {name} {value}",
+                "repair-pool-metadata", "lumeo lvm pool repair {name}",
+                "activate", "lumeo lvm volume activate {name}",
+                "maintain", "lumeo lvm maintain {value} {name}"),
+            "Check {name}.",
+            null,
+            "Add a disk to {name}.");
+    return new PoolTraits("pool", thin, true, null, thin, SnapshotNames.PLAIN, remedies);
+  }
+
+  private static PoolTraits ownTraits() {
+    return new PoolTraits(
+        "Lumeo pool",
+        true,
+        false,
+        null,
+        false,
+        SnapshotNames.PLAIN,
+        new PoolRemedies(
+            Map.of(
+                "extend-pool-data", "lumeo pool extend --data-size {value}",
+                "extend-pool-metadata", "lumeo pool extend --meta-size {value}"),
+            "Stop who has the pool open; its check says how to go on.",
+            "lumeo pool check",
+            "Make room on the file system that holds the files of {name}."));
+  }
+
+  private static Pool pool(String name, PoolTraits traits, Health.State state, long metadataMib) {
     return new Pool(
         name,
         name,
-        kind,
-        kind == Pool.Kind.THIN_POOL ? "vg" : null,
+        traits,
+        name.equals("thin") ? "vg" : null,
         new Usage(1000 * MIB, 900 * MIB),
         new Usage(16 * MIB, metadataMib * MIB),
         4 * MIB,
@@ -152,7 +197,7 @@ class AdvisorTest {
     return new Volume(
         name,
         name,
-        "vg",
+        kind == Volume.Kind.THIN ? "own" : "vg",
         kind,
         5L << 30,
         null,

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class InventoryTest {
-  private static final Pool GROUP = pool("g-1", "vg0", Pool.Kind.VOLUME_GROUP, null);
-  private static final Pool THIN_POOL = pool("p-1", "pool0", Pool.Kind.THIN_POOL, "g-1");
+  private static final Pool GROUP = pool("g-1", "vg0", null);
+  private static final Pool THIN_POOL = pool("p-1", "pool0", "g-1");
   private static final Volume VOLUME = volume("v-1", "web", Volume.Kind.THIN, null);
   private static final Volume SNAPSHOT =
       volume("s-1", "web-daily", Volume.Kind.THIN_SNAPSHOT, "v-1");
@@ -83,11 +83,11 @@ class InventoryTest {
     return new Inspection.Finding("e2fsck -fn", passed, "");
   }
 
-  private static Pool pool(String uuid, String name, Pool.Kind kind, @Nullable String parent) {
+  private static Pool pool(String uuid, String name, @Nullable String parent) {
     return new Pool(
         uuid,
         name,
-        kind,
+        AdvisorTest.traits(parent != null),
         parent,
         new Usage(1 << 30, 1 << 20),
         null,

@@ -181,7 +181,7 @@ final class MemoryStore {
     return new Pool(
         group.uuid,
         group.name,
-        Pool.Kind.VOLUME_GROUP,
+        SampleTraits.VOLUME_GROUP,
         null,
         new Usage(group.sizeBytes(), usedBytes(group)),
         null,
@@ -197,7 +197,7 @@ final class MemoryStore {
     return new Pool(
         pool.uuid,
         pool.name,
-        Pool.Kind.THIN_POOL,
+        SampleTraits.THIN_POOL,
         pool.group.uuid,
         new Usage(pool.dataBytes, pool.dataUsed),
         new Usage(pool.metadataBytes, pool.metadataUsed),

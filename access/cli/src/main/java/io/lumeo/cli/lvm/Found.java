@@ -20,7 +20,8 @@ record Found(Inventory inventory) {
   Volume volume(String name) throws StorageFailure {
     var wanted = bare(name);
     if (inventory.pools().stream()
-        .anyMatch(pool -> pool.kind() == Pool.Kind.THIN_POOL && fullName(pool).equals(wanted))) {
+        .anyMatch(
+            pool -> pool.isThin() && pool.parent() != null && fullName(pool).equals(wanted))) {
       throw new StorageFailure.NotFound(
           "%s is a thin pool, not a volume; see 'lumeo lvm pool --help'".formatted(wanted));
     }
@@ -61,12 +62,12 @@ record Found(Inventory inventory) {
 
   /// The volume group of that name.
   Pool group(String name) throws StorageFailure {
-    return pool(name, "volume group", pool -> pool.kind() == Pool.Kind.VOLUME_GROUP);
+    return pool(name, "volume group", pool -> !pool.isThin());
   }
 
   /// The thin pool of that name.
   Pool thinPool(String name) throws StorageFailure {
-    return pool(name, "thin pool", pool -> pool.kind() == Pool.Kind.THIN_POOL);
+    return pool(name, "thin pool", pool -> pool.isThin() && pool.parent() != null);
   }
 
   /// The uuid of the thin pool, volume or snapshot of that name.

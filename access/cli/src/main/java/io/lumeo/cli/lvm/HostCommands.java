@@ -78,7 +78,7 @@ final class HostCommands {
   private static List<Column<Pool>> poolColumns(Found found) {
     return List.of(
         Column.text("POOL", found::fullName),
-        Column.text("KIND", pool -> Records.word(pool.kind())),
+        Column.text("KIND", pool -> pool.traits().label()),
         Column.number("SIZE", pool -> Size.human(pool.data().sizeBytes())),
         Column.number("FREE", pool -> Size.human(pool.data().freeBytes())),
         Column.number("DATA%", pool -> percent(pool.data())),

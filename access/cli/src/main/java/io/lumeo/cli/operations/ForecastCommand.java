@@ -13,7 +13,6 @@ import io.lumeo.forecasts.Full;
 import io.lumeo.forecasts.Measure;
 import io.lumeo.forecasts.Purchase;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Duration;
@@ -277,7 +276,7 @@ final class ForecastCommand implements Callable<Integer> {
     for (var host : hosts) {
       for (var pool : host.inventory().pools()) {
         var name = host.name(pool.uuid());
-        if (object == null ? pool.kind() != Pool.Kind.VOLUME_GROUP : isMeant(name, pool.uuid())) {
+        if (object == null ? pool.isThin() : isMeant(name, pool.uuid())) {
           isKnown = true;
           for (var supposition : suppositions) {
             onDemand

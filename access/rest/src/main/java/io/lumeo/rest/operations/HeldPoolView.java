@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 /// A pool or volume group of any system.
 ///
 /// @param path as people name it: `vg0/thin`
+/// @param kind what its system calls it, for display: `volume-group`, `thin-pool`, `lumeo-pool`
+/// @param thin whether its volumes take space when they are written, so that it can be
+///   over-provisioned
 /// @param pool the name of the group that it draws from, or null
 /// @param metadataSizeBytes null where there is no metadata
 /// @param unitBytes what space is given out in
@@ -22,7 +25,8 @@ public record HeldPoolView(
     String name,
     String path,
     String uuid,
-    Pool.Kind kind,
+    String kind,
+    boolean thin,
     @Nullable String pool,
     long sizeBytes,
     long usedBytes,
@@ -49,7 +53,8 @@ public record HeldPoolView(
         pool.name(),
         Holdings.name(inventory, pool),
         pool.uuid(),
-        pool.kind(),
+        pool.traits().label(),
+        pool.isThin(),
         pool.parent() == null
             ? null
             : inventory.pool(pool.parent()).map(Pool::name).orElse(pool.parent()),

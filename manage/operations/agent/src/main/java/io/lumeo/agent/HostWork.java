@@ -277,7 +277,7 @@ final class HostWork {
   }
 
   private Stream<Duration> filling(Pool pool) {
-    if (pool.kind() == Pool.Kind.VOLUME_GROUP) {
+    if (!pool.isThin()) {
       return Stream.of();
     }
     return Stream.concat(

@@ -130,9 +130,10 @@ public final class Observations {
   }
 
   private void pool(Pool pool) {
-    switch (pool.kind()) {
-      case VOLUME_GROUP -> group(pool);
-      case THIN_POOL, LUMEO_POOL -> thinPool(pool);
+    if (pool.isThin()) {
+      thinPool(pool);
+    } else {
+      group(pool);
     }
   }
 
@@ -169,7 +170,10 @@ public final class Observations {
     var data = fresh == null || fresh.data() == null ? pool.data() : fresh.data();
     var metadata = fresh == null || fresh.metadata() == null ? pool.metadata() : fresh.metadata();
     var health = fresh == null ? pool.health() : fresh.health();
-    see("thin_pool_info", with(labels, "uuid", pool.uuid(), "kind", word(pool.kind())), 1);
+    see(
+        "thin_pool_info",
+        with(labels, "uuid", pool.uuid(), "kind", pool.traits().label().replace('-', '_')),
+        1);
     see("thin_pool_data_size_bytes", labels, data.sizeBytes());
     see("thin_pool_data_used_bytes", labels, data.usedBytes());
     if (metadata != null) {
@@ -272,7 +276,7 @@ public final class Observations {
     if (pool == null) {
       return with(Map.of("host", inventory.system(), "vg", "", "pool", ""), "lv", volume.name());
     }
-    return pool.kind() == Pool.Kind.VOLUME_GROUP
+    return !pool.isThin()
         ? with(
             Map.of("host", inventory.system(), "vg", pool.name(), "pool", ""), "lv", volume.name())
         : with(labels(pool), "lv", volume.name());

@@ -6,6 +6,7 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
+import io.lumeo.testing.SampleTraits;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -27,7 +28,7 @@ final class Inventories {
         new Pool(
             "vg-uuid",
             "vg0",
-            Pool.Kind.VOLUME_GROUP,
+            SampleTraits.VOLUME_GROUP,
             null,
             new Usage(100 * GIB, 90 * GIB),
             null,
@@ -41,7 +42,7 @@ final class Inventories {
         new Pool(
             "pool-uuid",
             "pool0",
-            Pool.Kind.THIN_POOL,
+            SampleTraits.THIN_POOL,
             "vg-uuid",
             new Usage(50 * GIB, 40 * GIB),
             new Usage(GIB, GIB / 4),
@@ -55,7 +56,7 @@ final class Inventories {
         new Pool(
             "lumeo-uuid",
             "images",
-            Pool.Kind.LUMEO_POOL,
+            SampleTraits.LUMEO_POOL,
             null,
             new Usage(10 * GIB, GIB),
             new Usage(GIB, 0),

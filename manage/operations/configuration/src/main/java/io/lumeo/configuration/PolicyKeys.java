@@ -4,7 +4,6 @@ import static io.lumeo.configuration.RetentionSettings.MAX_KEPT;
 
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.MinimumFree;
-import io.lumeo.storage.SnapshotNames;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -12,6 +11,8 @@ import java.util.stream.Stream;
 
 /// `policies:`.
 final class PolicyKeys {
+  /// LVM's limit, checked here so that the mistake is found before a policy first runs.
+  private static final int LONGEST_GROUP = 89;
 
   private static final Key<String> ID =
       Key.required(
@@ -319,12 +320,14 @@ final class PolicyKeys {
   private static void groupsLeaveRoomForNames(Values values, Reading reading) {
     for (var selector : values.find(VOLUMES).orElse(List.of())) {
       var shortestGroup = selector.pool().text().replaceFirst("/.*", "").replace("*", "");
-      SnapshotNames.whyNoRoomIn(shortestGroup)
-          .ifPresent(reason ->
-              reading.mistake(
-                  values.place(VOLUMES),
-                  Section.join(values.path(), VOLUMES.name()),
-                  reason + "; give the group a shorter name, or name a thin pool as GROUP/POOL"));
+      int length = shortestGroup.replace("-", "--").length();
+      if (length > LONGEST_GROUP) {
+        reading.mistake(
+            values.place(VOLUMES),
+            Section.join(values.path(), VOLUMES.name()),
+            "the group's name leaves no room for the names of snapshots, as it takes %d characters (dashes count twice) of at most %d; give the group a shorter name, or name a thin pool as GROUP/POOL"
+                .formatted(length, LONGEST_GROUP));
+      }
     }
   }
 

@@ -2,7 +2,6 @@ package io.lumeo.doctor;
 
 import io.lumeo.lvm.Checkup;
 import io.lumeo.storage.Advisor;
-import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,7 +38,7 @@ public final class Doctor {
   private static List<Gauge> gauges(Host host) {
     var gauges = new ArrayList<Gauge>();
     for (var pool : host.inventory().pools()) {
-      if (pool.kind() != Pool.Kind.VOLUME_GROUP) {
+      if (pool.isThin()) {
         var name = host.name(pool);
         gauges.add(Limits.POOL_DATA.gauge(name + " data", pool.data().ratio()));
         var metadata = pool.metadata();

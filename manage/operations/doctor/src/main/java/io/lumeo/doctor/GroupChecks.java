@@ -6,7 +6,6 @@ import static io.lumeo.storage.Words.quoted;
 
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.SnapshotNames;
 import io.lumeo.storage.Volume;
 import java.util.List;
 
@@ -15,7 +14,7 @@ record GroupChecks(Host host, Findings findings) {
 
   void run() {
     for (var pool : host.inventory().pools()) {
-      if (pool.kind() == Pool.Kind.VOLUME_GROUP) {
+      if (!pool.isThin()) {
         health(pool);
         room(pool);
         metadata(pool);
@@ -102,7 +101,10 @@ record GroupChecks(Host host, Findings findings) {
   }
 
   private void name(Pool group) {
-    SnapshotNames.whyNoRoomIn(group.name())
+    group
+        .traits()
+        .snapshotNames()
+        .whyNoRoom()
         .ifPresent(reason ->
             findings.warning(
                 Trouble.GROUP_NAME_TOO_LONG,

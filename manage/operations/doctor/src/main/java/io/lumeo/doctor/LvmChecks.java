@@ -15,7 +15,7 @@ record LvmChecks(Host host, Checkup checkup, Findings findings) {
   void run() {
     daemon();
     for (var pool : host.inventory().pools()) {
-      if (pool.kind() == Pool.Kind.VOLUME_GROUP) {
+      if (!pool.isThin()) {
         backup(pool);
         moves(pool);
       }

@@ -22,7 +22,7 @@ record PoolChecks(Host host, Findings findings) {
 
   void run() {
     for (var pool : host.inventory().pools()) {
-      if (pool.kind() != Pool.Kind.VOLUME_GROUP && isOurs(pool)) {
+      if (pool.isThin() && isOurs(pool)) {
         health(pool);
         fill(pool);
         growth(pool);
@@ -81,7 +81,7 @@ record PoolChecks(Host host, Findings findings) {
   }
 
   private void degraded(Pool pool, String name, String reason) {
-    if (isMarked(pool) || pool.kind() == Pool.Kind.LUMEO_POOL) {
+    if (isMarked(pool) || pool.parent() == null) {
       findings.critical(
           Trouble.POOL_NEEDS_CHECK,
           name,
@@ -196,7 +196,7 @@ record PoolChecks(Host host, Findings findings) {
   }
 
   private void nobodyExtends(Pool pool, long promised) {
-    if (promised <= pool.data().sizeBytes() || pool.kind() == Pool.Kind.LUMEO_POOL) {
+    if (promised <= pool.data().sizeBytes() || pool.parent() == null) {
       return;
     }
     findings.warning(

@@ -156,7 +156,7 @@ record VolumeChecks(Host host, Findings findings) {
 
   private String roomBelow(Volume volume) {
     return host.groupOf(volume)
-        .filter(group -> group.kind() == Pool.Kind.VOLUME_GROUP)
+        .filter(group -> !group.isThin())
         .map(group ->
             "its group %s has %s to give"
                 .formatted(group.name(), Words.bytes(group.data().freeBytes())))

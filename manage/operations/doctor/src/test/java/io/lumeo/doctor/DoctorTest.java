@@ -520,7 +520,7 @@ class DoctorTest {
                     new Pool(
                         g.uuid(),
                         g.name(),
-                        g.kind(),
+                        g.traits(),
                         null,
                         g.data(),
                         g.metadata(),
@@ -540,7 +540,7 @@ class DoctorTest {
                     new Pool(
                         g.uuid(),
                         g.name(),
-                        g.kind(),
+                        g.traits(),
                         null,
                         g.data(),
                         g.metadata(),
@@ -573,7 +573,7 @@ class DoctorTest {
                     new Pool(
                         g.uuid(),
                         g.name(),
-                        g.kind(),
+                        g.traits(),
                         null,
                         g.data(),
                         new Usage(100, 90),
@@ -772,7 +772,7 @@ class DoctorTest {
                 new Pool(
                     g.uuid(),
                     g.name(),
-                    g.kind(),
+                    g.traits(),
                     null,
                     g.data(),
                     g.metadata(),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.testing.SampleTraits;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -91,7 +92,7 @@ class NagiosAnswerTest {
         new Pool(
             "P",
             "mine",
-            Pool.Kind.LUMEO_POOL,
+            SampleTraits.LUMEO_POOL,
             null,
             p.data(),
             p.metadata(),

@@ -1,6 +1,7 @@
 package io.lumeo.doctor;
 
 import io.lumeo.lvm.Checkup;
+import io.lumeo.lvm.LvmTraits;
 import io.lumeo.lvm.LvmWarning;
 import io.lumeo.storage.Advice;
 import io.lumeo.storage.Advisor;
@@ -85,7 +86,7 @@ final class SampleHost {
     return new Pool(
         "G",
         "vg",
-        Pool.Kind.VOLUME_GROUP,
+        LvmTraits.volumeGroup("vg"),
         null,
         data,
         new Usage(MIB, MIB / 10),
@@ -102,7 +103,7 @@ final class SampleHost {
     return new Pool(
         "P",
         "pool",
-        Pool.Kind.THIN_POOL,
+        LvmTraits.thinPool("vg"),
         "G",
         data,
         metadata,
@@ -171,7 +172,7 @@ final class SampleHost {
         new Pool(
             g.uuid(),
             name,
-            g.kind(),
+            LvmTraits.volumeGroup(name),
             null,
             g.data(),
             g.metadata(),

@@ -9,6 +9,7 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
+import io.lumeo.testing.SampleTraits;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -168,7 +169,7 @@ class CapacityTest {
       new Pool(
           "p",
           "pool",
-          Pool.Kind.THIN_POOL,
+          SampleTraits.THIN_POOL,
           "g",
           new Usage(1000, 700),
           null,

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
+import io.lumeo.testing.SampleTraits;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -23,7 +24,7 @@ class MetadataNeedTest {
     return new Pool(
         "uuid",
         "thin",
-        Pool.Kind.THIN_POOL,
+        SampleTraits.THIN_POOL,
         null,
         new Usage(100 * GIB, dataUsedBytes),
         new Usage(100 * MIB, metadataUsedBytes),

@@ -11,6 +11,7 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
+import io.lumeo.testing.SampleTraits;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -82,7 +83,7 @@ class SnapshotAdmissionTest {
         new Pool(
             pool.uuid(),
             pool.name(),
-            pool.kind(),
+            pool.traits(),
             null,
             pool.data(),
             null,
@@ -256,7 +257,7 @@ class SnapshotAdmissionTest {
     return new Pool(
         "p",
         "pool0",
-        Pool.Kind.THIN_POOL,
+        SampleTraits.THIN_POOL,
         "g",
         data,
         metadata,

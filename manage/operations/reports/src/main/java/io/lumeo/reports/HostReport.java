@@ -82,7 +82,7 @@ public record HostReport(
   private static PoolReport pool(Pool pool, Map<String, Pool> names, Map<String, Growth> growths) {
     return new PoolReport(
         path(pool, names),
-        pool.kind(),
+        pool.traits().term(),
         pool.data(),
         pool.metadata(),
         pool.health(),

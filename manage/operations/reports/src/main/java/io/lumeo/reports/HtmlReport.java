@@ -247,7 +247,7 @@ public final class HtmlReport {
       rows.add(
           List.of(
               text(pool.name()),
-              text(Phrases.kind(pool.kind())),
+              text(pool.kind()),
               use(pool.data(), 0.80, 0.90),
               use(pool.metadata(), 0.70, 0.85),
               text(growth == null ? Phrases.NONE : Phrases.perDay(growth.bytesPerDay())),

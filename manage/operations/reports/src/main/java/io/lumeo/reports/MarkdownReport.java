@@ -101,7 +101,7 @@ public final class MarkdownReport {
       rows.add(
           List.of(
               pool.name(),
-              Phrases.kind(pool.kind()),
+              pool.kind(),
               Phrases.use(pool.data()),
               Phrases.use(pool.metadata()),
               growth == null ? Phrases.NONE : Phrases.perDay(growth.bytesPerDay()),

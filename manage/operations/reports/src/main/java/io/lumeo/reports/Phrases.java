@@ -2,7 +2,6 @@ package io.lumeo.reports;
 
 import io.lumeo.alerts.Quantity;
 import io.lumeo.storage.Health;
-import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import java.time.Instant;
@@ -111,14 +110,6 @@ final class Phrases {
 
   List<String> measured(Measured one) {
     return List.of(one.study(), one.machine(), one.with(), one.figures(), date(one.at()));
-  }
-
-  static String kind(Pool.Kind kind) {
-    return switch (kind) {
-      case VOLUME_GROUP -> "volume group";
-      case THIN_POOL -> "thin pool";
-      case LUMEO_POOL -> "Lumeo pool";
-    };
   }
 
   static String kind(Volume.Kind kind) {

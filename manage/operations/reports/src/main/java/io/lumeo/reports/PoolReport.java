@@ -1,7 +1,6 @@
 package io.lumeo.reports;
 
 import io.lumeo.storage.Health;
-import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
@@ -9,11 +8,12 @@ import org.jspecify.annotations.Nullable;
 /// One pool.
 ///
 /// @param name with the name of the group it draws from
+/// @param kind what its system calls it: `thin pool`
 /// @param metadata null where there is none
 /// @param growth null when nothing is known of it
 public record PoolReport(
     String name,
-    Pool.Kind kind,
+    String kind,
     Usage data,
     @Nullable Usage metadata,
     Health health,

@@ -8,8 +8,10 @@ import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
+import io.lumeo.testing.SampleTraits;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -189,12 +191,18 @@ final class SampleReport {
 
   private static Inventory inventory(String volume) {
     var group =
-        pool("vg-uuid", "vg0", Pool.Kind.VOLUME_GROUP, null, new Usage(200 * GIB, 149 * GIB), null);
+        pool(
+            "vg-uuid",
+            "vg0",
+            SampleTraits.VOLUME_GROUP,
+            null,
+            new Usage(200 * GIB, 149 * GIB),
+            null);
     var thin =
         pool(
             "pool-uuid",
             "pool0",
-            Pool.Kind.THIN_POOL,
+            SampleTraits.THIN_POOL,
             "vg-uuid",
             new Usage(100 * GIB, 91 * GIB),
             new Usage(GIB, GIB / 3));
@@ -219,11 +227,11 @@ final class SampleReport {
   }
 
   private static Pool pool(
-      String uuid, String name, Pool.Kind kind, String parent, Usage data, Usage metadata) {
+      String uuid, String name, PoolTraits traits, String parent, Usage data, Usage metadata) {
     return new Pool(
         uuid,
         name,
-        kind,
+        traits,
         parent,
         data,
         metadata,

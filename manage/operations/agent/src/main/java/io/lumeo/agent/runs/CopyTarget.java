@@ -21,8 +21,7 @@ public record CopyTarget(HostSetup host, Inventory inventory, Pool pool) {
   /// @throws StorageFailure if the host cannot be looked at, or has no such pool
   public static CopyTarget on(HostSetup host, Optional<String> pool) throws StorageFailure {
     var inventory = host.system().outline();
-    var all =
-        inventory.pools().stream().filter(one -> one.kind() != Pool.Kind.VOLUME_GROUP).toList();
+    var all = inventory.pools().stream().filter(Pool::isThin).toList();
     var meant =
         all.stream().filter(one -> pool.isEmpty() || isCalled(inventory, one, pool.get())).toList();
     if (meant.size() == 1) {

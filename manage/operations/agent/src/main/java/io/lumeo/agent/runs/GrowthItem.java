@@ -31,9 +31,6 @@ import org.jspecify.annotations.Nullable;
 public record GrowthItem(
     GrowthSettings settings, GrowthRule rule, String uuid, String group, GrowthFacts facts) {
 
-  /// The most that LVM gives a thin pool's metadata.
-  private static final long METADATA_LIMIT_BYTES = (long) (15.81 * (1L << 30));
-
   /// A pool's metadata grows from here on unless its rule says otherwise.
   private static final int METADATA_THRESHOLD_PERCENT = 70;
 
@@ -52,7 +49,7 @@ public record GrowthItem(
       String host, Inventory inventory, List<GrowthSettings> settings, ForecastSource foresight) {
     var items = new ArrayList<GrowthItem>();
     for (var pool : inventory.pools()) {
-      if (pool.kind() != Pool.Kind.VOLUME_GROUP) {
+      if (pool.isThin()) {
         pool(host, inventory, pool, settings, foresight, items);
       }
     }
@@ -125,7 +122,7 @@ public record GrowthItem(
                   name + " metadata",
                   metadata.sizeBytes(),
                   metadata,
-                  pool.kind() == Pool.Kind.THIN_POOL ? METADATA_LIMIT_BYTES : null,
+                  pool.traits().metadataLimitBytes(),
                   // The spare for repairs is as large as what it is for.
                   room(pool, group, Layout.PLAIN, metadata.sizeBytes()),
                   foresight,
@@ -297,7 +294,7 @@ public record GrowthItem(
       @Nullable Long limitBytes,
       ForecastSource foresight) {
     var rate = foresight.fillBytesPerHour(host, volume.uuid(), target);
-    var isThin = pool.kind() != Pool.Kind.VOLUME_GROUP;
+    var isThin = pool.isThin();
     var room =
         isThin
             ? unlimited(Holdings.group(inventory, pool).unitBytes())

@@ -81,7 +81,7 @@ public final class TrashRun {
   private static boolean isCrowded(Inventory inventory, Volume volume) {
     return inventory
         .pool(volume.pool())
-        .filter(pool -> pool.kind() != Pool.Kind.VOLUME_GROUP) // these may well be given out
+        .filter(Pool::isThin) // these may well be given out
         .filter(pool -> isCrowded(pool.data()) || isCrowded(pool.metadata()))
         .isPresent();
   }

@@ -32,7 +32,7 @@ public final class UsageOverlay {
         : new Pool(
             pool.uuid(),
             pool.name(),
-            pool.kind(),
+            pool.traits(),
             pool.parent(),
             either(sample.data(), pool.data()),
             orElse(sample.metadata(), pool.metadata()),

@@ -74,9 +74,7 @@ final class AuditEvents {
       if (volume.isPresent()) {
         uuids.add(volume.get().pool());
       } else if (entry.reason().startsWith(inventory.system() + ": ")) {
-        inventory.pools().stream()
-            .filter(pool -> pool.kind() != Pool.Kind.VOLUME_GROUP)
-            .forEach(pool -> uuids.add(pool.uuid()));
+        inventory.pools().stream().filter(Pool::isThin).forEach(pool -> uuids.add(pool.uuid()));
       }
     }
     return uuids;

@@ -29,7 +29,7 @@ final class Extensions {
     }
     var extensions = new Extensions(now);
     for (var pool : now.pools()) {
-      if (pool.kind() != Pool.Kind.VOLUME_GROUP) {
+      if (pool.isThin()) {
         before.pool(pool.uuid()).ifPresent(was -> extensions.compare(was, pool));
       }
     }

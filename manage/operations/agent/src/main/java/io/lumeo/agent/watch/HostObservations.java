@@ -126,9 +126,7 @@ final class HostObservations {
   /// What is extended before it is full needs nobody's care.
   private void metadataNeeds(Inventory inventory) {
     for (var pool : inventory.pools()) {
-      if (pool.kind() != Pool.Kind.VOLUME_GROUP
-          && pool.metadata() != null
-          && !terms.isExtended(inventory, pool)) {
+      if (pool.isThin() && pool.metadata() != null && !terms.isExtended(inventory, pool)) {
         see(
             "thin_pool_metadata_needed_bytes",
             Names.labels(inventory, pool),
@@ -142,7 +140,7 @@ final class HostObservations {
   private void bursts(Inventory inventory) {
     var soonest = soonest(Monitors.burns(host));
     for (var pool : inventory.pools()) {
-      if (pool.kind() != Pool.Kind.VOLUME_GROUP) {
+      if (pool.isThin()) {
         see(
             "thin_pool_burn_time_to_full_seconds",
             Names.labels(inventory, pool),
@@ -212,7 +210,7 @@ final class HostObservations {
   private void ofPool(Inventory inventory, FullDate date, String resource) {
     inventory
         .pool(date.uuid())
-        .filter(pool -> pool.kind() != Pool.Kind.VOLUME_GROUP)
+        .filter(Pool::isThin)
         .ifPresent(pool -> {
           var labels = Names.labels(inventory, pool);
           labels.put("resource", resource);

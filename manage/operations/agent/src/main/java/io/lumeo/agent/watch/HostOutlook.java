@@ -102,7 +102,7 @@ public record HostOutlook(
     var terms = new GrowthTerms(growth);
     var promises = new HashMap<String, OverProvisioning>();
     for (var pool : inventory.pools()) {
-      if (pool.kind() != Pool.Kind.VOLUME_GROUP) {
+      if (pool.isThin()) {
         promises.put(
             pool.uuid(),
             OverProvisioning.of(inventory, pool, terms.reachableBytes(inventory, pool)));
@@ -239,7 +239,7 @@ public record HostOutlook(
         item(volume.uuid(), Measure.FILE_SYSTEM_USED, volume.sizeBytes()).ifPresent(items::add);
       }
     }
-    var isPool = group.kind() != Pool.Kind.VOLUME_GROUP;
+    var isPool = group.isThin();
     if (isPool) {
       item(group.uuid(), Measure.DATA_USED, group.data().sizeBytes()).ifPresent(items::add);
     }

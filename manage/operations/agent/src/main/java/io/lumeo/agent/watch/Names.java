@@ -58,7 +58,7 @@ final class Names {
     inventory
         .pool(volume.pool())
         .ifPresent(pool -> {
-          if (pool.kind() == Pool.Kind.VOLUME_GROUP) {
+          if (!pool.isThin()) {
             labels.put("vg", pool.name());
           } else {
             labels.putAll(labels(inventory, pool));

@@ -57,7 +57,7 @@ public record OverProvisioningGuard(Configuration configuration, Optional<Databa
   }
 
   private Gate.Verdict judge(Inventory inventory, Optional<Pool> pool, long newBytes, Instant now) {
-    if (pool.isEmpty() || pool.get().kind() == Pool.Kind.VOLUME_GROUP) {
+    if (pool.isEmpty() || !pool.get().isThin()) {
       return new Gate.Open();
     }
     var limits = configuration.overProvisioning();

@@ -24,6 +24,7 @@ import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
+import io.lumeo.testing.SampleTraits;
 import io.lumeo.testing.ScriptedCommands;
 import java.time.Duration;
 import java.time.Instant;
@@ -183,7 +184,7 @@ final class Fleet {
         new Pool(
             GROUP,
             "vg0",
-            Pool.Kind.VOLUME_GROUP,
+            SampleTraits.VOLUME_GROUP,
             null,
             new Usage(groupGib * GIB, groupUsedGib * GIB),
             null,
@@ -197,7 +198,7 @@ final class Fleet {
         new Pool(
             POOL,
             "thin",
-            Pool.Kind.THIN_POOL,
+            SampleTraits.THIN_POOL,
             GROUP,
             new Usage(poolBytes, poolUsedBytes),
             new Usage(GIB, metadataUsedBytes),

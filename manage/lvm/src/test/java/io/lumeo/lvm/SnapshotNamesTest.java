@@ -1,7 +1,8 @@
-package io.lumeo.storage;
+package io.lumeo.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.storage.SnapshotNames;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -9,8 +10,8 @@ import org.junit.jupiter.api.Test;
 class SnapshotNamesTest {
   private static final String RUN = "-nightly-20260329T010000Z";
 
-  private final SnapshotNames onLvm = new SnapshotNames("pve");
-  private final SnapshotNames inOwnPool = new SnapshotNames(null);
+  private final SnapshotNames onLvm = LvmNameRules.snapshotNames("pve");
+  private final SnapshotNames inOwnPool = SnapshotNames.PLAIN;
 
   @Test
   void onlyWhatOthersWouldTakeForTheirsGetsAPrefix() {
@@ -36,7 +37,7 @@ class SnapshotNamesTest {
       var names =
           IntStream.range(0, 100)
               .mapToObj(at -> new StringBuilder("ab-c".repeat(25)).insert(at, 'X') + RUN)
-              .map(new SnapshotNames(group)::safe);
+              .map(LvmNameRules.snapshotNames(group)::safe);
       assertThat(names)
           .doesNotHaveDuplicates()
           .allMatch(name -> name.endsWith("-20260329T010000Z"))
@@ -48,7 +49,7 @@ class SnapshotNamesTest {
   void thereAreNamesInEveryGroupThatIsSaidToHaveRoom() {
     for (int length = 1; length <= 127; length++) {
       var group = "g".repeat(length);
-      var names = new SnapshotNames(group);
+      var names = LvmNameRules.snapshotNames(group);
       var made =
           List.of(names.safe("a-" + RUN), names.safe("b" + RUN), names.safe("-".repeat(99) + RUN));
       assertThat(made).doesNotHaveDuplicates().allMatch(name -> name.endsWith("20260329T010000Z"));

@@ -1,0 +1,44 @@
+package io.lumeo.lvm;
+
+import io.lumeo.storage.PoolRemedies;
+import io.lumeo.storage.PoolTraits;
+import java.util.Map;
+
+/// The traits of LVM's volume groups and thin pools.
+public final class LvmTraits {
+  /// The most that LVM gives a thin pool's metadata.
+  private static final long METADATA_LIMIT_BYTES = (long) (15.81 * (1L << 30));
+
+  private static final PoolRemedies REMEDIES =
+      new PoolRemedies(
+          Map.of(
+              "add-devices", "lumeo lvm group extend {name} {value}",
+              "extend-snapshot-store", "lumeo lvm snapshot extend {name} {value}",
+              "repair-pool-metadata", "lumeo lvm pool repair {name}",
+              "activate", "lumeo lvm volume activate {name}",
+              "maintain", "lumeo lvm maintain {value} {name}"),
+          "Stop all that uses {name}, and start it with a check (\"A pool needs a check\" in the handbook).",
+          null,
+          "Attach a blank disk and add it to group {name} (see 'lumeo lvm group extend --help').");
+
+  private LvmTraits() {}
+
+  /// Of the volume group of that name.
+  public static PoolTraits volumeGroup(String group) {
+    return new PoolTraits(
+        "volume group", false, true, null, false, LvmNameRules.snapshotNames(group), REMEDIES);
+  }
+
+  /// Of a thin pool in the volume group of that name. The kernel keeps some metadata blocks back,
+  /// so they never show as wholly used.
+  public static PoolTraits thinPool(String group) {
+    return new PoolTraits(
+        "thin pool",
+        true,
+        true,
+        METADATA_LIMIT_BYTES,
+        true,
+        LvmNameRules.snapshotNames(group),
+        REMEDIES);
+  }
+}

@@ -1,0 +1,28 @@
+package io.lumeo.storage;
+
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/// The fixed properties of a pool, declared by its driver. Code above the drivers asks for these
+/// and for [capabilities][Capability], so a new kind of pool needs no change there.
+///
+/// @param term what the system calls such a pool, for display only: `volume group`
+/// @param thin whether volumes take space when they are written, so that the pool can be
+///   over-provisioned and fill up by itself; otherwise they take all of it when they are created
+/// @param foreignVolumes whether other tools create volumes here too
+/// @param metadataLimitBytes the largest size of its metadata, or null if there is no known limit
+/// @param hiddenMetadataReserve whether its metadata can run out while some still shows as free
+public record PoolTraits(
+    String term,
+    boolean thin,
+    boolean foreignVolumes,
+    @Nullable Long metadataLimitBytes,
+    boolean hiddenMetadataReserve,
+    SnapshotNames snapshotNames,
+    PoolRemedies remedies) {
+
+  /// The term as one word, for JSON and tables: `volume-group`. For display only.
+  public String label() {
+    return term.toLowerCase(Locale.ROOT).replace(' ', '-');
+  }
+}

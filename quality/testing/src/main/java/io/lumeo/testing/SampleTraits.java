@@ -1,0 +1,55 @@
+package io.lumeo.testing;
+
+import io.lumeo.storage.PoolRemedies;
+import io.lumeo.storage.PoolTraits;
+import io.lumeo.storage.SnapshotNames;
+import java.util.Map;
+
+/// Pool traits like those of the real drivers, for tests of modules that know no driver.
+public final class SampleTraits {
+  private static final PoolRemedies REMEDIES =
+      new PoolRemedies(
+          Map.of(
+              "add-devices", "lumeo lvm group extend {name} {value}",
+              "extend-snapshot-store", "lumeo lvm snapshot extend {name} {value}",
+              "repair-pool-metadata", "lumeo lvm pool repair {name}",
+              "activate", "lumeo lvm volume activate {name}",
+              "maintain", "lumeo lvm maintain {value} {name}"),
+          "Stop all that uses {name}, and start it with a check.",
+          null,
+          "Attach a blank disk and add it to group {name}.");
+
+  /// Allocates volumes fully, and holds other pools.
+  public static final PoolTraits VOLUME_GROUP =
+      new PoolTraits("volume group", false, true, null, false, SnapshotNames.PLAIN, REMEDIES);
+
+  /// Thin, and draws from a group.
+  public static final PoolTraits THIN_POOL =
+      new PoolTraits(
+          "thin pool",
+          true,
+          true,
+          (long) (15.81 * (1L << 30)),
+          true,
+          SnapshotNames.PLAIN,
+          REMEDIES);
+
+  /// Thin, and stands alone.
+  public static final PoolTraits LUMEO_POOL =
+      new PoolTraits(
+          "Lumeo pool",
+          true,
+          false,
+          null,
+          false,
+          SnapshotNames.PLAIN,
+          new PoolRemedies(
+              Map.of(
+                  "extend-pool-data", "lumeo pool extend --data-size {value}",
+                  "extend-pool-metadata", "lumeo pool extend --meta-size {value}"),
+              "Stop who has the pool open; its check says how to go on.",
+              "lumeo pool check",
+              "Make room on the file system that holds the files of {name}."));
+
+  private SampleTraits() {}
+}
