@@ -41,8 +41,8 @@
       <artifactId>state</artifactId>
     </dependency>
     <dependency>
-      <groupId>tools.jackson.core</groupId>
-      <artifactId>jackson-core</artifactId>
+      <groupId>io.lumeo</groupId>
+      <artifactId>storage</artifactId>
     </dependency>
     <dependency>
       <groupId>io.helidon.webserver</groupId>

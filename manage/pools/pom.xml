@@ -25,10 +25,6 @@
       <artifactId>thin</artifactId>
     </dependency>
     <dependency>
-      <groupId>tools.jackson.core</groupId>
-      <artifactId>jackson-databind</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.lumeo</groupId>
       <artifactId>copies</artifactId>
       <scope>test</scope>

@@ -9,6 +9,7 @@ module io.lumeo.rest {
   requires transitive io.lumeo.oidc;
   requires transitive io.lumeo.pools;
   requires transitive io.lumeo.state;
+  requires transitive io.lumeo.storage;
   requires io.helidon.webserver;
   requires io.prometheus.metrics.config;
   requires io.prometheus.metrics.model;
@@ -16,7 +17,6 @@ module io.lumeo.rest {
   requires java.sql;
   requires jdk.jfr;
   requires org.slf4j;
-  requires tools.jackson.core;
   requires static transitive org.jspecify;
 
   exports io.lumeo.rest;

@@ -6,8 +6,10 @@ module io.lumeo.lvm {
   requires transitive io.lumeo.storage;
   requires transitive io.lumeo.commands;
   requires tools.jackson.core;
-  requires tools.jackson.databind;
   requires static transitive org.jspecify;
 
   exports io.lumeo.lvm;
+
+  opens io.lumeo.lvm to
+      io.lumeo.storage;
 }

@@ -5,9 +5,10 @@ import org.jspecify.annotations.NullMarked;
 module io.lumeo.pools {
   requires transitive io.lumeo.storage;
   requires transitive io.lumeo.thin;
-  requires tools.jackson.core;
-  requires tools.jackson.databind;
   requires static transitive org.jspecify;
 
   exports io.lumeo.pools;
+
+  opens io.lumeo.pools to
+      io.lumeo.storage;
 }

@@ -2,11 +2,10 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.rest.Json;
 import io.lumeo.server.ApiDocument.Operation;
 import io.lumeo.server.SmallServer.Reply;
+import io.lumeo.storage.Json;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -118,7 +117,7 @@ class HostileInputTest {
     ((Map<?, ?>) (body instanceof List<?> list ? list.getFirst() : body))
         .forEach((name, item) -> fields.put((String) name, item));
     fields.put(field, "*");
-    return new String(Json.write(fields), StandardCharsets.UTF_8)
+    return Json.text(fields)
         .replace("\"%s\":\"*\"".formatted(field), "\"%s\":%s".formatted(field, value));
   }
 

@@ -8,10 +8,10 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.AppenderBase;
 import io.lumeo.accounts.Accounts;
-import io.lumeo.rest.Json;
 import io.lumeo.rest.RestServer;
 import io.lumeo.rest.Token;
 import io.lumeo.state.Database;
+import io.lumeo.storage.Json;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -83,7 +83,7 @@ class HostileLogTest {
                 .start();
         var api = new ApiClient("http://127.0.0.1:" + server.address().getPort(), folder)) {
       api.send("DELETE", "/users/" + ApiClient.part(FORGED), "", "X-Said", "c\u0085{\"d\":1}");
-      var user = new String(Json.write(FORGED), StandardCharsets.UTF_8);
+      var user = Json.text(FORGED);
       api.send("POST", "/session", "{\"user\": %s, \"password\": \"a guess\"}".formatted(user));
     }
 

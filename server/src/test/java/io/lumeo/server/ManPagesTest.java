@@ -6,7 +6,7 @@ import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
 import io.lumeo.cli.PoolConnector;
 import io.lumeo.cli.operations.ProcessEnvironment;
-import io.lumeo.rest.Json;
+import io.lumeo.storage.Json;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.pools.VolumeRequest;
-import io.lumeo.rest.Json;
+import io.lumeo.storage.Json;
 import io.lumeo.testing.Timeouts;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -380,8 +380,7 @@ class OperationsApiTest {
 
   private String configurationWith(String more) throws Exception {
     var text = (String) field(one("GET", "/configuration", "", 200), "text");
-    return "{\"text\": %s, \"comment\": \"a test\"}"
-        .formatted(new String(Json.write(text + more), StandardCharsets.UTF_8));
+    return "{\"text\": %s, \"comment\": \"a test\"}".formatted(Json.text(text + more));
   }
 
   @Test

@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.nbd.NbdClient;
-import io.lumeo.rest.Json;
 import io.lumeo.rest.Route;
+import io.lumeo.storage.Json;
 import io.lumeo.testing.OpenIdProvider;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
@@ -278,7 +278,7 @@ final class SmallServer implements AutoCloseable {
     names.put("silence", silence.field("id"));
     names.put("report", report.field("id"));
     names.put("version", "1");
-    names.put("configuration", new String(Json.write(text), UTF_8));
+    names.put("configuration", Json.text(text));
     names.put("task", beginTask());
     return names;
   }

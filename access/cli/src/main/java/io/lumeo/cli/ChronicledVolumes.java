@@ -16,7 +16,7 @@ import io.lumeo.pools.VolumeRequest;
 import io.lumeo.pools.VolumeService;
 import io.lumeo.pools.VolumeView;
 import io.lumeo.rest.Difference;
-import io.lumeo.rest.Records;
+import io.lumeo.storage.Records;
 import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,7 +1,6 @@
 package io.lumeo.cli;
 
-import io.lumeo.rest.Json;
-import java.nio.charset.StandardCharsets;
+import io.lumeo.storage.Json;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -100,7 +99,7 @@ final class Csv {
       case List<?> items
           when !isOfMaps(items) && items.stream().noneMatch(List.class::isInstance) ->
           items.stream().map(String::valueOf).collect(Collectors.joining(","));
-      case List<?> items -> new String(Json.write(items), StandardCharsets.UTF_8);
+      case List<?> items -> Json.text(items);
       case Map<?, ?> _ -> ""; // an empty one: others are columns of their own
       default -> value.toString();
     };

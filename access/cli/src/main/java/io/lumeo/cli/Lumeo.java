@@ -1,7 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.rest.Records;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Suggestions;
 import io.lumeo.storage.UrlCredentials;

@@ -2,8 +2,8 @@ package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
-import io.lumeo.rest.Json;
-import io.lumeo.rest.Records;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.Records;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
@@ -49,8 +49,8 @@ final class MountRecords {
   Optional<Mount> read(String volume) throws IOException {
     Volumes.checkName(volume);
     try (var records = open()) {
-      var mount =
-          Records.fromTree(Json.read(records.read(volume + RECORD, MAX_BYTES)), Mount.class);
+      var tree = Json.read("the file", records.read(volume + RECORD, MAX_BYTES));
+      var mount = Records.fromTree(tree, Mount.class);
       return Optional.of(mount.bootId().equals(bootId) ? mount : mount.afterRestart());
     } catch (NoSuchFileException _) {
       return Optional.empty();

@@ -1,7 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.pools.PoolChange;
-import io.lumeo.rest.Records;
+import io.lumeo.storage.Records;
 import io.lumeo.thin.DiscardMode;
 import java.util.ArrayList;
 import java.util.List;

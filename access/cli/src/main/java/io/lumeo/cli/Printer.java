@@ -1,7 +1,7 @@
 package io.lumeo.cli;
 
-import io.lumeo.rest.Json;
-import io.lumeo.rest.Records;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.Records;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

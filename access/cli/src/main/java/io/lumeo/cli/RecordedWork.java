@@ -1,7 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.rest.Difference;
-import io.lumeo.rest.Records;
+import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -8,7 +8,7 @@ import io.lumeo.pools.LocalVolumes;
 import io.lumeo.pools.SnapshotRequest;
 import io.lumeo.pools.VolumeService;
 import io.lumeo.pools.VolumeView;
-import io.lumeo.rest.Records;
+import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

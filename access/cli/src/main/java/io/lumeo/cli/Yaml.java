@@ -1,7 +1,6 @@
 package io.lumeo.cli;
 
-import io.lumeo.rest.Json;
-import java.nio.charset.StandardCharsets;
+import io.lumeo.storage.Json;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -72,7 +71,7 @@ final class Yaml {
         && !RESERVED.matcher(text).matches()) {
       return text;
     }
-    return new String(Json.write(value), StandardCharsets.UTF_8);
+    return Json.text(value);
   }
 
   private static StringBuilder indent(StringBuilder text, int depth) {

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.CommandLineFixture.Outcome;
-import io.lumeo.rest.Json;
 import io.lumeo.state.StateException;
+import io.lumeo.storage.Json;
 import io.lumeo.testing.MetadataFile;
 import io.lumeo.testing.Tool;
 import io.lumeo.thin.PoolFiles;
@@ -741,9 +741,7 @@ class CommandsTest {
       var words = command.split(" ", -1);
       var yaml = ok((command + " --output yaml").split(" ", -1)).out();
       var read = new Load(LoadSettings.builder().build()).loadFromString(yaml);
-      assertThat(CommandLineFixture.content(new String(Json.write(read), StandardCharsets.UTF_8)))
-          .as(command)
-          .isEqualTo(json(words));
+      assertThat(CommandLineFixture.content(Json.text(read))).as(command).isEqualTo(json(words));
     }
   }
 

@@ -1,6 +1,7 @@
 package io.lumeo.rest;
 
-import io.lumeo.block.StorageException;
+import io.lumeo.storage.InvalidJson;
+import io.lumeo.storage.Json;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -123,7 +124,7 @@ public record Answer(
   }
 
   /// The tree of what may be written down, if that is JSON.
-  @Nullable Object keptTree() throws StorageException {
+  @Nullable Object keptTree() throws InvalidJson {
     return kept instanceof Whole(var bytes) && bytes.length > 0 && mediaType.endsWith("json")
         ? Json.read(bytes)
         : null;

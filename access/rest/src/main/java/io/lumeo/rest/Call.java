@@ -2,6 +2,8 @@ package io.lumeo.rest;
 
 import io.lumeo.accounts.Caller;
 import io.lumeo.block.StorageException;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.Records;
 import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.util.Map;
@@ -68,8 +70,8 @@ public record Call(
     return Optional.ofNullable(query.get(name));
   }
 
-  /// The body as such a record, which must be public.
-  public <T extends Record> T body(Class<T> type) throws IOException {
+  /// The body as such a record or sealed interface.
+  public <T> T body(Class<T> type) throws IOException {
     return Records.fromTree(Json.read(body.bytes()), type);
   }
 

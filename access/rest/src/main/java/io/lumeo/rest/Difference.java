@@ -1,6 +1,6 @@
 package io.lumeo.rest;
 
-import java.nio.charset.StandardCharsets;
+import io.lumeo.storage.Json;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -39,10 +39,7 @@ public record Difference(Map<String, String> before, Map<String, String> after) 
   }
 
   private static String text(Object value) {
-    var text =
-        value instanceof String string
-            ? string
-            : new String(Json.write(value), StandardCharsets.UTF_8);
+    var text = value instanceof String string ? string : Json.text(value);
     return text.length() <= LONGEST
         ? text
         : "%s… (%d characters)".formatted(text.substring(0, LONGEST), text.length());

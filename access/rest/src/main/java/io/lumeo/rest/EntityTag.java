@@ -1,6 +1,7 @@
 package io.lumeo.rest;
 
-import io.lumeo.block.StorageException;
+import io.lumeo.storage.InvalidJson;
+import io.lumeo.storage.Json;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
@@ -18,7 +19,7 @@ final class EntityTag {
   /// The version in an answer to a GET; empty when that is no object.
   ///
   /// @param route that answered
-  static Optional<String> of(Route route, Answer answer) throws StorageException {
+  static Optional<String> of(Route route, Answer answer) throws InvalidJson {
     return answer.status() == 200 ? of(route, answer.keptTree()) : Optional.empty();
   }
 

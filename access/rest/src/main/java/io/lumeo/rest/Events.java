@@ -1,5 +1,7 @@
 package io.lumeo.rest;
 
+import io.lumeo.storage.Json;
+import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
@@ -61,7 +63,7 @@ public final class Events implements AutoCloseable {
   /// Tells all who watch how `object` is now, as its GET shows it.
   public void publish(Type type, Object object) {
     // JSON on one line needs no more care: it has no line breaks.
-    var data = new String(Json.write(object), StandardCharsets.UTF_8);
+    var data = Json.text(object);
     lock.lock();
     try {
       published++;

@@ -2,6 +2,7 @@ package io.lumeo.rest;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.nbd.SocketAddresses;
+import io.lumeo.storage.Json;
 import io.lumeo.thin.Progress;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;

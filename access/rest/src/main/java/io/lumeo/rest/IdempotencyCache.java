@@ -3,6 +3,7 @@ package io.lumeo.rest;
 import io.lumeo.block.StorageException;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
+import io.lumeo.storage.Json;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -124,7 +125,7 @@ final class IdempotencyCache {
             "UPDATE reply SET status = ?, type = ?, headers = ?, body = ? WHERE key = ?",
             answer.status(),
             answer.mediaType(),
-            new String(Json.write(headers), StandardCharsets.UTF_8),
+            Json.text(headers),
             body,
             id));
   }

@@ -5,6 +5,7 @@ import io.lumeo.pools.IoView;
 import io.lumeo.pools.PoolView;
 import io.lumeo.pools.VolumeService;
 import io.lumeo.pools.VolumeView;
+import io.lumeo.storage.Records;
 import io.lumeo.thin.PoolMode;
 import io.prometheus.metrics.config.EscapingScheme;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;

@@ -1,17 +1,25 @@
 package io.lumeo.rest;
 
+import static java.util.Objects.requireNonNull;
+
+import io.lumeo.storage.Records;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.math.BigInteger;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +37,8 @@ final class OpenApi {
 
   /// In the order of their names.
   private final Map<String, Object> schemas = new TreeMap<>();
+
+  private final Map<Class<?>, String> names = new HashMap<>();
 
   private OpenApi() {}
 
@@ -157,26 +167,53 @@ final class OpenApi {
 
   // Records
 
-  /// Refers to the schema of a record, which is added to those of the document.
+  /// Refers to the schema of a record or sealed interface, which is added to the document.
   private Map<String, Object> schema(Class<?> type) {
-    var name = type.getSimpleName();
-    if (!schemas.containsKey(name)) {
-      schemas.put(name, Map.of()); // or a record that holds its like would have no end
-      schemas.put(name, object(type.getRecordComponents()));
+    var name = names.get(type);
+    if (name == null) {
+      name = name(type);
+      names.put(type, name); // first, or a record that contains itself would have no end
+      schemas.put(name, type.isSealed() ? oneOf(type) : object(type));
     }
     return Map.of("$ref", "#/components/schemas/" + name);
   }
 
-  private Map<String, Object> object(RecordComponent[] components) {
-    var properties = new LinkedHashMap<String, Object>();
-    for (var component : components) {
-      properties.put(component.getName(), property(component));
+  /// The simple name, unless another class has taken it.
+  private String name(Class<?> type) {
+    return names.containsValue(type.getSimpleName())
+        ? type.getName().replace("io.lumeo.", "").replace('$', '.')
+        : type.getSimpleName();
+  }
+
+  private Map<String, Object> oneOf(Class<?> sealed) {
+    var subtypes = new ArrayList<Object>();
+    var mapping = new LinkedHashMap<String, Object>();
+    for (var subtype : Records.subtypes(sealed)) {
+      var reference = schema(subtype);
+      subtypes.add(reference);
+      mapping.put(Records.typeName(subtype).orElseThrow(), requireNonNull(reference.get("$ref")));
     }
-    var required =
-        Arrays.stream(components)
-            .filter(component -> !Records.mayBeLeftOut(component))
-            .map(RecordComponent::getName)
-            .toList();
+    return Map.of(
+        "oneOf",
+        subtypes,
+        "discriminator",
+        Map.of("propertyName", Records.TYPE, "mapping", mapping));
+  }
+
+  private Map<String, Object> object(Class<?> record) {
+    var properties = new LinkedHashMap<String, Object>();
+    var required = new ArrayList<String>();
+    Records.typeName(record)
+        .ifPresent(name -> {
+          properties.put(Records.TYPE, Map.of("type", "string", "enum", List.of(name)));
+          required.add(Records.TYPE);
+        });
+    for (var component : record.getRecordComponents()) {
+      properties.put(component.getName(), property(component));
+      if (!Records.mayBeLeftOut(component)) {
+        required.add(component.getName());
+      }
+    }
     return Map.of("type", "object", "properties", properties, "required", required);
   }
 
@@ -203,13 +240,16 @@ final class OpenApi {
 
   private Map<String, Object> value(Type type) {
     return switch (type) {
-      case ParameterizedType list when list.getRawType() == List.class ->
+      case ParameterizedType optional when optional.getRawType() == Optional.class ->
+          value(optional.getActualTypeArguments()[0]);
+      case ParameterizedType list
+          when Collection.class.isAssignableFrom((Class<?>) list.getRawType()) ->
           array(value(list.getActualTypeArguments()[0]));
-      case ParameterizedType map when map.getRawType() == Map.class ->
+      case ParameterizedType map when Map.class.isAssignableFrom((Class<?>) map.getRawType()) ->
           Map.of("type", "object", "additionalProperties", value(map.getActualTypeArguments()[1]));
       case Class<?> enumeration when enumeration.isEnum() ->
           Map.of("type", "string", "enum", words(enumeration));
-      case Class<?> item when item.isRecord() -> schema(item);
+      case Class<?> item when item.isRecord() || item.isSealed() -> schema(item);
       case Class<?> simple -> simple(simple);
       default -> throw new IllegalArgumentException("nothing describes " + type);
     };
@@ -222,7 +262,7 @@ final class OpenApi {
   }
 
   private static Map<String, Object> simple(Class<?> type) {
-    if (type == String.class) {
+    if (type == String.class || type == Path.class) {
       return Map.of("type", "string");
     }
     if (type == Object.class) {
@@ -230,6 +270,9 @@ final class OpenApi {
     }
     if (type == LocalDate.class) {
       return Map.of("type", "string", "format", "date");
+    }
+    if (type == Duration.class) {
+      return Map.of("type", "string", "format", "duration");
     }
     if (type == Instant.class) {
       return Map.of("type", "string", "format", "date-time");

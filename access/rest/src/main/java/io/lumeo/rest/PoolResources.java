@@ -18,6 +18,8 @@ import io.lumeo.pools.VolumeChange;
 import io.lumeo.pools.VolumeRequest;
 import io.lumeo.pools.VolumeService;
 import io.lumeo.pools.VolumeView;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;

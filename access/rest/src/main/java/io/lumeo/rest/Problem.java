@@ -1,6 +1,8 @@
 package io.lumeo.rest;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.storage.InvalidJson;
+import io.lumeo.storage.Records;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -65,6 +67,7 @@ public record Problem(String type, String title, int status, String detail) {
     return switch (failure) {
       case HttpProblem refused -> refused.problem();
       case StorageException known -> of(kind(known), line(known));
+      case InvalidJson e -> of(Kind.INVALID_ARGUMENT, line(e));
       case IOException e -> of(Kind.IO_ERROR, line(e));
       default -> of(Kind.INTERNAL, "the request failed unexpectedly; the server's log says how");
     };

@@ -1,6 +1,7 @@
 package io.lumeo.rest;
 
 import io.helidon.webserver.CloseConnectionException;
+import io.lumeo.storage.Json;
 import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -41,7 +42,7 @@ final class ProgressLines implements Progress {
     long now = System.nanoTime();
     if (out == null || now - lastNanos >= PAUSE_NANOS) {
       lastNanos = now;
-      line(new String(Json.write(new Line(done, total)), StandardCharsets.UTF_8));
+      line(Json.text(new Line(done, total)));
     }
     return !gone;
   }

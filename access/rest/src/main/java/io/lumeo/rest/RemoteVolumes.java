@@ -16,6 +16,9 @@ import io.lumeo.pools.VolumeChange;
 import io.lumeo.pools.VolumeRequest;
 import io.lumeo.pools.VolumeService;
 import io.lumeo.pools.VolumeView;
+import io.lumeo.storage.InvalidJson;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.Records;
 import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -300,7 +303,7 @@ public final class RemoteVolumes implements VolumeService {
   private static HttpClient.Response answer(String method, Exchange exchange) throws IOException {
     try {
       return exchange.run();
-    } catch (StorageException.InvalidArgument e) {
+    } catch (InvalidJson e) {
       throw senseless(e);
     } catch (StorageException.Denied e) {
       throw e; // it answers, but is not the one
@@ -331,7 +334,7 @@ public final class RemoteVolumes implements VolumeService {
   private static @Nullable Object understood(byte[] body) throws IOException {
     try {
       return Json.read(body);
-    } catch (StorageException.InvalidArgument e) {
+    } catch (InvalidJson e) {
       throw senseless(e);
     }
   }
@@ -339,7 +342,7 @@ public final class RemoteVolumes implements VolumeService {
   private static <T extends Record> T one(@Nullable Object tree, Class<T> type) throws IOException {
     try {
       return Records.fromTree(tree, type);
-    } catch (StorageException.InvalidArgument e) {
+    } catch (InvalidJson e) {
       throw senseless(e);
     }
   }
@@ -348,13 +351,13 @@ public final class RemoteVolumes implements VolumeService {
       throws IOException {
     try {
       return Records.listFromTree(tree, type);
-    } catch (StorageException.InvalidArgument e) {
+    } catch (InvalidJson e) {
       throw senseless(e);
     }
   }
 
   /// Without the advice that is meant for who sends a request.
-  private static StorageException senseless(StorageException.InvalidArgument cause) {
+  private static StorageException senseless(InvalidJson cause) {
     return new StorageException.Failed(
         "the server's answer makes no sense (%s); see whether it is a lumeo of this version"
             .formatted(String.valueOf(cause.getMessage()).split(";", 2)[0]),

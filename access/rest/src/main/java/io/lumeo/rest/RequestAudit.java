@@ -1,6 +1,7 @@
 package io.lumeo.rest;
 
 import io.lumeo.accounts.Caller;
+import io.lumeo.storage.Json;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;

@@ -12,6 +12,7 @@ import io.lumeo.oidc.Provider;
 import io.lumeo.pools.VolumeService;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
+import io.lumeo.storage.Json;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

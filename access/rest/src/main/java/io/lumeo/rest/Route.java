@@ -4,6 +4,7 @@ import io.lumeo.accounts.Caller;
 import io.lumeo.accounts.Role;
 import io.lumeo.accounts.Scope;
 import io.lumeo.block.StorageException;
+import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;

@@ -2,6 +2,9 @@ package io.lumeo.rest;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
+import io.lumeo.storage.InvalidJson;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -108,7 +111,7 @@ public record RunningServer(
       return inode == null || inode.equals(inode(directory))
           ? Optional.of(Records.fromTree(fields, RunningServer.class))
           : Optional.empty();
-    } catch (StorageException.InvalidArgument _) {
+    } catch (InvalidJson _) {
       return Optional.empty(); // as a power cut leaves it
     }
   }
@@ -197,7 +200,7 @@ public record RunningServer(
   /// Says that the server is there. Whole or not at all: a command may be reading.
   public void write(Path directory) throws IOException {
     try (var folder = TrustedFolder.open(directory)) {
-      var fields = fields(Records.toTree(this));
+      var fields = Records.fields(this);
       fields.put(FOLDER_INODE, inode(directory));
       folder.write(
           FILE,

@@ -5,14 +5,14 @@ public sealed interface Shape {
   /// There is no body.
   record Nothing() implements Shape {}
 
-  /// JSON of this record.
-  record One(Class<? extends Record> type) implements Shape {}
+  /// JSON of this record or sealed interface.
+  record One(Class<?> type) implements Shape {}
 
   /// A JSON array of such records.
-  record Many(Class<? extends Record> type) implements Shape {}
+  record Many(Class<?> type) implements Shape {}
 
   /// Either of the two.
-  record OneOrMany(Class<? extends Record> type) implements Shape {}
+  record OneOrMany(Class<?> type) implements Shape {}
 
   /// Something else than what a record tells of.
   record Other(String mediaType) implements Shape {}
@@ -21,15 +21,15 @@ public sealed interface Shape {
     return new Nothing();
   }
 
-  static Shape one(Class<? extends Record> type) {
+  static Shape one(Class<?> type) {
     return new One(type);
   }
 
-  static Shape many(Class<? extends Record> type) {
+  static Shape many(Class<?> type) {
     return new Many(type);
   }
 
-  static Shape oneOrMany(Class<? extends Record> type) {
+  static Shape oneOrMany(Class<?> type) {
     return new OneOrMany(type);
   }
 

@@ -1,8 +1,10 @@
 package io.lumeo.rest;
 
-import io.lumeo.block.StorageException;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
+import io.lumeo.storage.InvalidJson;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.Records;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
@@ -40,7 +42,7 @@ final class TaskStore {
               + " ON CONFLICT (id) DO UPDATE SET state = excluded.state, view = excluded.view",
           task.id(),
           task.state().name(),
-          new String(Json.write(task), StandardCharsets.UTF_8));
+          Json.text(task));
       return handle.execute(
           "DELETE FROM task WHERE state <> 'RUNNING' AND id <="
               + " (SELECT id FROM task ORDER BY id DESC LIMIT 1 OFFSET ?)",
@@ -69,7 +71,7 @@ final class TaskStore {
   private static TaskView view(String json) {
     try {
       return Records.fromTree(Json.read(json.getBytes(StandardCharsets.UTF_8)), TaskView.class);
-    } catch (StorageException e) {
+    } catch (InvalidJson e) {
       throw new IllegalStateException("the state file holds a task that cannot be read", e);
     }
   }

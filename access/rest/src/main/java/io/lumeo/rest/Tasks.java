@@ -4,6 +4,7 @@ import io.lumeo.accounts.Caller;
 import io.lumeo.block.StorageException;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
+import io.lumeo.storage.Records;
 import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.io.InterruptedIOException;

@@ -5,6 +5,7 @@ import io.lumeo.pools.ExportView;
 import io.lumeo.pools.LocalVolumes;
 import io.lumeo.pools.VolumeService;
 import io.lumeo.state.Database;
+import io.lumeo.storage.Json;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolOptions;

@@ -4,8 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.accounts.Role;
 import io.lumeo.pools.SnapshotRequest;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Delta;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Outcome;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.UnfinishedPlan;
+import io.lumeo.storage.UsageSample;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// That a server answers as its document says is shown where all of it is served, in `server`.
@@ -34,4 +42,43 @@ class OpenApiTest {
     assertThat(at(document, "paths", "/snapshots", "post").get("description"))
         .isEqualTo("Needs the role administrator.");
   }
+
+  @Test
+  void aSealedInterfaceIsOneOfItsSubtypes() {
+    var routes =
+        Stream.of(
+                Inventory.class,
+                UnfinishedPlan.class,
+                Outcome.class,
+                UsageSample.class,
+                Delta.class)
+            .map(type ->
+                Route.of("POST", "/" + type.getSimpleName(), "", _ -> Answer.nothing())
+                    .taking(Shape.one(type)))
+            .toList();
+
+    var schemas = at(OpenApi.describe(routes, "1"), "components", "schemas");
+
+    assertThat((List<?>) at(schemas, "Change").get("oneOf"))
+        .hasSameSizeAs(Records.subtypes(Change.class));
+    assertThat(at(schemas, "Change", "discriminator", "mapping").get("trim"))
+        .isEqualTo("#/components/schemas/Trim");
+    assertThat(at(schemas, "Trim").get("required")).isEqualTo(List.of("type", "volume"));
+  }
+
+  @Test
+  void recordsOfTheSameNameHaveSchemasOfTheirOwn() {
+    var routes =
+        Stream.of(Change.Trim.class, Trim.class)
+            .map(type ->
+                Route.of("POST", "/" + type.getName(), "", _ -> Answer.nothing())
+                    .taking(Shape.one(type)))
+            .toList();
+
+    var schemas = at(OpenApi.describe(routes, "1"), "components", "schemas");
+
+    assertThat(at(schemas, "rest.OpenApiTest.Trim").get("required")).isEqualTo(List.of("other"));
+  }
+
+  private record Trim(String other) {}
 }

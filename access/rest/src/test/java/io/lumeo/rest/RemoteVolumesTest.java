@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.pools.VolumeRequest;
+import io.lumeo.storage.Json;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.thin.Progress;
 import java.io.BufferedReader;
@@ -199,10 +200,7 @@ class RemoteVolumesTest {
     var problem = Problem.of(Problem.Kind.ALREADY_EXISTS, "there is a volume 'v' already");
     var client =
         client(
-            alive(_ ->
-                afterLongWork(
-                    answer(new String(Json.write(problem), StandardCharsets.UTF_8))
-                        .replace("200 OK", "409 Conflict"))),
+            alive(_ -> afterLongWork(answer(Json.text(problem)).replace("200 OK", "409 Conflict"))),
             LIMIT);
 
     assertThatThrownBy(() -> client.create(VolumeRequest.empty("v", 1 << 20)))

@@ -14,6 +14,7 @@ import io.lumeo.pools.VolumeChange;
 import io.lumeo.pools.VolumeRequest;
 import io.lumeo.pools.VolumeService;
 import io.lumeo.pools.VolumeView;
+import io.lumeo.storage.Json;
 import io.lumeo.testing.Repository;
 import io.lumeo.testing.SmallDisk;
 import io.lumeo.testing.Timeouts;

@@ -2,18 +2,20 @@ package io.lumeo.lvm;
 
 import io.lumeo.commands.Command;
 import io.lumeo.lvm.Checkup.DeviceFault;
+import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.StorageFailure;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import tools.jackson.core.JacksonException;
-import tools.jackson.databind.JsonNode;
+import org.jspecify.annotations.Nullable;
 
 /// Looks at what lies below physical volumes, of which LVM knows nothing as long as they answer.
 /// `lsblk` tells the stack; arrays, loop devices and paths are asked only where there are any.
@@ -28,9 +30,9 @@ record DeviceStack(HostCommands host) {
   private static final Pattern FAILED_PATH = Pattern.compile(" \\d+:\\d+ F \\d+");
 
   /// A physical volume's own device, or one below it.
-  private record Layer(String physicalVolume, JsonNode device) {
+  private record Layer(String physicalVolume, Map<?, ?> device) {
     String field(String name) {
-      return device.path(name).asString("");
+      return Objects.toString(device.get(name), "");
     }
 
     /// The file in which the kernel tells more of it, or empty.
@@ -55,32 +57,35 @@ record DeviceStack(HostCommands host) {
             .toList();
     try {
       return paths.isEmpty() ? List.of() : faultsOf(layers(paths));
-    } catch (StorageFailure.CommandFailed | JacksonException unknown) {
+    } catch (StorageFailure.CommandFailed | InvalidJson unknown) {
       warnings.add("what lies below the physical volumes is not known: " + unknown.getMessage());
       return List.of();
     }
   }
 
-  private List<Layer> layers(List<String> paths) throws StorageFailure {
+  private List<Layer> layers(List<String> paths) throws StorageFailure, InvalidJson {
     var listed =
         host.expectSuccess(
             command("lsblk --json --inverse --paths --output NAME,KNAME,TYPE,RO,STATE --", paths));
-    return Json.MAPPER
-        .readTree(listed)
-        .path("blockdevices")
-        .valueStream()
-        .flatMap(top -> downFrom(new Layer(top.path("name").asString(""), top)))
+    var tree = Json.read("the output of lsblk", listed.getBytes(StandardCharsets.UTF_8));
+    return devices(tree, "blockdevices")
+        .flatMap(top -> downFrom(new Layer(Objects.toString(top.get("name"), ""), top)))
         .toList();
   }
 
   private static Stream<Layer> downFrom(Layer layer) {
     return Stream.concat(
         Stream.of(layer),
-        layer
-            .device()
-            .path("children")
-            .valueStream()
+        devices(layer.device(), "children")
             .flatMap(lower -> downFrom(new Layer(layer.physicalVolume(), lower))));
+  }
+
+  private static Stream<Map<?, ?>> devices(@Nullable Object tree, String field) {
+    return tree instanceof Map<?, ?> fields && fields.get(field) instanceof List<?> devices
+        ? devices.stream()
+            .filter(Map.class::isInstance)
+            .<Map<?, ?>>map(device -> (Map<?, ?>) device)
+        : Stream.empty();
   }
 
   private List<DeviceFault> faultsOf(List<Layer> layers) throws StorageFailure {

@@ -98,8 +98,7 @@ public final class LvmSystem implements StorageSystem {
     this.usage = new UsageReader(this.commands);
     this.rules = rules;
     this.planner = new Planner(name, rules);
-    this.journal =
-        PlanEntry.journal(stateFolder.resolve("plans").resolve(name), new LvmStepCodec());
+    this.journal = PlanEntry.journal(stateFolder.resolve("plans").resolve(name), Step.class);
     this.locks = new ChangeLocks(stateFolder.resolve("locks").resolve(name));
     this.frozen =
         new FrozenMetadata(host, stateFolder.resolve("metadata-snapshots").resolve(name), locks);

@@ -9,16 +9,15 @@ import io.lumeo.storage.Plan;
 import io.lumeo.storage.PlanEntry;
 import io.lumeo.storage.PlanId;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.testing.RecordSamples;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,64 +25,29 @@ import org.junit.jupiter.api.io.TempDir;
 class JournalTest {
   private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
   private static final TreeSet<String> TAGS = new TreeSet<>(Set.of("a=b", "c"));
-  private static final TreeSet<String> NONE = new TreeSet<>();
 
   @TempDir Path folder;
 
   private static final Change CHANGE =
       new Change.CreateSnapshot("v", "n", new StoreSize.OfOrigin(20), true, false, TAGS);
 
-  private static final List<Condition> CONDITIONS =
-      List.of(
-          new Condition.Made("g", "n", "r", Condition.Kind.THIN),
-          new Condition.IsPool("g", "n"),
-          new Condition.Present("g", "n"),
-          new Condition.NameFree("g", "n"),
-          new Condition.Named("v", "n"),
-          new Condition.Gone("v", "n"),
-          new Condition.Sized("v", "n", 7),
-          new Condition.MetadataSized("v", "n", 7),
-          new Condition.FileSystemFills("v", "n"),
-          new Condition.ShowsAll("v", "n"),
-          new Condition.Blank("g", "n"),
-          new Condition.Encrypted("g", "n"),
-          new Condition.Open("g", "n", true),
-          new Condition.Tagged("v", "n", TAGS, NONE),
-          new Condition.TaggedOnly("v", "n", TAGS),
-          new Condition.Active("v", "n", true),
-          new Condition.NotInUse("v", "n"),
-          new Condition.ReadOnly("v", "n"),
-          new Condition.Merging("g", "n"),
-          new Condition.HasDevice("g", "/dev/a"),
-          new Condition.DeviceLarger("g", "/dev/a", 1),
-          new Condition.Discards("p", "n", "passdown"),
-          new Condition.ErrorsWhenFull("p", "vg/p", true),
-          new Condition.HasProfile("p", "n", "f"),
-          new Condition.Monitored("p", "n"),
-          new Condition.Holds("g", TAGS),
-          new Condition.Repeated());
+  private static final List<Condition> CONDITIONS = RecordSamples.of(Condition.class);
 
   @Test
-  void everyKindOfConditionIsTried() {
-    assertThat(CONDITIONS.stream().map(Condition::getClass).collect(Collectors.toSet()))
-        .hasSize((int) alternatives(Condition.class));
+  void everyConditionHasWords() {
     assertThat(CONDITIONS).allSatisfy(c -> assertThat(c.words()).isNotBlank());
-  }
-
-  private static long alternatives(Class<?> sealed) {
-    return Arrays.stream(sealed.getPermittedSubclasses()).count();
   }
 
   @Test
   void whatIsWrittenIsReadAgainAsItWas() throws StorageFailure {
-    var journal = PlanEntry.journal(folder, new LvmStepCodec());
+    var journal = PlanEntry.journal(folder, Step.class);
     var written = new ArrayList<PlanEntry<Step>>();
     for (int i = 0; i < 3; i++) {
       var entry = entry(i).with(0, PlanEntry.State.DONE).with(1, PlanEntry.State.BEGUN);
       journal.write(entry);
       written.add(entry);
     }
-    assertThat(PlanEntry.journal(folder, new LvmStepCodec()).unfinished()).isEqualTo(written);
+    assertThat(PlanEntry.journal(folder, Step.class).unfinished()).isEqualTo(written);
     assertThat(written.getFirst().unfinished().stepsDone()).isEqualTo(1);
   }
 

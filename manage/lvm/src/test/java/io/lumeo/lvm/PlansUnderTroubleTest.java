@@ -27,6 +27,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
@@ -197,7 +198,7 @@ class PlansUnderTroubleTest {
   }
 
   private PlanJournal<PlanEntry<Step>> journal() {
-    return PlanEntry.journal(folder.resolve("plans/host"), new LvmStepCodec());
+    return PlanEntry.journal(folder.resolve("plans/host"), Step.class);
   }
 
   private static boolean speaksOf(PlanEntry<Step> entry, List<String> arguments) {
@@ -222,8 +223,8 @@ class PlansUnderTroubleTest {
   private boolean isDone(Plan plan) throws IOException {
     var entry = folder.resolve("plans/host/ended").resolve(plan.id() + ".json");
     return Files.exists(entry)
-        && Json.text(Json.MAPPER.readTree(Files.readAllBytes(entry)), "ending")
-            .matches("(DONE|DELAYED): .*");
+        && Json.read(Files.readAllBytes(entry)) instanceof Map<?, ?> fields
+        && String.valueOf(fields.get("ending")).matches("(DONE|DELAYED): .*");
   }
 
   private static boolean apply(LvmSystem system, Plan plan) {

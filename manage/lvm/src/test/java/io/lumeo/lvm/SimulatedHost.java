@@ -7,7 +7,6 @@ import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
 import io.lumeo.commands.helper.Vocabulary;
-import io.lumeo.storage.Json;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,6 +22,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.JsonNodeFactory;
 
 /// A host with one volume group, in memory: as much of LVM and of the file-system tools as plans
 /// use, in the way that they were seen to behave. It knows nothing of plans.
@@ -30,6 +30,8 @@ import tools.jackson.databind.node.ArrayNode;
 /// Its commands can be made to fail, hang, be killed or answer garbage, one [Trouble] at the n-th
 /// command.
 public final class SimulatedHost implements Commands {
+  private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
+
   public static final long EXTENT = 4L << 20;
   public static final String GROUP = "vg";
   static final String GROUP_UUID = "GroupU-0000-0000-0000-0000-0000-000001";
@@ -564,11 +566,11 @@ public final class SimulatedHost implements Commands {
   }
 
   private CommandResult findmnt() {
-    var mounts = Json.MAPPER.createArrayNode();
+    var mounts = JSON.arrayNode();
     for (var lv : volumes.values()) {
       if (!lv.mount.isEmpty()) {
         mounts.add(
-            Json.object()
+            JSON.objectNode()
                 .put("target", lv.mount)
                 .put("source", lv.shown())
                 .put("maj:min", "254:1")
@@ -578,7 +580,7 @@ public final class SimulatedHost implements Commands {
                 .put("avail", 4096));
       }
     }
-    return ok(Json.object().set("filesystems", mounts).toString());
+    return ok(JSON.objectNode().set("filesystems", mounts).toString());
   }
 
   private static String device(Lv lv) {
@@ -998,7 +1000,7 @@ public final class SimulatedHost implements Commands {
 
   String report() {
     var group =
-        Json.object()
+        JSON.objectNode()
             .put("vg_uuid", GROUP_UUID)
             .put("vg_name", GROUP)
             .put("vg_attr", "wz--n-")
@@ -1011,13 +1013,13 @@ public final class SimulatedHost implements Commands {
             .put("vg_missing_pv_count", "0")
             .put("vg_systemid", "");
     groupFields.forEach(group::put);
-    var pvs = Json.MAPPER.createArrayNode();
+    var pvs = JSON.arrayNode();
     long used = total() - free();
     for (var device : devices.entrySet()) {
       long here = Math.min(used, device.getValue());
       used -= here;
       pvs.add(
-          Json.object()
+          JSON.objectNode()
               .put("pv_uuid", deviceUuid(device.getKey()))
               .put("pv_name", device.getKey())
               .put("vg_name", GROUP)
@@ -1025,16 +1027,16 @@ public final class SimulatedHost implements Commands {
               .put("pv_free", Long.toString((device.getValue() - here) * EXTENT))
               .put("pv_attr", "a--"));
     }
-    var lvs = Json.MAPPER.createArrayNode();
-    var segs = Json.MAPPER.createArrayNode();
+    var lvs = JSON.arrayNode();
+    var segs = JSON.arrayNode();
     volumes.values().forEach(lv -> row(lv, lvs, segs));
-    var one = Json.object();
+    var one = JSON.objectNode();
     one.putArray("vg").add(group);
     one.set("pv", pvs);
     one.set("lv", lvs);
     one.putArray("pvseg");
     one.set("seg", segs);
-    var all = Json.object();
+    var all = JSON.objectNode();
     all.putArray("report").add(one);
     return all.toString();
   }
@@ -1047,7 +1049,7 @@ public final class SimulatedHost implements Commands {
     boolean classicOrigin = volumes.values().stream().anyMatch(s -> isClassicOf(s, lv));
     var origin = find(lv.origin);
     lvs.add(
-        Json.object()
+        JSON.objectNode()
             .put("lv_uuid", lv.uuid)
             .put("lv_name", lv.hidden ? "[" + lv.name + "]" : lv.name)
             .put("vg_name", GROUP)
@@ -1080,7 +1082,7 @@ public final class SimulatedHost implements Commands {
             .put("lv_kernel_major", lv.unlockedAs.isEmpty() ? "-1" : "254")
             .put("lv_kernel_minor", lv.unlockedAs.isEmpty() ? "-1" : "" + minor(lv)));
     segs.add(
-        Json.object()
+        JSON.objectNode()
             .put("lv_uuid", lv.uuid)
             .put("segtype", lv.kind)
             .put("seg_start_pe", "0")

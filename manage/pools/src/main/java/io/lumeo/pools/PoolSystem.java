@@ -84,8 +84,7 @@ public final class PoolSystem implements StorageSystem {
     }
     this.name = name;
     this.planner = new PoolPlanner(name, access.options());
-    this.journal =
-        PlanEntry.journal(stateFolder.resolve("plans").resolve(name), new PoolStepCodec());
+    this.journal = PlanEntry.journal(stateFolder.resolve("plans").resolve(name), PoolStep.class);
     this.locks = new ChangeLocks(stateFolder.resolve("locks").resolve(name));
     this.clock = clock;
     this.random = random;

@@ -19,6 +19,7 @@ import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Partial;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.StorageFailure.Unreachable;
+import io.lumeo.testing.RecordSamples;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,7 +27,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -368,30 +368,6 @@ class PoolPlansUnderTroubleTest {
 
   @Test
   void everyActionIsReadAgainAsItWasWritten() throws Exception {
-    var seen = new TreeSet<String>();
-    for (var scenario : scenarios()) {
-      try (var pool = pool()) {
-        var change = scenario.wanted().in(pool);
-        var state = PoolState.read(pool.connect(), pool.now);
-        var id = PlanId.at(pool.now, new java.util.Random(7));
-        var draft = new PoolPlanner("pool", pool.options()).plan(state, change, id);
-        var codec = new PoolStepCodec();
-        for (int i = 0; i < draft.steps().size(); i++) {
-          var step = draft.steps().get(i);
-          assertThat(codec.decode(codec.encode(step), draft.plan().steps().get(i))).isEqualTo(step);
-        }
-        draft.steps().forEach(step -> seen.add(step.action().getClass().getSimpleName()));
-        draft.steps().stream()
-            .flatMap(step -> Stream.ofNullable(step.undo()))
-            .forEach(undo -> seen.add(undo.getClass().getSimpleName()));
-      }
-    }
-    seen.add("Trim");
-    var trim = new PoolAction.Trim("u", "v");
-    assertThat(PoolActionCodec.decode(PoolActionCodec.encode(trim))).isEqualTo(trim);
-    assertThat(seen).hasSize(PoolAction.class.getPermittedSubclasses().length);
-    assertThatThrownBy(
-            () -> PoolActionCodec.decode(PoolActionCodec.encode(trim).put("type", "Explode")))
-        .hasMessageContaining("Explode");
+    RecordSamples.assertRoundTrip(PoolStep.class);
   }
 }

@@ -12,10 +12,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface Change {
   /// Which kind of change it is, as people read it: `extend-volume`.
   default String kind() {
-    return getClass()
-        .getSimpleName()
-        .replaceAll("(?<=[a-z])(?=[A-Z])", "-")
-        .toLowerCase(Locale.ROOT);
+    return Records.typeName(getClass()).orElseThrow();
   }
 
   /// A snapshot of a volume.

@@ -1,68 +1,207 @@
 package io.lumeo.storage;
 
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStreamReader;
+import java.io.OutputStreamWriter;
+import java.io.StringWriter;
+import java.io.Writer;
+import java.math.BigInteger;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.SortedSet;
-import java.util.TreeSet;
+import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.node.ArrayNode;
-import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.util.DefaultIndenter;
+import tools.jackson.core.util.DefaultPrettyPrinter;
 
-/// The few forms of JSON that journals are made of. A field that is not there is an error, as the
-/// journal is read by who wrote it.
+/// The JSON parser and writer: text to and from trees of [Map], [List], [String], [Long], [Double],
+/// [Boolean] and null, and of [BigInteger] for what has 64 bits and no sign.
+///
+/// Only Jackson's streaming half is used: a command that is to be over in 200 ms has no time to
+/// start its data binding, and [Records] does what we need of that.
 public final class Json {
-  /// Writes and reads trees.
-  public static final JsonMapper MAPPER = JsonMapper.shared();
+  /// Bounds the recursion. The deepest that we read is a stack of block devices, two levels each.
+  private static final int MAX_DEPTH = 32;
+
+  private static final Pattern SOURCE = Pattern.compile("\\s*\\((?:start marker at )?\\[Source:.*");
+
+  private static final JsonFactory FACTORY =
+      JsonFactory.builder()
+          .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+          .streamReadConstraints(
+              StreamReadConstraints.builder()
+                  .maxNestingDepth(MAX_DEPTH)
+                  .maxNumberLength(32)
+                  .build())
+          .build();
 
   private Json() {}
 
-  public static ObjectNode object() {
-    return MAPPER.createObjectNode();
+  /// The tree, or the record or list of records, on one line.
+  public static byte[] write(@Nullable Object value) {
+    var bytes = new ByteArrayOutputStream();
+    write(value, ObjectWriteContext.empty(), new OutputStreamWriter(bytes, StandardCharsets.UTF_8));
+    return bytes.toByteArray();
   }
 
-  /// An object that says which alternative of a sealed type it is.
-  public static ObjectNode object(String type) {
-    return object().put("type", type);
+  /// The same as a string.
+  public static String text(@Nullable Object value) {
+    return new String(write(value), StandardCharsets.UTF_8);
   }
 
-  public static ArrayNode array(Collection<String> texts) {
-    var array = MAPPER.createArrayNode();
-    texts.forEach(array::add);
-    return array;
+  /// The same for people: one field a line, indented by two.
+  public static String pretty(@Nullable Object value) {
+    var indenter = new DefaultIndenter("  ", "\n");
+    var printer =
+        new DefaultPrettyPrinter().withObjectIndenter(indenter).withArrayIndenter(indenter);
+    var text = new StringWriter();
+    write(
+        value,
+        new ObjectWriteContext.Base() {
+          @Override
+          public tools.jackson.core.PrettyPrinter getPrettyPrinter() {
+            return printer.createInstance();
+          }
+
+          @Override
+          public boolean hasPrettyPrinter() {
+            return true;
+          }
+        },
+        text);
+    return text.toString();
   }
 
-  public static String text(JsonNode node, String field) {
-    return node.required(field).stringValue();
+  /// A long list is written item by item: of its trees there is never more than one.
+  private static void write(@Nullable Object value, ObjectWriteContext context, Writer to) {
+    try (var out = FACTORY.createGenerator(context, to)) {
+      if (value instanceof Collection<?> items) {
+        out.writeStartArray();
+        items.forEach(item -> write(out, Records.toTree(item)));
+        out.writeEndArray();
+      } else {
+        write(out, Records.toTree(value));
+      }
+    }
   }
 
-  public static @Nullable String textOrNull(JsonNode node, String field) {
-    var value = node.required(field);
-    return value.isNull() ? null : value.stringValue();
+  private static void write(JsonGenerator out, @Nullable Object tree) {
+    switch (tree) {
+      case null -> out.writeNull();
+      case String string -> out.writeString(string);
+      case Boolean truth -> out.writeBoolean(truth);
+      case Double number -> out.writeNumber(number);
+      case BigInteger number -> out.writeNumber(number);
+      case Number number -> out.writeNumber(number.longValue());
+      case List<?> list -> {
+        out.writeStartArray();
+        list.forEach(item -> write(out, item));
+        out.writeEndArray();
+      }
+      case Map<?, ?> map -> {
+        out.writeStartObject();
+        map.forEach((name, item) -> {
+          out.writeName((String) name);
+          write(out, item);
+        });
+        out.writeEndObject();
+      }
+      default -> throw new IllegalArgumentException("no JSON for " + tree.getClass());
+    }
   }
 
-  public static long number(JsonNode node, String field) {
-    return node.required(field).longValue();
+  /// Reads exactly one JSON value, in UTF-8: given bytes, the parser would try other encodings too.
+  ///
+  /// @throws InvalidJson if it is not JSON, with the line and column
+  public static @Nullable Object read(byte[] text) throws InvalidJson {
+    return read("the body", text);
   }
 
-  public static @Nullable Long numberOrNull(JsonNode node, String field) {
-    var value = node.required(field);
-    return value.isNull() ? null : value.longValue();
+  /// The same for what is not the body of a request or response.
+  ///
+  /// @param what the text is, for messages: `the file`
+  public static @Nullable Object read(String what, byte[] text) throws InvalidJson {
+    var characters =
+        new InputStreamReader(new ByteArrayInputStream(text), StandardCharsets.UTF_8.newDecoder());
+    try (var parser = FACTORY.createParser(ObjectReadContext.empty(), characters)) {
+      if (parser.nextToken() == null) {
+        throw new InvalidJson(what + " is empty; it must be a JSON object");
+      }
+      var tree = value(parser);
+      if (parser.nextToken() != null) {
+        throw new InvalidJson("there is more after the JSON value");
+      }
+      return tree;
+    } catch (JacksonException e) {
+      if (e.getCause() instanceof CharacterCodingException) {
+        throw new InvalidJson(what + " is not in UTF-8");
+      }
+      var location = e.getLocation();
+      throw new InvalidJson(
+          "%s is not JSON: line %d, column %d: %s"
+              .formatted(
+                  what,
+                  location == null ? 1 : location.getLineNr(),
+                  location == null ? 1 : location.getColumnNr(),
+                  firstLine(e.getOriginalMessage())));
+    }
   }
 
-  public static boolean flag(JsonNode node, String field) {
-    return node.required(field).booleanValue();
+  /// What the parser says, without the words in which it would show the source.
+  private static String firstLine(String message) {
+    return SOURCE.matcher(message.lines().findFirst().orElse("unreadable")).replaceAll("");
   }
 
-  public static List<String> texts(JsonNode node, String field) {
-    var texts = new ArrayList<String>();
-    node.required(field).forEach(item -> texts.add(item.stringValue()));
-    return texts;
+  private static @Nullable Object value(JsonParser parser) {
+    return switch (parser.currentToken()) {
+      case START_OBJECT -> {
+        var map = new LinkedHashMap<String, @Nullable Object>();
+        while (parser.nextToken() != JsonToken.END_OBJECT) {
+          var name = parser.currentName();
+          parser.nextToken();
+          map.put(name, value(parser));
+        }
+        yield map;
+      }
+      case START_ARRAY -> {
+        var list = new ArrayList<@Nullable Object>();
+        while (parser.nextToken() != JsonToken.END_ARRAY) {
+          list.add(value(parser));
+        }
+        yield list;
+      }
+      case VALUE_STRING -> parser.getString();
+      case VALUE_NUMBER_INT -> wholeNumber(parser);
+      case VALUE_NUMBER_FLOAT -> parser.getDoubleValue();
+      case VALUE_TRUE -> true;
+      case VALUE_FALSE -> false;
+      case VALUE_NULL -> null;
+      default -> throw new IllegalStateException("unexpected token " + parser.currentToken());
+    };
   }
 
-  public static SortedSet<String> textSet(JsonNode node, String field) {
-    return new TreeSet<>(texts(node, field));
+  /// What does not fit in 64 bits is an error of the parser's.
+  private static Number wholeNumber(JsonParser parser) {
+    if (parser.getNumberType() == JsonParser.NumberType.BIG_INTEGER) {
+      var number = parser.getBigIntegerValue();
+      if (number.signum() > 0 && number.bitLength() <= Long.SIZE) {
+        return number;
+      }
+    }
+    return parser.getLongValue();
   }
 }

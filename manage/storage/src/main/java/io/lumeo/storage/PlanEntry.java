@@ -1,18 +1,23 @@
 package io.lumeo.storage;
 
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 
-/// What is remembered of one plan that was begun.
+/// The journal entry of a plan that was begun.
 ///
 /// @param <S> what its system runs as one step
 /// @param states how far each of its steps is
 /// @param ending how it ended, in words; empty while it has not
 public record PlanEntry<S>(Draft<S> draft, Instant begunAt, List<State> states, String ending)
     implements PlanJournal.Entry {
+
+  /// Of the file format. Raise it when a record in the journal changes its components.
+  private static final int VERSION = 3;
 
   /// How far a step is. It is noted before the step is begun and after its result was seen.
   public enum State {
@@ -34,10 +39,37 @@ public record PlanEntry<S>(Draft<S> draft, Instant begunAt, List<State> states, 
     return new PlanEntry<>(draft, now, states, "");
   }
 
-  /// Where the plans of a system are remembered.
-  public static <S> PlanJournal<PlanEntry<S>> journal(Path folder, StepCodec<S> steps) {
-    var codec = new PlanEntryCodec<>(steps);
-    return new PlanJournal<>(folder, codec::encode, codec::decode);
+  /// The journal of a system whose steps are of this class.
+  public static <S extends Record> PlanJournal<PlanEntry<S>> journal(Path folder, Class<S> step) {
+    return new PlanJournal<>(folder, PlanEntry::encode, bytes -> decode(bytes, step));
+  }
+
+  private byte[] encode() {
+    var fields = Records.fields(this);
+    fields.put("version", VERSION);
+    return Json.pretty(fields).getBytes(StandardCharsets.UTF_8);
+  }
+
+  @SuppressWarnings("unchecked") // the reader has bound every step to S
+  private static <S> PlanEntry<S> decode(byte[] bytes, Class<S> step) throws InvalidJson {
+    if (!(Json.read("the file", bytes) instanceof Map<?, ?> fields)
+        || !(fields.remove("version") instanceof Long version)) {
+      throw new InvalidJson("it is not a journal of Lumeo's");
+    }
+    if (version != VERSION) {
+      throw new InvalidJson(
+          "it is of version %d, not %d: only the Lumeo that began it can finish it"
+              .formatted(version, VERSION));
+    }
+    var entry = (PlanEntry<S>) new RecordReader(true, step).object(fields, PlanEntry.class);
+    if (!PlanId.isOne(entry.id())) { // it becomes the name of a file
+      throw new InvalidJson("'%s' is not the name of a plan".formatted(entry.id()));
+    }
+    int steps = entry.states().size();
+    if (entry.draft().steps().size() != steps || entry.draft().plan().steps().size() != steps) {
+      throw new InvalidJson("its steps and their states differ in number");
+    }
+    return entry;
   }
 
   @Override

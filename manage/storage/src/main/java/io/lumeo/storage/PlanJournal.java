@@ -29,7 +29,7 @@ public final class PlanJournal<E extends PlanJournal.Entry> {
   private final Path folder;
   private final Path ended;
   private final Function<E, byte[]> encode;
-  private final Function<byte[], E> decode;
+  private final Decoder<E> decoder;
 
   /// What is remembered of one plan that was begun.
   public interface Entry {
@@ -39,16 +39,22 @@ public final class PlanJournal<E extends PlanJournal.Entry> {
     boolean hasEnded();
   }
 
+  /// Reads an entry from the content of its file.
+  @FunctionalInterface
+  public interface Decoder<E> {
+    E decode(byte[] content) throws InvalidJson;
+  }
+
   /// A journal in a folder.
   ///
   /// @param folder made when it is first needed
   /// @param encode an entry to what its file holds
-  /// @param decode the same back; throws whatever it likes for what is not an entry
-  public PlanJournal(Path folder, Function<E, byte[]> encode, Function<byte[], E> decode) {
+  /// @param decoder the same back
+  public PlanJournal(Path folder, Function<E, byte[]> encode, Decoder<E> decoder) {
     this.folder = folder;
     this.ended = folder.resolve("ended");
     this.encode = encode;
-    this.decode = decode;
+    this.decoder = decoder;
   }
 
   /// Returns when the entry is on the disk.
@@ -143,8 +149,8 @@ public final class PlanJournal<E extends PlanJournal.Entry> {
   private E read(Path file) throws IOException, CommandFailed {
     var bytes = Files.readAllBytes(file);
     try {
-      return decode.apply(bytes);
-    } catch (RuntimeException e) {
+      return decoder.decode(bytes);
+    } catch (InvalidJson | RuntimeException e) {
       throw new CommandFailed(
           "%s tells of a plan that was begun and cannot be read: %s; look at the system, then move the file away"
               .formatted(file, Words.printable(String.valueOf(e.getMessage()))),

@@ -22,8 +22,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.ObjectNode;
 
 /// Plans on their way through a system that is a set of words: each step puts one into it.
 class PlanExecutionTest {
@@ -45,18 +43,6 @@ class PlanExecutionTest {
   }
 
   private record Word(String text, Kind kind) {}
-
-  private static final class WordCodec implements StepCodec<Word> {
-    @Override
-    public ObjectNode encode(Word step) {
-      return Json.object(step.kind().name());
-    }
-
-    @Override
-    public Word decode(JsonNode node, Plan.Step shown) {
-      return new Word(shown.title(), Kind.valueOf(Json.text(node, "type")));
-    }
-  }
 
   /// A set of words, and what befalls whoever puts one there.
   private static final class Shelf implements StepRunner<Word> {
@@ -151,7 +137,7 @@ class PlanExecutionTest {
   }
 
   private PlanJournal<PlanEntry<Word>> journal() {
-    return PlanEntry.journal(folder, new WordCodec());
+    return PlanEntry.journal(folder, Word.class);
   }
 
   private static PlanEntry<Word> entry(Word... steps) {

@@ -3,71 +3,24 @@ package io.lumeo.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.storage.Change.StoreSize;
-import io.lumeo.storage.Change.WithFileSystem;
-import io.lumeo.storage.Pool.SelfExtension;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
+import java.util.Random;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/// A journal gives back what it was given, and every kind of change can be in one.
+/// A journal gives back what it was given, and refuses what is damaged.
 class PlanJournalTest {
-  private static final TreeSet<String> TAGS = new TreeSet<>(Set.of("a=b", "c"));
-  private static final TreeSet<String> NONE = new TreeSet<>();
-
   @TempDir Path folder;
-
-  private static final List<Change> CHANGES =
-      List.of(
-          new Change.CreateSnapshot("v", "n", new StoreSize.OfOrigin(20), true, false, TAGS),
-          new Change.CreateSnapshot("v", "n", new StoreSize.Bytes(4096), false, true, NONE),
-          new Change.CreateSnapshot("v", "n", null, false, true, NONE),
-          new Change.CreateClone("v", "n", true, TAGS),
-          new Change.CreateVolume("p", "n", 1L << 40, TAGS),
-          new Change.CreateVolume("p", "n", 1L << 40, NONE, "/etc/keys/n"),
-          new Change.BeginCopy("p", "n", 5, "b", "s", "o", Instant.EPOCH, TAGS),
-          new Change.BeginCopy("p", "n", 5, null, "s", "o", Instant.EPOCH, NONE),
-          new Change.CompleteCopy("v"),
-          new Change.CreateThinPool(
-              "g", "n", 1, 2L, 3L, List.of("/dev/a"), List.of("/dev/b"), "fast", TAGS),
-          new Change.CreateThinPool("g", "n", 1, null, null, List.of(), List.of(), null, NONE),
-          new Change.ExtendVolume("v", 5, WithFileSystem.GROW),
-          new Change.ExtendVolume("v", 5, WithFileSystem.LEAVE),
-          new Change.GrowFileSystem("v"),
-          new Change.ExtendSnapshotStore("v", 5),
-          new Change.ExtendPoolData("p", 5),
-          new Change.ExtendPoolMetadata("p", 5),
-          new Change.RepairPoolMetadata("p"),
-          new Change.AddDevices("g", List.of("/dev/a", "/dev/b")),
-          new Change.RollBack("v", "s", true, "safe"),
-          new Change.RollBack("v", "s", false, null),
-          new Change.Trim("v"),
-          new Change.SetDiscards("p", "ignore"),
-          new Change.SetErrorIfNoSpace("p", true),
-          new Change.Activate("v", true),
-          new Change.Unlock("v", "/etc/keys/n"),
-          new Change.Unlock("v", null),
-          new Change.Lock("v"),
-          new Change.Rename("v", "n"),
-          new Change.SetTags("v", TAGS, NONE),
-          new Change.Trash("v", Duration.ofDays(7)),
-          new Change.RestoreFromTrash("v"),
-          new Change.Purge("v"),
-          new Change.SetSelfExtension("p", new SelfExtension(70, 20, true, 9L)),
-          new Change.SetSelfExtension("p", new SelfExtension(70, 20, false, null)),
-          new Change.SetSelfExtension("p", null),
-          new Change.Maintain("g", Change.Maintenance.RESIZE),
-          new Change.RestoreGroupMetadata("g", "b.vg"));
 
   private record Note(String id, boolean hasEnded) implements PlanJournal.Entry {
     byte[] encode() {
@@ -85,16 +38,39 @@ class PlanJournalTest {
     return new PlanJournal<>(folder, Note::encode, Note::decode);
   }
 
-  @Test
-  void everyKindOfChangeIsReadAgainAsItWasWritten() {
-    assertThat(CHANGES.stream().map(Change::getClass).collect(Collectors.toSet()))
-        .hasSize(Change.class.getPermittedSubclasses().length);
-    for (var change : CHANGES) {
-      var written = Json.MAPPER.writeValueAsBytes(ChangeCodec.encode(change));
-      assertThat(ChangeCodec.decode(Json.MAPPER.readTree(written))).isEqualTo(change);
-    }
-    assertThatThrownBy(() -> ChangeCodec.decode(Json.object("Explode")))
-        .hasMessageContaining("Explode");
+  private record Step(List<String> requires, @Nullable String undo) {}
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '^',
+      textBlock =
+          """
+          "version" : 3          | "version" : 2     | it is of version 2
+          "version" : 3          | "other" : 3       | it is not a journal of Lumeo's
+          "version" : 3          | "version          | the file is not JSON
+          "trim"                 | "java.io.File"    | type 'java.io.File' is not known
+          "requires" : [ ],      | ^^                | field 'requires' is missing
+          "waiting"              | ^^                | differ in number
+          "id" : "               | "id" : "../       | is not the name of a plan
+          """)
+  void aDamagedOrForeignEntryIsRefused(String intact, String damaged, String message)
+      throws IOException, StorageFailure {
+    var id = PlanId.at(Instant.EPOCH, new Random(1)).text();
+    List<String> none = List.of();
+    var steps = List.of(new Plan.Step("trim it", none, none));
+    var plan = new Plan(id, "host", new Change.Trim("v"), "p", 1, none, steps, none, none);
+    var draft = new Draft<>(plan, new TreeSet<>(), List.of(new Step(none, null)));
+    var journal = PlanEntry.journal(folder, Step.class);
+    journal.write(PlanEntry.begin(draft, Instant.EPOCH));
+    assertThat(journal.unfinished()).containsExactly(PlanEntry.begin(draft, Instant.EPOCH));
+
+    var file = folder.resolve(id + ".json");
+    Files.writeString(file, Files.readString(file).replace(intact, damaged));
+
+    assertThatThrownBy(journal::unfinished)
+        .isInstanceOf(StorageFailure.CommandFailed.class)
+        .hasMessageContainingAll(file.toString(), message, "move the file away");
   }
 
   @Test

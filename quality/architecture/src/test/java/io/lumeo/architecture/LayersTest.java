@@ -70,7 +70,9 @@ class LayersTest {
               entry("pools", Set.of("storage", "thin", "block")),
               entry("accounts", Set.of("state", "block")),
               entry("oidc", Set.of()),
-              entry("rest", Set.of("accounts", "oidc", "state", "pools", "thin", "nbd", "block")),
+              entry(
+                  "rest",
+                  Set.of("accounts", "oidc", "state", "storage", "pools", "thin", "nbd", "block")),
               entry(
                   "rest.operations",
                   Set.of(

@@ -8,10 +8,11 @@ import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
 import io.lumeo.storage.Change;
-import io.lumeo.storage.ChangeCodec;
 import io.lumeo.storage.InspectionRequest;
+import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Progress;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,7 +44,7 @@ final class KilledProcess {
   /// Begins to apply a change, and is dead when this returns.
   static void apply(LvmGuest guest, Change change, Moment moment, String command)
       throws IOException, CommandFailure, InterruptedException {
-    run(guest, moment, command, ChangeCodec.encode(change).toString());
+    run(guest, moment, command, Json.text(change));
   }
 
   /// Begins to check the file system of a snapshot, and is dead when this returns.
@@ -112,14 +114,16 @@ final class KilledProcess {
 
   /// The process: applies the change, in JSON, to the guest whose folder it is given, or looks into
   /// one of its snapshots.
-  public static void main(String[] arguments) throws StorageFailure {
+  public static void main(String[] arguments) throws InvalidJson, StorageFailure {
     var system = LvmGuest.system(new Relayed(System.in, System.out), Path.of(arguments[0]), 0);
     if (arguments[1].equals("inspect")) {
       var all = new InspectionRequest(arguments[2], true, List.of(), Map.of(), List.of(), null);
       system.inspect(all, Progress.none());
       return;
     }
-    var change = ChangeCodec.decode(Json.MAPPER.readTree(arguments[1]));
+    var change =
+        Records.fromStoredTree(
+            Json.read(arguments[1].getBytes(StandardCharsets.UTF_8)), Change.class);
     system.apply(system.plan(change), Progress.none());
   }
 

@@ -2,8 +2,8 @@ package io.lumeo.cli.lvm;
 
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
-import io.lumeo.rest.Records;
 import io.lumeo.storage.Health;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
 import java.util.List;

@@ -9,7 +9,7 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.configuration.ChannelSettings;
 import io.lumeo.configuration.Secrets;
-import io.lumeo.rest.Records;
+import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

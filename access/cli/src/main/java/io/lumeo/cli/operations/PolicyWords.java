@@ -7,7 +7,7 @@ import io.lumeo.configuration.PolicySettings;
 import io.lumeo.configuration.VerificationSettings;
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.MinimumFree;
-import io.lumeo.rest.Records;
+import io.lumeo.storage.Records;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;

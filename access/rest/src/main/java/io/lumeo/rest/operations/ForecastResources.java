@@ -18,12 +18,13 @@ import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.reports.Concern;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
-import io.lumeo.rest.Records;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
+import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -331,7 +332,7 @@ final class ForecastResources implements ResourceGroup {
                             .collect(Collectors.joining(", ")))));
   }
 
-  private static Optional<Instant> instant(Call call, String name) throws StorageException {
+  private static Optional<Instant> instant(Call call, String name) throws InvalidJson {
     var text = call.query(name);
     return text.isEmpty()
         ? Optional.empty()

@@ -32,6 +32,7 @@ import io.lumeo.rest.operations.PolicyView.CopyView;
 import io.lumeo.rest.operations.PolicyView.LastRun;
 import io.lumeo.rest.operations.PolicyView.RetentionView;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -411,7 +412,7 @@ final class PolicyResources implements ResourceGroup {
     return new GrowthView(
         system,
         item.name(),
-        io.lumeo.rest.Records.word(item.facts().target()),
+        Records.word(item.facts().target()),
         item.settings().name(),
         item.facts().usage().usedBytes(),
         item.facts().usage().sizeBytes(),

@@ -2,7 +2,10 @@ package io.lumeo.alerts;
 
 import io.lumeo.alerts.Alert.Announcement;
 import io.lumeo.storage.Advice;
-import io.lumeo.storage.ChangeCodec;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.InvalidJson;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.Records;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -126,7 +129,7 @@ final class AlertJson {
   private static ObjectNode of(Advice advice) {
     var json = object().put("kind", advice.kind().name()).put("text", advice.text());
     var change = advice.change();
-    return change == null ? json : json.set("change", ChangeCodec.encode(change));
+    return change == null ? json : json.set("change", parse(Json.text(change)));
   }
 
   static Alert alert(JsonNode json) {
@@ -156,7 +159,15 @@ final class AlertJson {
     return new Advice(
         Advice.Kind.valueOf(json.required("kind").stringValue()),
         json.required("text").stringValue(),
-        json.has("change") ? ChangeCodec.decode(json.required("change")) : null);
+        json.has("change") ? change(json.required("change")) : null);
+  }
+
+  private static Change change(JsonNode json) {
+    try {
+      return Records.fromTree(Json.read(MAPPER.writeValueAsBytes(json)), Change.class);
+    } catch (InvalidJson e) {
+      throw new IllegalArgumentException("an alert holds a change that cannot be read", e);
+    }
   }
 
   static void putLabels(ObjectNode json, SortedMap<String, String> labels) {

@@ -1,10 +1,8 @@
-package io.lumeo.rest;
+package io.lumeo.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.block.StorageException;
-import io.lumeo.pools.TrimView;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +11,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class JsonTest {
+  private record TrimView(String name, long freedBytes) {}
+
   @Test
   void whatIsWrittenIsReadAgain() throws Exception {
     var tree =
@@ -24,7 +24,7 @@ class JsonTest {
 
   @Test
   void aRecordIsItsComponentsInOrder() {
-    var json = new String(Json.write(new TrimView("v", 65536)), StandardCharsets.UTF_8);
+    var json = Json.text(new TrimView("v", 65536));
 
     assertThat(json).isEqualTo("{\"name\":\"v\",\"freedBytes\":65536}");
   }
@@ -53,15 +53,14 @@ class JsonTest {
       })
   void whatIsNotJsonIsRefusedInOneLine(String text) {
     assertThatThrownBy(() -> Json.read(bytes(text)))
-        .isInstanceOf(StorageException.InvalidArgument.class)
+        .isInstanceOf(InvalidJson.class)
         .message()
         .doesNotContain("\n", "Source", "REDACTED");
   }
 
   @Test
   void depthIsBounded() {
-    assertThatThrownBy(() -> Json.read(bytes("[".repeat(100_000))))
-        .isInstanceOf(StorageException.InvalidArgument.class);
+    assertThatThrownBy(() -> Json.read(bytes("[".repeat(100_000)))).isInstanceOf(InvalidJson.class);
   }
 
   private static byte[] bytes(String text) {

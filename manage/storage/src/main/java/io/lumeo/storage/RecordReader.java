@@ -1,0 +1,250 @@
+package io.lumeo.storage;
+
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
+import java.lang.reflect.TypeVariable;
+import java.math.BigInteger;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// The deserializer of [Records]: converts a JSON tree to a value of a declared type.
+///
+/// @param stored whether Lumeo wrote the tree: then no field may be missing, and a number may be
+///   NaN or infinite
+/// @param typeArgument what the type parameter of a generic record stands for
+record RecordReader(boolean stored, Class<?> typeArgument) {
+  static final RecordReader LENIENT = new RecordReader(false, Object.class);
+
+  /// JSON has no such numbers, so they are written as strings.
+  private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
+
+  /// Reads a record, or the subtype of a sealed interface that the tree selects.
+  Object object(@Nullable Object tree, Class<?> declared) throws InvalidJson {
+    if (!(tree instanceof Map<?, ?> fields)) {
+      throw new InvalidJson("a JSON object is wanted, not " + kind(tree));
+    }
+    var type = RecordType.of(declared.isSealed() ? subtype(fields, declared) : declared);
+    refuseUnknown(fields, type);
+    var arguments = new @Nullable Object[type.components().size()];
+    int i = 0;
+    for (var component : type.components().values()) {
+      arguments[i++] = argument(fields, component.declaration());
+    }
+    return type.construct(arguments);
+  }
+
+  private static Class<?> subtype(Map<?, ?> fields, Class<?> sealed) throws InvalidJson {
+    var name = fields.get(Records.TYPE);
+    if (name == null) {
+      throw missing(Records.TYPE);
+    }
+    var known = new ArrayList<String>();
+    for (var subtype : Records.subtypes(sealed)) {
+      known.add(Records.typeName(subtype).orElseThrow());
+      if (known.getLast().equals(name)) {
+        return subtype;
+      }
+    }
+    throw new InvalidJson(
+        "type '%s' is not known; known are %s".formatted(name, String.join(", ", known)));
+  }
+
+  private static void refuseUnknown(Map<?, ?> fields, RecordType type) throws InvalidJson {
+    var known = type.components().keySet();
+    for (var name : fields.keySet()) {
+      if (Records.TYPE.equals(name) && type.typeName().isPresent()) {
+        oneOf("field 'type'", fields.get(name), List.of(type.typeName().get()), word -> word);
+      } else if (!known.contains(name)) {
+        throw new InvalidJson(
+            "field '%s' is not known; known are %s".formatted(name, String.join(", ", known)));
+      }
+    }
+  }
+
+  private @Nullable Object argument(Map<?, ?> fields, RecordComponent component)
+      throws InvalidJson {
+    var name = component.getName();
+    var tree = fields.get(name);
+    if (tree == null) {
+      if (Records.isNullable(component) && (!stored || fields.containsKey(name))) {
+        return component.getType() == Optional.class ? Optional.empty() : null;
+      }
+      if (stored || !Records.mayBeLeftOut(component)) {
+        throw missing(name);
+      }
+      tree = List.of();
+    }
+    return value("field '" + name + "'", tree, component.getGenericType());
+  }
+
+  /// @param what holds the value, for messages: `field 'tags'`
+  private Object value(String what, @Nullable Object tree, Type type) throws InvalidJson {
+    var raw = raw(type);
+    if (raw == Optional.class) {
+      return Optional.of(value(what, tree, typeArgument(type, 0)));
+    }
+    Object value =
+        switch (tree) {
+          case null -> null;
+          case Object any when raw == Object.class -> any;
+          case Map<?, ?> _ when raw.isRecord() || (raw.isSealed() && raw.isInterface()) ->
+              object(tree, raw);
+          case Map<?, ?> map when Map.class.isAssignableFrom(raw) -> map(what, map, type);
+          case List<?> list when Collection.class.isAssignableFrom(raw) -> items(what, list, type);
+          case String text -> parse(what, text, raw);
+          case Number number -> number(number, raw);
+          case Boolean truth when raw == boolean.class || raw == Boolean.class -> truth;
+          default -> null;
+        };
+    if (value == null) {
+      throw new InvalidJson("%s must be %s, not %s".formatted(what, wanted(type), kind(tree)));
+    }
+    return value;
+  }
+
+  private Object map(String what, Map<?, ?> tree, Type type) throws InvalidJson {
+    var map = new LinkedHashMap<String, Object>();
+    for (var entry : tree.entrySet()) {
+      map.put(
+          String.valueOf(entry.getKey()),
+          value("a value of " + what, entry.getValue(), typeArgument(type, 1)));
+    }
+    return raw(type) == SortedMap.class
+        ? Collections.unmodifiableSortedMap(new TreeMap<>(map))
+        : Collections.unmodifiableMap(map);
+  }
+
+  private Object items(String what, List<?> tree, Type type) throws InvalidJson {
+    var items = new ArrayList<Object>(tree.size());
+    for (var item : tree) {
+      items.add(value("an item of " + what, item, typeArgument(type, 0)));
+    }
+    if (raw(type) == SortedSet.class) {
+      return Collections.unmodifiableSortedSet(new TreeSet<>(items));
+    }
+    return raw(type) == Set.class
+        ? Collections.unmodifiableSet(new LinkedHashSet<>(items))
+        : List.copyOf(items);
+  }
+
+  /// Null if the type is not written as a string.
+  private @Nullable Object parse(String what, String text, Class<?> type) throws InvalidJson {
+    if (type == String.class) {
+      return text;
+    } else if (type.isEnum()) {
+      List<Object> constants = List.of((Object[]) type.getEnumConstants());
+      return oneOf(what, text, constants, constant -> Records.word((Enum<?>) constant));
+    } else if (type == Instant.class) {
+      return Records.instant(what, text);
+    } else if (type == LocalDate.class) {
+      return parse(what, text, "a date such as 2026-01-31", LocalDate::parse);
+    } else if (type == Duration.class) {
+      return parse(what, text, "a duration such as PT1H30M", Duration::parse);
+    } else if (type == Path.class) {
+      return parse(what, text, "a path", Path::of);
+    }
+    return stored && NOT_FINITE.contains(text) ? number(Double.valueOf(text), type) : null;
+  }
+
+  private static Object parse(String what, String text, String form, Function<String, ?> parser)
+      throws InvalidJson {
+    try {
+      return parser.apply(text);
+    } catch (DateTimeParseException | InvalidPathException _) {
+      throw new InvalidJson("%s is not %s: '%s'".formatted(what, form, text));
+    }
+  }
+
+  /// Null if the type cannot hold the number.
+  private static @Nullable Object number(Number number, Class<?> type) {
+    return switch (number) {
+      case Number any when type == double.class || type == Double.class -> any.doubleValue();
+      case Long whole when type == long.class || type == Long.class -> whole;
+      case Long whole
+          when (type == int.class || type == Integer.class) && whole == whole.intValue() ->
+          whole.intValue();
+      case Long whole when type == BigInteger.class -> BigInteger.valueOf(whole);
+      case BigInteger large when type == BigInteger.class -> large;
+      default -> null;
+    };
+  }
+
+  private static <T> T oneOf(
+      String what, @Nullable Object given, List<T> choices, Function<T, String> word)
+      throws InvalidJson {
+    for (var choice : choices) {
+      if (word.apply(choice).equals(given)) {
+        return choice;
+      }
+    }
+    var words = String.join(", ", choices.stream().map(word).toList());
+    throw new InvalidJson("%s must be one of %s, not '%s'".formatted(what, words, given));
+  }
+
+  private Class<?> raw(Type type) {
+    return switch (type) {
+      case Class<?> plain -> plain;
+      case ParameterizedType generic -> (Class<?>) generic.getRawType();
+      case TypeVariable<?> _ -> typeArgument;
+      default -> throw new IllegalStateException(type + " cannot be read from JSON");
+    };
+  }
+
+  private static Type typeArgument(Type type, int index) {
+    return ((ParameterizedType) type).getActualTypeArguments()[index];
+  }
+
+  // Messages
+
+  private static InvalidJson missing(String name) {
+    return new InvalidJson("field '" + name + "' is missing; give it");
+  }
+
+  private String wanted(Type declared) {
+    var type = raw(declared);
+    if (Collection.class.isAssignableFrom(type)) {
+      return raw(typeArgument(declared, 0)) == String.class ? "an array of strings" : "an array";
+    } else if (type == boolean.class || type == Boolean.class) {
+      return "true or false";
+    } else if (type == double.class || type == Double.class) {
+      return "a number";
+    } else if (type.isPrimitive() || Number.class.isAssignableFrom(type)) {
+      return "a whole number";
+    }
+    return type.isRecord() || (type.isInterface() && type != Path.class) ? "an object" : "a string";
+  }
+
+  static String kind(@Nullable Object tree) {
+    return switch (tree) {
+      case null -> "null";
+      case Map<?, ?> _ -> "an object";
+      case List<?> _ -> "an array";
+      case String _ -> "a string";
+      case Boolean _ -> "true or false";
+      case Long _ -> "a whole number";
+      case BigInteger _ -> "a number that large";
+      case Number _ -> "a fraction";
+      default -> tree.getClass().getSimpleName();
+    };
+  }
+}
