@@ -5,6 +5,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.PoolFormat;
+import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.TwoFiles;
@@ -28,12 +29,8 @@ final class UpCommand implements Callable<Integer> {
   private final Console console;
   private final StopSignal stop;
 
-  @Parameters(
-      paramLabel = "DIR",
-      arity = "0..1",
-      description = "The pool's directory (default: $LUMEO_DIR, else ./lumeo-data).",
-      defaultValue = "${env:LUMEO_DIR:-lumeo-data}")
-  private Path directory = Path.of("lumeo-data");
+  @Parameters(paramLabel = "DIR", arity = "0..1", description = PoolLocation.DIRECTORY)
+  private Path directory = PoolLocation.defaultDirectory();
 
   @Mixin private TwoFiles twoFiles = new TwoFiles();
 

@@ -11,19 +11,41 @@ import picocli.CommandLine.Option;
 
 /// Which pool a command is about: a directory that `lumeo up` serves or could serve, or two files.
 public class PoolLocation {
-  static final String DEFAULT_DIRECTORY = "lumeo-data";
+  /// The help of `--dir`.
+  public static final String DIRECTORY =
+      "The pool's directory (default: $LUMEO_DIR, else this folder if it holds a pool, else"
+          + " ./lumeo-data).";
+
+  private static final String DEFAULT_DIRECTORY = "lumeo-data";
 
   /// Made by picocli, which then fills it.
   protected PoolLocation() {}
 
-  @Option(
-      names = "--dir",
-      paramLabel = "DIR",
-      description = "The pool's directory (default: $LUMEO_DIR, else ./" + DEFAULT_DIRECTORY + ").",
-      defaultValue = "${env:LUMEO_DIR:-" + DEFAULT_DIRECTORY + "}")
-  Path directory = Path.of(DEFAULT_DIRECTORY);
+  @Option(names = "--dir", paramLabel = "DIR", description = DIRECTORY)
+  Path directory = defaultDirectory();
 
   @Mixin TwoFiles twoFiles = new TwoFiles();
+
+  /// The directory of a command that names none, whether it holds a pool or not.
+  public static Path defaultDirectory() {
+    var named = System.getenv("LUMEO_DIR");
+    return named != null && !named.isEmpty()
+        ? Path.of(named)
+        : poolIn(Path.of(".")).filter(Path.of(".")::equals).orElse(Path.of(DEFAULT_DIRECTORY));
+  }
+
+  /// The pool of someone who stands in `folder`: that folder, or its `lumeo-data`.
+  public static Optional<Path> poolIn(Path folder) {
+    return holdsPool(folder)
+        ? Optional.of(folder)
+        : Optional.of(folder.resolve(DEFAULT_DIRECTORY)).filter(PoolLocation::holdsPool);
+  }
+
+  /// Whether there is a pool in a folder, or the remains of one.
+  public static boolean holdsPool(Path folder) {
+    var files = PoolFiles.in(folder);
+    return Files.exists(files.metadata()) || files.hasLostMetadata();
+  }
 
   /// Whether the pool is in a directory, where a server can be found.
   boolean isDirectory() {

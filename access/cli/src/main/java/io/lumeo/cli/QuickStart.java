@@ -3,7 +3,6 @@ package io.lumeo.cli;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
@@ -39,10 +38,6 @@ public final class QuickStart {
   private static @Nullable ReadOptions options(List<String> words) {
     var ask = new ReadOptions();
     if (words.isEmpty()) {
-      ask.directory =
-          Path.of(
-              Objects.requireNonNullElse(
-                  System.getenv("LUMEO_DIR"), PoolLocation.DEFAULT_DIRECTORY));
       return ask;
     }
     var path = words.getLast();

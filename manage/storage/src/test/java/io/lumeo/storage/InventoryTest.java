@@ -44,6 +44,53 @@ class InventoryTest {
     assertThat(INVENTORY.volume("web")).isEmpty();
   }
 
+  private static NameResolver names(Volume... volumes) {
+    var pools = List.of(GROUP, THIN_POOL);
+    return new NameResolver(
+        new Inventory("here", Instant.EPOCH, pools, List.of(volumes), List.of(), List.of()), "db1");
+  }
+
+  @Test
+  void everySpellingOfANameIsResolvedAndPrintedAddressesLeadBack() throws StorageFailure {
+    var names = names(VOLUME, SNAPSHOT, ORPHAN);
+    for (var name : List.of("v-1", "web", "vg0/web", "vg0/pool0/web", "/dev/vg0/web")) {
+      assertThat(names.volume(name)).as(name).isEqualTo(VOLUME);
+    }
+    for (var name : List.of("web-daily", "web@web-daily", "vg0/web-daily")) {
+      assertThat(names.snapshot(name)).as(name).isEqualTo(SNAPSHOT);
+    }
+    assertThat(names.pool("pool0")).isEqualTo(names.pool("vg0/pool0")).isEqualTo(THIN_POOL);
+    assertThat(names.address(SNAPSHOT)).hasToString("db1:vg0/web@web-daily");
+    for (var volume : names.inventory().volumes()) {
+      assertThat(names.volumeOrSnapshot(names.address(volume).path())).isEqualTo(volume);
+    }
+  }
+
+  @Test
+  void aNameThatIsNotFoundGetsAHint() {
+    var names = names(VOLUME, SNAPSHOT, ORPHAN);
+    assertThatThrownBy(() -> names.volume("wep"))
+        .isInstanceOf(StorageFailure.NotFound.class)
+        .hasMessage("there is no volume wep on db1; did you mean db1:web?");
+    assertThatThrownBy(() -> names.volume("web-daily")).hasMessageEndingWith("not a volume");
+    assertThatThrownBy(() -> names.snapshot("web@web-old"))
+        .isInstanceOf(StorageFailure.NotFound.class);
+  }
+
+  @Test
+  void theTrashIsSearchedOnlyOnRequestAndAmbiguityListsTheChoices() throws StorageFailure {
+    var tags = new TreeSet<>(Set.of(OwnTags.trash("web")));
+    var first = volume("t-1", "trash-1", Volume.Kind.THIN, null).withTags(tags);
+    var second = volume("t-2", "trash-2", Volume.Kind.THIN, null).withTags(tags);
+
+    assertThat(names(VOLUME, first).volume("web")).isEqualTo(VOLUME);
+    assertThat(names(VOLUME, first).trashed("vg0/web")).isEqualTo(first);
+    assertThatThrownBy(() -> names(first).volume("t-1")).hasMessageContaining("is in the trash");
+    assertThatThrownBy(() -> names(first, second).trashed("web"))
+        .isInstanceOf(StorageFailure.Refused.class)
+        .hasMessageEndingWith("name one of: db1:vg0/trash-1, db1:vg0/trash-2");
+  }
+
   @Test
   void snapshotsAreThoseWhoseOriginTheSystemStillKnows() {
     assertThat(INVENTORY.snapshotsOf("v-1")).containsExactly(SNAPSHOT);

@@ -79,7 +79,7 @@ class RepositoryTest {
             "Diagnosis.java: lvchange -ay --config",
             "Diagnosis.java: lvconvert --repair", // of a RAID
             "Diagnosis.java: vgimport %s",
-            "Found.java: lvchange -ky",
+            "LvmNames.java: lvchange -ky",
             "Guards.java: lvchange --alloc",
             "Guards.java: lvconvert --uncache",
             "Guards.java: vgcfgrestore --list",

@@ -35,7 +35,8 @@ final class GroupVerbs {
           List<String> devices)
       throws StorageFailure, IOException {
     return session.change(
-        options, found -> new Change.AddDevices(found.group(group).uuid(), List.copyOf(devices)));
+        options,
+        found -> new Change.AddDevices(LvmNames.group(found, group).uuid(), List.copyOf(devices)));
   }
 
   @Command(
@@ -56,6 +57,7 @@ final class GroupVerbs {
           String backup)
       throws StorageFailure, IOException {
     return session.destroy(
-        options, found -> new Change.RestoreGroupMetadata(found.group(group).uuid(), backup));
+        options,
+        found -> new Change.RestoreGroupMetadata(LvmNames.group(found, group).uuid(), backup));
   }
 }

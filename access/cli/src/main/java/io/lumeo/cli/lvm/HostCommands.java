@@ -6,6 +6,7 @@ import io.lumeo.cli.Size;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Records;
@@ -51,7 +52,7 @@ final class HostCommands {
     printer.document(found.inventory(), () -> print(printer, found, devices));
   }
 
-  private static void print(Printer printer, Found found, boolean devices) {
+  private static void print(Printer printer, NameResolver found, boolean devices) {
     var all = found.inventory();
     if (all.pools().isEmpty()) {
       printer.line(
@@ -75,9 +76,9 @@ final class HostCommands {
     }
   }
 
-  private static List<Column<Pool>> poolColumns(Found found) {
+  private static List<Column<Pool>> poolColumns(NameResolver found) {
     return List.of(
-        Column.text("POOL", found::fullName),
+        Column.text("POOL", found.inventory()::nameOf),
         Column.text("KIND", pool -> pool.traits().label()),
         Column.number("SIZE", pool -> Size.human(pool.data().sizeBytes())),
         Column.number("FREE", pool -> Size.human(pool.data().freeBytes())),
@@ -106,9 +107,9 @@ final class HostCommands {
                 rule.watched() ? "" : ", but nobody watches");
   }
 
-  private static List<Column<Volume>> volumeColumns(Found found) {
+  private static List<Column<Volume>> volumeColumns(NameResolver found) {
     return List.of(
-        Column.text("VOLUME", found::fullName),
+        Column.text("VOLUME", found.inventory()::nameOf),
         Column.text("KIND", volume -> Records.word(volume.kind())),
         Column.number("SIZE", volume -> Size.human(volume.sizeBytes())),
         Column.number("DATA%", volume -> percent(volume.data())),
@@ -121,7 +122,7 @@ final class HostCommands {
         Column.<Volume>text("ALL TAGS", volume -> String.join(",", volume.tags())).ifWide());
   }
 
-  private static @Nullable String origin(Found found, Volume volume) {
+  private static @Nullable String origin(NameResolver found, Volume volume) {
     return found.inventory().volumes().stream()
         .filter(other -> other.uuid().equals(volume.origin()))
         .map(Volume::name)
@@ -156,10 +157,11 @@ final class HostCommands {
     return String.join(",", words);
   }
 
-  private static List<Column<Inventory.Device>> deviceColumns(Found found) {
+  private static List<Column<Inventory.Device>> deviceColumns(NameResolver found) {
     return List.of(
         Column.text("DEVICE", Inventory.Device::path),
-        Column.text("GROUP", device -> found.byUuid(device.pool()).map(Pool::name).orElse(null)),
+        Column.text(
+            "GROUP", device -> found.inventory().pool(device.pool()).map(Pool::name).orElse(null)),
         Column.number("SIZE", device -> Size.human(device.usage().sizeBytes())),
         Column.number("FREE", device -> Size.human(device.usage().freeBytes())),
         Column.text("STATE", device -> device.missing() ? "missing" : "there"));
@@ -170,7 +172,7 @@ final class HostCommands {
   }
 
   /// What is not well, in the system's own words.
-  private static List<String> complaints(Found found) {
+  private static List<String> complaints(NameResolver found) {
     var lines = new ArrayList<String>();
     found.inventory().pools().forEach(pool -> complain(lines, pool.health()));
     found.inventory().volumes().forEach(volume -> complain(lines, volume.health()));
@@ -199,7 +201,7 @@ final class HostCommands {
           @Nullable String name)
       throws StorageFailure, IOException {
     var system = session.open(options);
-    var found = new Found(system.inventory());
+    var found = new NameResolver(system.inventory());
     var lines = new ArrayList<UsageLine>();
     for (var sample : system.usage()) {
       var line = UsageLine.of(found, sample);

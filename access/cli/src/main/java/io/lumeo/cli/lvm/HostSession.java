@@ -6,6 +6,7 @@ import io.lumeo.cli.Printer;
 import io.lumeo.cli.StopSignal;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.DataLoss;
+import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.PlanView;
@@ -42,7 +43,7 @@ final class HostSession {
   /// What is wanted, once it is known what the host has.
   @FunctionalInterface
   interface Wish {
-    Change of(Found found) throws StorageFailure, IOException;
+    Change of(NameResolver found) throws StorageFailure, IOException;
   }
 
   StorageSystem open(HostOptions options) throws StorageFailure, IOException {
@@ -54,8 +55,8 @@ final class HostSession {
   }
 
   /// Looks at a host and changes nothing.
-  Found look(HostOptions options) throws StorageFailure, IOException {
-    return new Found(open(options).inventory());
+  NameResolver look(HostOptions options) throws StorageFailure, IOException {
+    return new NameResolver(open(options).inventory());
   }
 
   /// Changes a host, or with `--dry-run` prints the plan. Whoever asks for a change has seen no
@@ -88,7 +89,7 @@ final class HostSession {
   private int changeNow(HostChange options, Wish wish) throws StorageFailure, IOException {
     var system = open(options);
     for (var attempt = 1; ; attempt++) {
-      var found = new Found(system.outline());
+      var found = new NameResolver(system.outline());
       var plan = system.planFromLastLook(wish.of(found));
       if (options.dryRun) {
         return print(options, PlanView.of(plan, found.inventory()));
@@ -112,7 +113,7 @@ final class HostSession {
   private int destroyNow(HostDestroy options, Wish wish, Set<String> asked)
       throws StorageFailure, IOException {
     var system = open(options);
-    var found = new Found(system.outline());
+    var found = new NameResolver(system.outline());
     var plan = system.planFromLastLook(wish.of(found));
     if (options.dryRun) {
       return print(options, PlanView.of(plan, found.inventory()));

@@ -26,7 +26,8 @@ final class MaintenanceVerbs {
       @Parameters(paramLabel = "GROUP", description = "The volume group.") String name)
       throws StorageFailure, IOException {
     return session.change(
-        options, found -> new Change.Maintain(found.group(name).uuid(), Maintenance.BACKUP));
+        options,
+        found -> new Change.Maintain(LvmNames.group(found, name).uuid(), Maintenance.BACKUP));
   }
 
   @Command(
@@ -37,7 +38,8 @@ final class MaintenanceVerbs {
       @Parameters(paramLabel = "GROUP", description = "The volume group.") String name)
       throws StorageFailure, IOException {
     return session.change(
-        options, found -> new Change.Maintain(found.group(name).uuid(), Maintenance.METADATA));
+        options,
+        found -> new Change.Maintain(LvmNames.group(found, name).uuid(), Maintenance.METADATA));
   }
 
   @Command(name = "resize", description = "Lets a group use all of its devices that have grown.")
@@ -46,7 +48,8 @@ final class MaintenanceVerbs {
       @Parameters(paramLabel = "GROUP", description = "The volume group.") String name)
       throws StorageFailure, IOException {
     return session.change(
-        options, found -> new Change.Maintain(found.group(name).uuid(), Maintenance.RESIZE));
+        options,
+        found -> new Change.Maintain(LvmNames.group(found, name).uuid(), Maintenance.RESIZE));
   }
 
   @Command(name = "monitor", description = "Has dmeventd watch a thin pool or a classic snapshot.")
@@ -55,7 +58,8 @@ final class MaintenanceVerbs {
       @Parameters(paramLabel = "NAME", description = "GROUP/NAME.") String name)
       throws StorageFailure, IOException {
     return session.change(
-        options, found -> new Change.Maintain(found.poolOrVolume(name), Maintenance.MONITOR));
+        options,
+        found -> new Change.Maintain(LvmNames.poolOrVolume(found, name), Maintenance.MONITOR));
   }
 
   @Command(
@@ -66,6 +70,8 @@ final class MaintenanceVerbs {
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") String name)
       throws StorageFailure, IOException {
     return session.change(
-        options, found -> new Change.Maintain(found.volume(name).uuid(), Maintenance.AUTOACTIVATE));
+        options,
+        found ->
+            new Change.Maintain(found.volumeOrSnapshot(name).uuid(), Maintenance.AUTOACTIVATE));
   }
 }

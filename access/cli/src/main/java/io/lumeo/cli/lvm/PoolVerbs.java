@@ -74,7 +74,7 @@ final class PoolVerbs {
         options,
         found ->
             new Change.CreateThinPool(
-                found.group(group).uuid(),
+                LvmNames.group(found, group).uuid(),
                 name,
                 size.bytes(),
                 bytes(metadata),
@@ -114,7 +114,8 @@ final class PoolVerbs {
       throw new StorageException.InvalidArgument(
           "one thing is extended at a time; give --data or --metadata");
     }
-    return session.change(options, found -> extension(found.thinPool(name), data, metadata));
+    return session.change(
+        options, found -> extension(LvmNames.thinPool(found, name), data, metadata));
   }
 
   private static Change extension(
@@ -158,7 +159,8 @@ final class PoolVerbs {
           Discards mode)
       throws StorageFailure, IOException {
     return session.change(
-        options, found -> new Change.SetDiscards(found.thinPool(name).uuid(), mode.lvm()));
+        options,
+        found -> new Change.SetDiscards(LvmNames.thinPool(found, name).uuid(), mode.lvm()));
   }
 
   @Command(name = "set", description = "Says what a full thin pool does with writes.")
@@ -176,7 +178,8 @@ final class PoolVerbs {
       throws StorageFailure, IOException {
     return session.change(
         options,
-        found -> new Change.SetErrorIfNoSpace(found.thinPool(name).uuid(), errorIfNoSpace));
+        found ->
+            new Change.SetErrorIfNoSpace(LvmNames.thinPool(found, name).uuid(), errorIfNoSpace));
   }
 
   @Command(
@@ -209,7 +212,7 @@ final class PoolVerbs {
         options,
         found ->
             new Change.SetSelfExtension(
-                found.thinPool(name).uuid(),
+                LvmNames.thinPool(found, name).uuid(),
                 threshold == null ? null : new SelfExtension(threshold, step, true, null)));
   }
 
@@ -225,6 +228,6 @@ final class PoolVerbs {
       @Parameters(paramLabel = "POOL", description = "GROUP/POOL.") String name)
       throws StorageFailure, IOException {
     return session.destroy(
-        options, found -> new Change.RepairPoolMetadata(found.thinPool(name).uuid()));
+        options, found -> new Change.RepairPoolMetadata(LvmNames.thinPool(found, name).uuid()));
   }
 }

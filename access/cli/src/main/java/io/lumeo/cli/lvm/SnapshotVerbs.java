@@ -61,7 +61,7 @@ final class SnapshotVerbs {
         options,
         found ->
             new Change.CreateSnapshot(
-                found.volume(volume).uuid(),
+                found.volumeOrSnapshot(volume).uuid(),
                 name,
                 store,
                 !inactive,
@@ -85,7 +85,7 @@ final class SnapshotVerbs {
     return session.change(
         options,
         found -> {
-          var volume = found.snapshot(snapshot);
+          var volume = LvmNames.snapshot(found, snapshot);
           return new Change.ExtendSnapshotStore(volume.uuid(), size.applyTo(storeBytes(volume)));
         });
   }
@@ -110,7 +110,10 @@ final class SnapshotVerbs {
         options,
         found ->
             new Change.CreateClone(
-                found.volume(source).uuid(), name, !inactive, new TreeSet<>(tags.list())));
+                found.volumeOrSnapshot(source).uuid(),
+                name,
+                !inactive,
+                new TreeSet<>(tags.list())));
   }
 
   @Command(
@@ -141,7 +144,7 @@ final class SnapshotVerbs {
     return session.destroy(
         options,
         found -> {
-          var from = found.snapshot(snapshot);
+          var from = LvmNames.snapshot(found, snapshot);
           var volume = found.origin(from);
           var name =
               safety == null

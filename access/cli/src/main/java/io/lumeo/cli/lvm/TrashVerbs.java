@@ -1,9 +1,10 @@
 package io.lumeo.cli.lvm;
 
-import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
@@ -22,9 +23,6 @@ import picocli.CommandLine.Parameters;
     description = "See, restore and purge what was removed.",
     synopsisSubcommandLabel = "COMMAND")
 final class TrashVerbs {
-  private static final String NAME_TAG = "lumeo.trash=";
-  private static final String UNTIL_TAG = "lumeo.trash-until=";
-
   private static final List<Column<Trashed>> COLUMNS =
       List.of(
           Column.text("VOLUME", Trashed::volume),
@@ -56,25 +54,15 @@ final class TrashVerbs {
     session.printer(options).list(items, COLUMNS);
   }
 
-  private static Optional<Trashed> trashed(Found found, Volume volume) {
-    return tag(volume, NAME_TAG)
+  private static Optional<Trashed> trashed(NameResolver found, Volume volume) {
+    return OwnTags.trashedNameIn(volume.tags())
         .map(was ->
             new Trashed(
-                found.fullName(volume),
+                found.inventory().nameOf(volume),
                 volume.uuid(),
                 was,
                 volume.sizeBytes(),
-                tag(volume, UNTIL_TAG)
-                    .filter(seconds -> seconds.matches("[0-9]{1,12}"))
-                    .map(seconds -> Instant.ofEpochSecond(Long.parseLong(seconds)))
-                    .orElse(null)));
-  }
-
-  private static Optional<String> tag(Volume volume, String prefix) {
-    return volume.tags().stream()
-        .filter(tag -> tag.startsWith(prefix))
-        .map(tag -> tag.substring(prefix.length()))
-        .findFirst();
+                OwnTags.trashedUntilIn(volume.tags()).orElse(null)));
   }
 
   @Command(name = "restore", description = "Gives something its name and its device back.")
@@ -83,7 +71,7 @@ final class TrashVerbs {
       @Parameters(paramLabel = "VOLUME", description = NAMES) String name)
       throws StorageFailure, IOException {
     return session.change(
-        options, found -> new Change.RestoreFromTrash(inTrash(found, name).uuid()));
+        options, found -> new Change.RestoreFromTrash(found.trashed(name).uuid()));
   }
 
   @Command(
@@ -93,30 +81,9 @@ final class TrashVerbs {
       @Mixin HostDestroy options,
       @Parameters(paramLabel = "VOLUME", description = NAMES) String name)
       throws StorageFailure, IOException {
-    return session.destroy(options, found -> new Change.Purge(inTrash(found, name).uuid()));
+    return session.destroy(options, found -> new Change.Purge(found.trashed(name).uuid()));
   }
 
   private static final String NAMES =
       "GROUP/NAME, as it was called or as it is called in the trash.";
-
-  /// What is in the trash under a name it has, or the one thing that had this name.
-  private static Volume inTrash(Found found, String name) throws StorageFailure {
-    var had =
-        found.inventory().volumes().stream()
-            .filter(volume -> hadName(found, volume, name))
-            .toList();
-    if (had.size() > 1) {
-      throw new StorageFailure.Refused(
-          "%d things in the trash were called %s; name the one you mean as 'lumeo lvm trash list'"
-                  .formatted(had.size(), Printer.oneLine(name))
-              + " does");
-    }
-    return had.isEmpty() ? found.volume(name) : had.getFirst();
-  }
-
-  private static boolean hadName(Found found, Volume volume, String name) {
-    var full = found.fullName(volume);
-    var group = full.substring(0, full.length() - volume.name().length());
-    return tag(volume, NAME_TAG).map(was -> name.equals(group + was)).orElse(false);
-  }
 }

@@ -3,6 +3,7 @@ package io.lumeo.cli.lvm;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
 import io.lumeo.storage.Health;
+import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
@@ -24,13 +25,13 @@ public record UsageLine(
           Column.text("HEALTH", line -> Records.word(line.health().state())),
           Column.text("UUID", UsageLine::uuid).ifWide());
 
-  static UsageLine of(Found found, UsageSample sample) {
-    var pool = found.byUuid(sample.uuid()).map(found::fullName);
+  static UsageLine of(NameResolver found, UsageSample sample) {
+    var pool = found.inventory().pool(sample.uuid()).map(found.inventory()::nameOf);
     var name =
         pool.or(() ->
                 found.inventory().volumes().stream()
                     .filter(volume -> volume.uuid().equals(sample.uuid()))
-                    .map(found::fullName)
+                    .map(found.inventory()::nameOf)
                     .findFirst())
             .orElse(sample.uuid());
     return new UsageLine(name, sample.uuid(), sample.data(), sample.metadata(), sample.health());

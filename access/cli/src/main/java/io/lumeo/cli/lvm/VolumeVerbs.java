@@ -52,7 +52,7 @@ final class VolumeVerbs {
         options,
         found ->
             new Change.CreateVolume(
-                found.home(pool).uuid(),
+                found.pool(pool).uuid(),
                 name,
                 size.bytes(),
                 new TreeSet<>(tags.list()),
@@ -94,7 +94,7 @@ final class VolumeVerbs {
     return session.change(
         options,
         found -> {
-          var volume = found.volume(name);
+          var volume = found.volumeOrSnapshot(name);
           return size == null
               ? new Change.GrowFileSystem(volume.uuid())
               : new Change.ExtendVolume(
@@ -111,7 +111,7 @@ final class VolumeVerbs {
       @Mixin HostChange options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") String name)
       throws StorageFailure, IOException {
-    return session.change(options, found -> new Change.Trim(found.volume(name).uuid()));
+    return session.change(options, found -> new Change.Trim(found.volumeOrSnapshot(name).uuid()));
   }
 
   @Command(name = "rename", description = "Gives a volume or snapshot another name.")
@@ -121,7 +121,8 @@ final class VolumeVerbs {
       @Parameters(paramLabel = "NEW", description = "The new name, in the same group.")
           String newName)
       throws StorageFailure, IOException {
-    return session.change(options, found -> new Change.Rename(found.volume(name).uuid(), newName));
+    return session.change(
+        options, found -> new Change.Rename(found.volumeOrSnapshot(name).uuid(), newName));
   }
 
   @Command(name = "tag", description = "Puts tags on a volume or snapshot, or takes them away.")
@@ -141,7 +142,8 @@ final class VolumeVerbs {
       throws StorageFailure, IOException {
     return session.change(
         options,
-        found -> new Change.SetTags(found.volume(name).uuid(), sorted(add), sorted(remove)));
+        found ->
+            new Change.SetTags(found.volumeOrSnapshot(name).uuid(), sorted(add), sorted(remove)));
   }
 
   private static SortedSet<String> sorted(@Nullable List<String> tags) {
@@ -155,7 +157,8 @@ final class VolumeVerbs {
       @Mixin HostChange options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") String name)
       throws StorageFailure, IOException {
-    return session.change(options, found -> new Change.Activate(found.volume(name).uuid(), true));
+    return session.change(
+        options, found -> new Change.Activate(found.volumeOrSnapshot(name).uuid(), true));
   }
 
   @Command(name = "deactivate", description = "Takes the device of an unused volume away.")
@@ -163,7 +166,8 @@ final class VolumeVerbs {
       @Mixin HostChange options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") String name)
       throws StorageFailure, IOException {
-    return session.change(options, found -> new Change.Activate(found.volume(name).uuid(), false));
+    return session.change(
+        options, found -> new Change.Activate(found.volumeOrSnapshot(name).uuid(), false));
   }
 
   @Command(
@@ -181,7 +185,8 @@ final class VolumeVerbs {
               description = "The file on the host that its key is in; without it, that of before.")
           @Nullable String keyFile)
       throws StorageFailure, IOException {
-    return session.change(options, found -> new Change.Unlock(found.volume(name).uuid(), keyFile));
+    return session.change(
+        options, found -> new Change.Unlock(found.volumeOrSnapshot(name).uuid(), keyFile));
   }
 
   @Command(name = "lock", description = "Ends that what is on an encrypted volume can be read.")
@@ -189,7 +194,7 @@ final class VolumeVerbs {
       @Mixin HostChange options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") String name)
       throws StorageFailure, IOException {
-    return session.change(options, found -> new Change.Lock(found.volume(name).uuid()));
+    return session.change(options, found -> new Change.Lock(found.volumeOrSnapshot(name).uuid()));
   }
 
   @Command(
@@ -209,6 +214,7 @@ final class VolumeVerbs {
               description = "How long it can come back: 12h, 30d (default: 7d).")
           Duration keepFor)
       throws StorageFailure, IOException {
-    return session.destroy(options, found -> new Change.Trash(found.volume(name).uuid(), keepFor));
+    return session.destroy(
+        options, found -> new Change.Trash(found.volumeOrSnapshot(name).uuid(), keepFor));
   }
 }

@@ -116,7 +116,7 @@ final class AlertCommands {
     if (options.reason.isBlank()) {
       throw new StorageException.InvalidArgument("say why, for whoever wonders: --reason TEXT");
     }
-    var inForce = new ConfigurationActivation(session, session.file(options));
+    var inForce = session.activation(options);
     var from = session.surroundings().time().instant().truncatedTo(ChronoUnit.SECONDS);
     var until = from.plus(length);
     var silence = new ArrayList<>(which.lines());
@@ -124,7 +124,7 @@ final class AlertCommands {
     silence.add(SilenceFile.line("until", until.toString()));
     silence.add(SilenceFile.line("author", session.author()));
     silence.add(SilenceFile.line("reason", options.reason));
-    var now = inForce.file().folder().read();
+    var now = inForce.file().sources();
     var sources = SilenceFile.in(now).with(silence).replacedIn(now);
     inForce.valid(sources);
     if (options.dryRun) {
@@ -144,8 +144,8 @@ final class AlertCommands {
       })
   int unsilence(@Mixin ConfigurationChange options, @Mixin SilenceOptions which)
       throws IOException {
-    var inForce = new ConfigurationActivation(session, session.file(options));
-    var now = inForce.file().folder().read();
+    var inForce = session.activation(options);
+    var now = inForce.file().sources();
     var silences = SilenceFile.in(now);
     var left = silences.without(which.lines());
     var ended = silences.silences().size() - left.silences().size();

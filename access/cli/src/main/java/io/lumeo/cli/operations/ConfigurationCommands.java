@@ -72,7 +72,7 @@ final class ConfigurationCommands {
       description = "Reads the configuration and lists everything that is wrong with it at once.")
   void check(@Mixin ConfigurationOptions options) throws IOException {
     var file = session.file(options);
-    switch (ConfigurationFile.reader().read(file.folder().read())) {
+    switch (ConfigurationFile.reader().read(file.sources())) {
       case ReadResult.Valid(var configuration) -> {
         var checked = Checked.of(file.path(), configuration);
         session.printer(options).done(checked.sentence(), checked);
@@ -88,7 +88,7 @@ final class ConfigurationCommands {
       name = "show",
       description = "Prints the files of the configuration, with secrets masked.")
   void show(@Mixin ConfigurationOptions options) throws IOException {
-    var sources = session.file(options).folder().read();
+    var sources = session.file(options).sources();
     print(options, ConfigurationDiff.show(sources));
   }
 
@@ -117,11 +117,11 @@ final class ConfigurationCommands {
             + " on."
       })
   int apply(@Mixin ConfigurationChange options) throws IOException {
-    var inForce = new ConfigurationActivation(session, session.file(options));
+    var inForce = session.activation(options);
     if (options.dryRun) {
       return would(
           options,
-          inForce.latestIfSame(inForce.file().folder().read()),
+          inForce.latestIfSame(inForce.file().sources()),
           "put %s in force".formatted(inForce.file().path()));
     }
     return report(options, inForce.apply(options.reason));
@@ -208,7 +208,7 @@ final class ConfigurationCommands {
               description = "Do it without asking.")
           boolean yes)
       throws IOException {
-    var inForce = new ConfigurationActivation(session, session.file(options));
+    var inForce = session.activation(options);
     try (var database = past(options)) {
       var history = ConfigurationHistory.view(database);
       var sources = ConfigurationActivation.sources(history, number);

@@ -1,31 +1,53 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.PoolLocation;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationFolder;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ReadResult;
+import io.lumeo.configuration.SourceText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// The configuration that a command is about: the file that was named, else the one that the
 /// environment names, else the usual one.
-public record ConfigurationFile(Path path) {
+///
+/// @param isUnwritten whether it is that of a pool which has none yet, and so reads as the one that
+///   `lumeo up` would write
+public record ConfigurationFile(Path path, boolean isUnwritten) {
   private static final Path NONE = Path.of("none");
 
-  /// The file, whether it is there or not.
-  public static ConfigurationFile of(@Nullable Path named, ProcessEnvironment surroundings) {
-    return new ConfigurationFile(
-        named != null
-            ? named
-            : surroundings
-                .environment()
-                .apply("LUMEO_CONFIG")
-                .map(Path::of)
-                .orElse(surroundings.usualConfiguration()));
+  public ConfigurationFile(Path path) {
+    this(path, false);
+  }
+
+  /// The file, whether it is there or not. That of a pool follows its folder to a new place.
+  public static ConfigurationFile of(@Nullable Path named, ProcessEnvironment surroundings)
+      throws IOException {
+    var file =
+        new ConfigurationFile(
+            named != null
+                ? named
+                : surroundings
+                    .environment()
+                    .apply("LUMEO_CONFIG")
+                    .map(Path::of)
+                    .orElse(surroundings.usualConfiguration()));
+    if (file.pool().isPresent() && Files.exists(file.path)) {
+      PoolConfiguration.followIfMoved(file.pool().get());
+    }
+    return file;
+  }
+
+  /// The folder of the pool whose own configuration this is.
+  private Optional<Path> pool() {
+    return Optional.ofNullable(path.toAbsolutePath().normalize().getParent())
+        .filter(folder -> path.endsWith(PoolConfiguration.FILE) && PoolLocation.holdsPool(folder));
   }
 
   /// The configuration, if there is to be one: it may be named `none`, and the usual one may not be
@@ -46,7 +68,7 @@ public record ConfigurationFile(Path path) {
   ///
   /// @throws StorageException.NotFound if it is not
   ConfigurationFolder folder() throws StorageException {
-    if (Files.notExists(path)) {
+    if (isUnwritten || Files.notExists(path)) {
       throw new StorageException.NotFound(
           "there is no configuration %s; name the right file with --config (a pool of 'lumeo up' has one in its folder, such as lumeo-data/lumeo.yaml), or write one: 'hosts: [{name: here, kind: lvm}]' is enough to begin with, lumeo.example.yaml shows the rest, and 'lumeo config import' takes over that of lvm-autoscaler"
               .formatted(path));
@@ -58,13 +80,37 @@ public record ConfigurationFile(Path path) {
   ///
   /// @throws StorageException.InvalidArgument if it has mistakes, with the first of them
   public Configuration read() throws IOException {
-    return switch (reader().read(folder().read())) {
+    return switch (reader().read(sources())) {
       case ReadResult.Valid(var configuration) -> configuration;
       case ReadResult.Refused(var mistakes) ->
           throw new StorageException.InvalidArgument(
               "%s; 'lumeo config check --config %s' shows all of %d"
                   .formatted(mistakes.getFirst(), path, mistakes.size()));
     };
+  }
+
+  /// What it says; empty if it has mistakes.
+  Optional<Configuration> ifValid() throws IOException {
+    return reader().read(sources()) instanceof ReadResult.Valid(var configuration)
+        ? Optional.of(configuration)
+        : Optional.empty();
+  }
+
+  /// The texts of its files.
+  List<SourceText> sources() throws IOException {
+    return isUnwritten
+        ? List.of(
+            new SourceText(
+                PoolConfiguration.FILE, PoolConfiguration.initialText(pool().orElseThrow())))
+        : folder().read();
+  }
+
+  /// The same, written first if need be, so that it can be changed.
+  ConfigurationFile written() throws IOException {
+    if (isUnwritten) {
+      PoolConfiguration.prepare(pool().orElseThrow());
+    }
+    return new ConfigurationFile(path);
   }
 
   static ConfigurationReader reader() {

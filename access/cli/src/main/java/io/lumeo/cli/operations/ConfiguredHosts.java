@@ -121,11 +121,14 @@ public final class ConfiguredHosts implements HostSystems {
         .orElse(surroundings.usualState());
   }
 
-  private static HostSettings settings(@Nullable String wanted, List<HostSettings> hosts) {
+  static HostSettings settings(@Nullable String wanted, List<HostSettings> hosts) {
     for (var host : hosts) {
       if (isMeant(host, wanted)) {
         return host;
       }
+    }
+    if (THIS_HOST.equals(wanted)) {
+      return settings(null, hosts);
     }
     if (wanted == null) {
       return new HostSettings(THIS_HOST, new LocalLvm(Command.DEFAULT_DEADLINE));

@@ -4,7 +4,8 @@ import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.runs.GrowthItem;
 import io.lumeo.agent.runs.Holdings;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.lvm.HostOptions;
+import io.lumeo.cli.Output;
+import io.lumeo.cli.SystemOptions;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.doctor.Doctor;
 import io.lumeo.doctor.Examination;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /// `lumeo doctor`: what would bite on a host, worst first, and what mends it.
 @Command(
@@ -42,7 +44,14 @@ import picocli.CommandLine.Option;
 final class DoctorCommand implements Callable<Integer> {
   private final OperationsSession session;
 
-  @Mixin private HostOptions options = new HostOptions();
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "SYSTEM",
+      description = "A configured name, an ssh host, 'local', or a pool's folder with a slash.")
+  private String system = "";
+
+  @Mixin private SystemOptions options = new SystemOptions();
+  @Mixin private Output output = new Output();
 
   @Option(
       names = "--nagios",
@@ -59,7 +68,7 @@ final class DoctorCommand implements Callable<Integer> {
       return answer();
     }
     var examination = examine();
-    var printer = options.output().to(session.console());
+    var printer = output.to(session.console());
     printer.document(
         ExaminationView.of(examination),
         () -> TextReport.lines(examination).forEach(line -> printer.line(line)));
@@ -67,20 +76,24 @@ final class DoctorCommand implements Callable<Integer> {
   }
 
   private Examination examine() throws StorageFailure, IOException {
-    var host = new ConfiguredHosts(session.surroundings()).setup(options);
+    var locator = new SystemLocator(session.surroundings(), options);
+    var name = system.replaceFirst(":$", "");
+    var located = locator.locate(name).configured();
+    var host = located.setup();
+    var configuration = located.configuration();
+    var words = options.hostWords(name);
     if (host.system() instanceof LvmSystem lvm) {
       var checkup = lvm.checkup();
-      var advisor = host.advisor(checkup.inventory(), options.words());
-      return knowing(checkup.inventory(), Doctor.examine(checkup, advisor));
+      var advisor = host.advisor(checkup.inventory(), words);
+      return knowing(configuration, checkup.inventory(), Doctor.examine(checkup, advisor));
     }
     var inventory = host.system().inventory();
-    return knowing(inventory, Doctor.examine(host.advisor(inventory, options.words())));
+    return knowing(configuration, inventory, Doctor.examine(host.advisor(inventory, words)));
   }
 
   /// What a configuration lets grow, if there is one.
-  private Examination knowing(Inventory inventory, Examination examination) throws IOException {
-    var surroundings = session.surroundings();
-    var configuration = ConfigurationFile.ifThere(options.configuration(), surroundings);
+  private Examination knowing(
+      Optional<Configuration> configuration, Inventory inventory, Examination examination) {
     var extended =
         configuration.stream()
             .flatMap(rules ->

@@ -49,7 +49,7 @@ record Looks(OperationsSession session) {
   /// @throws StorageFailure if there is only one, and it does not
   Survey takeAndWarn(Configuration configuration, HostChoice options)
       throws StorageFailure, IOException {
-    var survey = take(configuration, options.host, options.sudo);
+    var survey = take(configuration, session.wantedHost(options, configuration), options.sudo);
     for (var missed : survey.failures().entrySet()) {
       if (survey.looks().size() == 1) {
         throw missed.getValue();

@@ -10,6 +10,7 @@ import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -22,8 +23,14 @@ record OperationsSession(ProcessEnvironment surroundings, Console console) {
     return options.output.to(console);
   }
 
-  ConfigurationFile file(ConfigurationOptions options) {
-    return ConfigurationFile.of(options.configuration, surroundings);
+  ConfigurationFile file(ConfigurationOptions options) throws IOException {
+    return options.choice.choose(surroundings);
+  }
+
+  /// Changes the configuration; a pool that has none gets one, unless this is a dry run.
+  ConfigurationActivation activation(ConfigurationChange options) throws IOException {
+    var file = file(options);
+    return new ConfigurationActivation(this, options.dryRun ? file : file.written());
   }
 
   /// The configuration, which has to be there.
@@ -36,6 +43,28 @@ record OperationsSession(ProcessEnvironment surroundings, Console console) {
   /// @param component as the state calls it: `runs`
   Optional<Database> stateOf(Configuration configuration, String component) throws StateException {
     return surroundings.stateOf(configuration, component);
+  }
+
+  /// The one host that the options choose, or null for all. A pool's folder stands for all hosts of
+  /// its own configuration, and only for itself in a shared one.
+  @Nullable String wantedHost(HostChoice options, Configuration configuration) throws IOException {
+    var pool = options.choice.pool(surroundings);
+    if (options.host != null || pool.isEmpty()) {
+      return options.host;
+    }
+    var own = pool.get().resolve(PoolConfiguration.FILE).toAbsolutePath().normalize();
+    return own.equals(file(options).path().toAbsolutePath().normalize())
+        ? null
+        : poolHost(configuration, pool.get()).name();
+  }
+
+  /// The host that a configuration has for a pool's folder.
+  static HostSettings poolHost(Configuration configuration, Path pool) throws IOException {
+    return PoolConfiguration.hostOf(configuration, pool)
+        .orElseThrow(() ->
+            new StorageException.NotFound(
+                "the configuration has no host with the folder %s; leave out --config to use the pool's own"
+                    .formatted(pool)));
   }
 
   /// The hosts of a configuration that are wanted: one, or all.
@@ -91,7 +120,7 @@ record OperationsSession(ProcessEnvironment surroundings, Console console) {
   int forEach(HostChoice options, Configuration configuration, PerHost work)
       throws IOException, InterruptedException {
     var lines = new ArrayList<RunLine>();
-    for (var settings : hosts(configuration, options.host)) {
+    for (var settings : hosts(configuration, wantedHost(options, configuration))) {
       try {
         lines.addAll(work.with(setup(configuration, settings, options.sudo)));
       } catch (StorageFailure failure) {

@@ -5,12 +5,10 @@ import io.lumeo.agent.PendingChange;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedFolder;
 import io.lumeo.cli.Chronicle;
 import io.lumeo.cli.Console;
 import io.lumeo.configuration.Configuration;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +24,7 @@ public record PoolChronicle(ProcessEnvironment surroundings, Console console) im
   @Override
   public Chronicle.Ending begin(Path directory, String verb, List<String> targets)
       throws IOException {
-    var configuration = about(directory.toAbsolutePath().normalize());
+    var configuration = PoolConfiguration.read(directory, null, surroundings);
     if (configuration.isEmpty()) {
       return _ -> {};
     }
@@ -61,57 +59,6 @@ public record PoolChronicle(ProcessEnvironment surroundings, Console console) im
     } catch (IOException | RuntimeException e) {
       console.warn("the outcome is not in the record: " + e.getMessage());
     }
-  }
-
-  /// The configuration that has the pool among its hosts.
-  private Optional<Configuration> about(Path pool) throws IOException {
-    var own = own(pool);
-    if (own.isPresent() && names(own.get(), pool)) {
-      return own;
-    }
-    var file = ConfigurationFile.of(null, surroundings).path();
-    if (Files.isReadable(file)) {
-      var usual = new ConfigurationFile(file).read();
-      if (names(usual, pool)) {
-        return Optional.of(usual);
-      }
-    }
-    if (own.isPresent() && !PoolConfiguration.pools(own.get()).isEmpty()) {
-      throw new StorageException.InvalidArgument(
-          "%s does not name its folder among its hosts, as if it were a copy; write the folder and places of its own there"
-              .formatted(pool.resolve(PoolConfiguration.FILE)));
-    }
-    return Optional.empty();
-  }
-
-  /// The one in the pool's folder. If it has come from elsewhere with its state, it follows.
-  private static Optional<Configuration> own(Path pool) throws IOException {
-    var file = pool.resolve(PoolConfiguration.FILE);
-    try (var folder = TrustedFolder.open(pool)) {
-      if (!folder.has(PoolConfiguration.FILE)) {
-        return Optional.empty();
-      }
-      PoolConfiguration.requireOwn(folder);
-      var configuration = new ConfigurationFile(file).read();
-      boolean hasMoved =
-          !names(configuration, pool)
-              && PoolConfiguration.pools(configuration).stream()
-                  .anyMatch(configuration.state()::startsWith);
-      return Optional.of(
-          hasMoved && PoolConfiguration.follow(folder, pool, configuration)
-              ? new ConfigurationFile(file).read()
-              : configuration);
-    }
-  }
-
-  /// By whatever path: one may lead through a link.
-  private static boolean names(Configuration configuration, Path pool) throws IOException {
-    for (var named : PoolConfiguration.pools(configuration)) {
-      if (Files.exists(named) && Files.isSameFile(named, pool)) {
-        return true;
-      }
-    }
-    return false;
   }
 
   private static AuditEntry entry(String actor, Doing doing) {

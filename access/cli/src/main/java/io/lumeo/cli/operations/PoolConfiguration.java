@@ -2,7 +2,10 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
+import io.lumeo.cli.PoolLocation;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.ConfigurationFolder;
+import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.HostSettings.LumeoPool;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -10,9 +13,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The configuration and the state in a pool's folder, which Lumeo uses without being told to.
 ///
@@ -29,6 +34,159 @@ public final class PoolConfiguration {
   public static final String STATE = "state";
 
   private PoolConfiguration() {}
+
+  /// The configuration that has a pool among its hosts, as [#find] chooses it.
+  static Optional<Configuration> read(
+      Path folder, @Nullable Path named, ProcessEnvironment surroundings) throws IOException {
+    var file = find(folder, named, surroundings);
+    return file.isPresent() ? Optional.of(file.get().read()) : Optional.empty();
+  }
+
+  /// The file that has a pool among its hosts: the one that was named, else the pool's own, else
+  /// the usual one. The pool's own is also chosen when it has mistakes, so that they are reported.
+  ///
+  /// @throws StorageException.Denied if another user could have written the pool's own
+  /// @throws StorageException.InvalidArgument if the pool's own is about another pool
+  static Optional<ConfigurationFile> find(
+      Path folder, @Nullable Path named, ProcessEnvironment surroundings) throws IOException {
+    var pool = folder.toAbsolutePath().normalize();
+    if (!Files.isDirectory(pool)) {
+      throw noPool(folder);
+    }
+    if (named != null && covers(ConfigurationFile.of(named, surroundings), pool)) {
+      return Optional.of(new ConfigurationFile(named));
+    }
+    var own = ownFile(pool);
+    var others =
+        own.isEmpty() || isWrittenFor(pool) ? Optional.<Configuration>empty() : own.get().ifValid();
+    if (own.isPresent() && (others.isEmpty() || hostOf(others.get(), pool).isPresent())) {
+      return own;
+    }
+    var usual = ConfigurationFile.of(null, surroundings);
+    if (covers(usual, pool)) {
+      return Optional.of(usual);
+    }
+    if (others.isPresent() && !pools(others.get()).isEmpty()) {
+      throw new StorageException.InvalidArgument(
+          "%s does not name its folder among its hosts, as if it were a copy; write the folder and places of its own there"
+              .formatted(pool.resolve(FILE)));
+    }
+    return Optional.empty();
+  }
+
+  /// The configuration of a pool that no file names. Nothing is written but the state folder.
+  static ConfigurationFile initial(Path pool) throws IOException {
+    if (!PoolLocation.holdsPool(pool)) {
+      throw noPool(pool);
+    }
+    try (var folder = TrustedFolder.open(pool)) {
+      requireOwn(folder);
+      folder.makeFolder(STATE, "rwx------");
+      return new ConfigurationFile(pool.resolve(FILE), !folder.has(FILE));
+    }
+  }
+
+  /// Gives a pool's folder its state folder and configuration, unless it has them. The file is
+  /// there whole or not at all, whatever ends this process.
+  ///
+  /// @param pool absolute
+  /// @throws StorageException.Denied if another user could have written them
+  public static void prepare(Path pool) throws IOException {
+    try (var folder = TrustedFolder.open(pool)) {
+      folder.makeFolder(STATE, "rwx------");
+      if (folder.isShared()) {
+        folder.makeFolder(MORE, "rwxr-xr-x"); // or another user could, later
+      }
+      requireOwn(folder);
+      if (!folder.has(FILE) || folder.check(FILE).size() == 0) {
+        folder.write(
+            FILE, initialText(pool).getBytes(StandardCharsets.UTF_8), TrustedFolder.READABLE);
+      }
+    }
+  }
+
+  private static StorageException noPool(Path folder) {
+    return new StorageException.NotFound(
+        "there is no pool in %1$s; make one with 'lumeo up %1$s', or name its folder with --dir"
+            .formatted(folder));
+  }
+
+  private static boolean covers(ConfigurationFile file, Path pool) throws IOException {
+    return Files.isReadable(file.path()) && hostOf(file.read(), pool).isPresent();
+  }
+
+  private static Optional<ConfigurationFile> ownFile(Path pool) throws IOException {
+    try (var folder = TrustedFolder.open(pool)) {
+      if (!folder.has(FILE)) {
+        return Optional.empty();
+      }
+      requireOwn(folder);
+    }
+    followIfMoved(pool);
+    return Optional.of(new ConfigurationFile(pool.resolve(FILE)));
+  }
+
+  /// Makes the configuration of a folder that was moved or copied with its state name the new
+  /// place. Otherwise a command on the copy would read and change the original.
+  ///
+  /// @param pool absolute, with a configuration
+  static void followIfMoved(Path pool) throws IOException {
+    if (isWrittenFor(pool)) {
+      return;
+    }
+    var read = new ConfigurationFile(pool.resolve(FILE)).ifValid();
+    if (read.isPresent()
+        && hostOf(read.get(), pool).isEmpty()
+        && pools(read.get()).stream().anyMatch(read.get().state()::startsWith)) {
+      try (var folder = TrustedFolder.open(pool)) {
+        follow(folder, pool, read.get());
+      }
+    }
+  }
+
+  /// Whether the file names its folder as [#initialText] does. That saves parsing it twice.
+  private static boolean isWrittenFor(Path pool) throws IOException {
+    var text = new ConfigurationFolder(pool.resolve(FILE)).read().getFirst().text();
+    return text.contains("\n    folder: %s\n".formatted(quoted(pool)));
+  }
+
+  /// Whether the pool's own configuration could have other hosts, told without a YAML parser: each
+  /// host has a `kind`.
+  static boolean mayNameOthers(Path folder) throws IOException {
+    var own = ownFile(folder.toAbsolutePath().normalize());
+    return own.isPresent()
+        && own.get().folder().read().stream()
+                .mapToLong(source -> source.text().split("\\bkind\\b", -1).length - 1)
+                .sum()
+            > 1;
+  }
+
+  /// The host of a configuration that is this pool, by whatever path: one may lead through a link.
+  static Optional<HostSettings> hostOf(Configuration configuration, Path pool) throws IOException {
+    for (var host : configuration.hosts()) {
+      if (host.location() instanceof LumeoPool(var named)
+          && Files.exists(named)
+          && Files.isSameFile(named, pool)) {
+        return Optional.of(host);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /// The state folder of a pool without a configuration, made if need be; empty if the caller
+  /// cannot write the pool's folder, or another user could replace the state.
+  static Optional<Path> ownState(Path pool) throws IOException {
+    try (var folder = TrustedFolder.open(pool)) {
+      if (folder.foreignOwner().isPresent()
+          || !Files.isWritable(pool)
+          || !PoolLocation.holdsPool(pool)) {
+        return Optional.empty();
+      }
+      requireOwn(folder);
+      folder.makeFolder(STATE, "rwx------");
+      return Optional.of(pool.resolve(STATE));
+    }
+  }
 
   /// Returns if what there is of them can be opened by its path.
   ///
@@ -89,7 +247,50 @@ public final class PoolConfiguration {
   }
 
   /// A path as it stands between single quotes in YAML.
-  public static String escaped(Path path) {
+  private static String escaped(Path path) {
     return path.toString().replace("'", "''");
+  }
+
+  /// The configuration of a folder until its owner changes it.
+  ///
+  /// @param folder absolute
+  static String initialText(Path folder) {
+    return """
+    # What looks after this pool while 'lumeo up' serves it: it measures, looks ahead, tells what is
+    # wrong, and does what the policies below want. This file was written once and is yours.
+    #
+    #   lumeo config check --config %1$s     says whether it is right
+    #   lumeo config apply --config %1$s     puts it in force
+    state: %2$s
+    audit:
+      file: %3$s
+
+    hosts:
+      - name: local
+        kind: pool
+        folder: %4$s
+
+    # Snapshots by themselves: take away the # to have one each hour, kept for a day, and one a day for
+    # a week.
+    #policies:
+    #  - id: hourly
+    #    volumes: [{name: "*"}]
+    #    schedule: "@hourly"
+    #    retention: {hourly: 24, daily: 7, weekly: 0, monthly: 0}
+
+    # The server has the metrics at /metrics; a port of their own is not needed.
+    metrics:
+      port: 0
+    """
+        .formatted(
+            folder.resolve(FILE),
+            quoted(folder.resolve("state")),
+            quoted(folder.resolve("state/audit.jsonl")),
+            quoted(folder));
+  }
+
+  /// A folder may be called anything.
+  private static String quoted(Path path) {
+    return "'" + escaped(path) + "'";
   }
 }

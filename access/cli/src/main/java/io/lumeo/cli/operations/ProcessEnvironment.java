@@ -2,6 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.TimeSource;
+import io.lumeo.cli.PoolLocation;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.Secrets;
 import io.lumeo.state.Database;
@@ -27,10 +28,15 @@ public record ProcessEnvironment(
     TimeSource time,
     RandomGenerator random) {
 
+  private static final String WORKING_FOLDER = "PWD";
+
   /// Those of this process, on a host that keeps to the filesystem hierarchy standard.
   public static ProcessEnvironment real() {
     Function<String, Optional<String>> environment =
-        name -> Optional.ofNullable(System.getenv(name)).filter(value -> !value.isEmpty());
+        name ->
+            name.equals(WORKING_FOLDER) // only shells keep that variable true
+                ? Optional.of(Path.of("").toAbsolutePath().toString())
+                : Optional.ofNullable(System.getenv(name)).filter(value -> !value.isEmpty());
     return new ProcessEnvironment(
         environment,
         Path.of("/etc/lumeo/lumeo.yaml"),
@@ -38,6 +44,14 @@ public record ProcessEnvironment(
         Connections.real(runtimeFolder(environment)),
         TimeSource.system(),
         RandomGenerator.getDefault());
+  }
+
+  /// The pool of a command that names none: `LUMEO_DIR`, else the one in the working folder.
+  Optional<Path> poolFolder() {
+    return environment
+        .apply("LUMEO_DIR")
+        .map(Path::of)
+        .or(() -> environment.apply(WORKING_FOLDER).map(Path::of).flatMap(PoolLocation::poolIn));
   }
 
   /// Where operations of a configuration remember.

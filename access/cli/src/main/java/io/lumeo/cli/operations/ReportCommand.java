@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -37,11 +38,7 @@ final class ReportCommand implements Callable<Integer> {
       description = "A report of the configuration (default: all of everything).")
   private @Nullable String name;
 
-  @Option(
-      names = "--config",
-      paramLabel = "FILE",
-      description = "The configuration (default: $LUMEO_CONFIG, else /etc/lumeo/lumeo.yaml).")
-  private @Nullable Path configuration;
+  @Mixin private ConfigurationChoice choice = new ConfigurationChoice();
 
   @Option(
       names = "--html",
@@ -72,7 +69,7 @@ final class ReportCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws StorageFailure, IOException {
-    var read = ConfigurationFile.of(configuration, session.surroundings()).read();
+    var read = choice.choose(session.surroundings()).read();
     var settings = settings(read);
     var state = session.stateOf(read, "samples");
     if (state.isEmpty()) {

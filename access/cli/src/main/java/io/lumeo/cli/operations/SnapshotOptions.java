@@ -1,5 +1,7 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.cli.AddressOption;
+import io.lumeo.storage.Address;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -8,9 +10,20 @@ class SnapshotOptions extends HostWork {
   @Parameters(
       index = "0",
       paramLabel = "SNAPSHOT",
-      description =
-          "GROUP/NAME, or its uuid; without --host on this machine, or the only host there is.")
-  String snapshot = "";
+      converter = AddressOption.class,
+      description = "[SYSTEM:][POOL/]VOLUME@SNAPSHOT, the snapshot's name alone, or its uuid.")
+  Address snapshot = new Address("", "");
+
+  /// Takes the SYSTEM of the address as if it stood behind `--dir` or `--host`.
+  void takeSystem() {
+    var folder = Address.folderOf(snapshot.system());
+    if (folder.isPresent()) {
+      choice.directory = folder.get();
+      host = null;
+    } else if (!snapshot.system().isEmpty()) {
+      host = snapshot.system();
+    }
+  }
 
   /// One that asks before it destroys.
   static final class Destructive extends SnapshotOptions {

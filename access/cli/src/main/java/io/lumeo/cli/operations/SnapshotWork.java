@@ -6,13 +6,12 @@ import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.HostSettings.LocalLvm;
-import io.lumeo.configuration.HostSettings.LumeoPool;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
 
 /// Finds a snapshot, and does something with it in the agent's way and record.
 record SnapshotWork(OperationsSession session) {
@@ -55,6 +54,7 @@ record SnapshotWork(OperationsSession session) {
 
   int run(SnapshotOptions options, Question question, Act act)
       throws StorageFailure, IOException, InterruptedException {
+    options.takeSystem();
     var configuration = session.configuration(options);
     var found = find(options, configuration);
     if (!options.dryRun) {
@@ -72,34 +72,17 @@ record SnapshotWork(OperationsSession session) {
     var settings = host(options, configuration);
     var host = session.setup(configuration, settings, options.sudo);
     var inventory = host.system().inventory();
-    var name = options.snapshot.replaceFirst("^/dev/", "");
-    var snapshot =
-        inventory
-            .volume(name)
-            .or(() -> inOwnPool(settings, inventory, name))
-            .orElseThrow(() ->
-                new StorageFailure.NotFound(
-                    "there is no snapshot %s on %s; see 'lumeo host show --host %s'"
-                        .formatted(options.snapshot, host.name(), host.name())));
-    if (!snapshot.isSnapshot()) {
-      throw new StorageFailure.NotFound(
-          "%s on %s is a volume, not a snapshot; take one of it, or name one that 'lumeo host show --host %s' lists"
-              .formatted(options.snapshot, host.name(), host.name()));
+    var snapshot = new NameResolver(inventory).snapshot(options.snapshot.path());
+    return new Found(host, inventory, snapshot, inventory.nameOf(snapshot));
+  }
+
+  /// The one that was named; else the pool of the folder; else this host, or the only one there is.
+  private HostSettings host(SnapshotOptions options, Configuration configuration)
+      throws IOException {
+    var pool = options.choice.pool(session.surroundings());
+    if (options.host == null && pool.isPresent()) {
+      return OperationsSession.poolHost(configuration, pool.get());
     }
-    return new Found(
-        host, inventory, snapshot, io.lumeo.agent.runs.Holdings.name(inventory, snapshot));
-  }
-
-  /// In a pool of Lumeo's own a name alone says which, as 'lumeo snapshot list' has it.
-  private static Optional<Volume> inOwnPool(HostSettings host, Inventory inventory, String name) {
-    return host.location() instanceof LumeoPool
-        ? inventory.volumes().stream().filter(volume -> volume.name().equals(name)).findFirst()
-        : Optional.empty();
-  }
-
-  /// The one that was named; else this host, or the only one there is.
-  private static HostSettings host(SnapshotOptions options, Configuration configuration)
-      throws StorageException {
     var hosts = OperationsSession.hosts(configuration, options.host);
     var here = hosts.stream().filter(host -> host.location() instanceof LocalLvm).findFirst();
     if (hosts.size() == 1 || here.isPresent()) {

@@ -136,7 +136,8 @@ class LvmCommandsTest {
     host.classic("snap", "data", 11);
     assertThat(lumeo.planned("lvm snapshot extend vg/snap +20M"))
         .containsExactly("lvextend -l 16 vg/snap");
-    lumeo.fails(3, "vg/data is no snapshot", "lvm snapshot extend vg/data +20M");
+    lumeo.fails(
+        3, "vg/data on local is a volume, not a snapshot", "lvm snapshot extend vg/data +20M");
   }
 
   @Test
@@ -225,7 +226,7 @@ class LvmCommandsTest {
     lumeo.ok("lvm volume remove vg/old --yes");
     host.thick("old", 10).tagged("lumeo.managed");
     lumeo.ok("lvm volume remove vg/old --yes");
-    lumeo.fails(4, "2 things in the trash were called vg/old", "lvm trash restore vg/old");
+    lumeo.fails(4, "name one of: vg/lumeo-trash-", "lvm trash restore vg/old");
     var items = (List<?>) lumeo.json("lvm trash list");
     lumeo.ok("lvm trash restore " + ((Map<?, ?>) items.getLast()).get("volume"));
     assertThat(host.find("old")).isPresent();
@@ -249,8 +250,8 @@ class LvmCommandsTest {
       textBlock =
           """
           3  | there is no volume vg/nothing on local | lvm volume trim vg/nothing
-          3  | there is no volume data on local       | lvm volume trim data
-          3  | vg/pool is a thin pool, not a volume    | lvm volume extend vg/pool +1G
+          3  | did you mean data?                     | lvm volume trim dat
+          3  | on local is a pool, not a volume       | lvm volume extend vg/pool +1G
           3  | there is no volume group other         | lvm group extend other /dev/sdc
           3  | there is no thin pool vg               | lvm pool extend vg --data 1G
           4  | for itself                             | lvm volume rename vg/home snapshot1

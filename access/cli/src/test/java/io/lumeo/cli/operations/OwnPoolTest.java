@@ -198,7 +198,7 @@ class OwnPoolTest {
     }
     assertThat(lumeo.ok("snapshot release monday --by anna")).contains("'monday' has no tags");
     lumeo.ok("snapshot delete monday --yes --dir " + pool);
-    lumeo.fails(3, "'lumeo host show --host images'", "snapshot hold monday --by anna");
+    lumeo.fails(3, "there is no snapshot monday on images", "snapshot hold monday --by anna");
   }
 
   @Test

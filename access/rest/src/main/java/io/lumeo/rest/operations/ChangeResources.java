@@ -16,6 +16,7 @@ import io.lumeo.rest.Shape;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.StoreSize;
 import io.lumeo.storage.Change.WithFileSystem;
+import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.PlanView;
@@ -67,7 +68,7 @@ final class ChangeResources implements ResourceGroup {
   /// What is wanted, once it is known what the system holds.
   @FunctionalInterface
   private interface Wish {
-    Change of(Named named, Call call) throws IOException;
+    Change of(NameResolver named, Call call) throws StorageFailure, IOException;
   }
 
   @Override
@@ -147,7 +148,7 @@ final class ChangeResources implements ResourceGroup {
 
   // --- wishes
 
-  private static Change volume(Named named, Call call) throws IOException {
+  private static Change volume(NameResolver named, Call call) throws StorageFailure, IOException {
     var wanted = call.body(HeldVolumeRequest.class);
     var tags = new TreeSet<>(wanted.tags());
     return wanted.origin() == null
@@ -157,14 +158,15 @@ final class ChangeResources implements ResourceGroup {
             given(wanted.sizeBytes()),
             tags,
             wanted.keyFile())
-        : new Change.CreateClone(named.either(wanted.origin()).uuid(), wanted.name(), true, tags);
+        : new Change.CreateClone(
+            named.volumeOrSnapshot(wanted.origin()).uuid(), wanted.name(), true, tags);
   }
 
   private static <T> T given(@Nullable T checked) {
     return Objects.requireNonNull(checked);
   }
 
-  private static Change snapshot(Named named, Call call) throws IOException {
+  private static Change snapshot(NameResolver named, Call call) throws StorageFailure, IOException {
     var wanted = call.body(HeldSnapshotRequest.class);
     return new Change.CreateSnapshot(
         named.volume(wanted.origin()).uuid(),
@@ -225,11 +227,11 @@ final class ChangeResources implements ResourceGroup {
     return new Change.Trash(volume.uuid(), hours.map(Duration::ofHours).orElse(USUALLY_KEPT));
   }
 
-  private static String inTrash(Named named, Call call) throws IOException {
+  private static String inTrash(NameResolver named, Call call) throws StorageFailure, IOException {
     return named.trashed(call.segment("volume")).uuid();
   }
 
-  private Change rollBack(Named named, Call call) throws IOException {
+  private Change rollBack(NameResolver named, Call call) throws StorageFailure, IOException {
     var wanted = call.body(RestoreRequest.class);
     var volume = named.volume(call.segment("volume"));
     var snapshot = named.snapshot(wanted.snapshot());
@@ -244,7 +246,8 @@ final class ChangeResources implements ResourceGroup {
             : Restores.safetyName(named.inventory(), volume, estate.now()));
   }
 
-  private static Change changedPool(Named named, Call call) throws IOException {
+  private static Change changedPool(NameResolver named, Call call)
+      throws StorageFailure, IOException {
     var wanted = call.body(HeldPoolChange.class);
     Pool pool = named.pool(call.segment("pool"));
     if (wanted.errorIfNoSpace() != null) {
@@ -300,7 +303,7 @@ final class ChangeResources implements ResourceGroup {
   private ChangeView make(Call call, Wish wish, HostSetup host) throws StorageFailure, IOException {
     var system = inTheNameOf(call.caller(), host);
     var seen = system.outline();
-    var plan = system.planFromLastLook(wish.of(new Named(seen), call));
+    var plan = system.planFromLastLook(wish.of(new NameResolver(seen), call));
     var view = PlanView.of(plan, seen);
     if (call.flag(Route.DRY_RUN)) {
       return ChangeView.would(view);

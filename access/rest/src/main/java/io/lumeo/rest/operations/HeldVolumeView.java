@@ -5,6 +5,7 @@ import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import java.time.Instant;
@@ -60,7 +61,7 @@ public record HeldVolumeView(
             .collect(Collectors.toMap(SnapshotFacts::uuid, Function.identity()));
     var names = inventory.volumes().stream().collect(Collectors.toMap(Volume::uuid, Volume::name));
     return inventory.volumes().stream()
-        .filter(volume -> volume.isSnapshot() == snapshots)
+        .filter(volume -> volume.isSnapshot() == snapshots && !NameResolver.isTrashed(volume))
         .map(volume -> of(inventory, volume, facts.get(volume.uuid()), names))
         .toList();
   }

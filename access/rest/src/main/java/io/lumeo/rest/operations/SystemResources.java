@@ -15,6 +15,7 @@ import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
@@ -103,17 +104,34 @@ final class SystemResources implements ResourceGroup {
 
   private Answer pool(Call call) throws IOException {
     var seen = seen(call);
-    return Answer.ok(HeldPoolView.of(seen, new Named(seen).pool(call.segment("pool"))));
+    return Answer.ok(
+        HeldPoolView.of(seen, resolve(() -> new NameResolver(seen).pool(call.segment("pool")))));
   }
 
   private Answer volume(Call call) throws IOException {
     var seen = seen(call);
-    return Answer.ok(HeldVolumeView.of(seen, new Named(seen).volume(call.segment("volume"))));
+    return Answer.ok(
+        HeldVolumeView.of(
+            seen, resolve(() -> new NameResolver(seen).volume(call.segment("volume")))));
   }
 
   private Answer snapshot(Call call) throws IOException {
     var seen = seen(call);
-    return Answer.ok(HeldVolumeView.of(seen, new Named(seen).snapshot(call.segment("snapshot"))));
+    return Answer.ok(
+        HeldVolumeView.of(
+            seen, resolve(() -> new NameResolver(seen).snapshot(call.segment("snapshot")))));
+  }
+
+  private interface Lookup<T> {
+    T find() throws StorageFailure;
+  }
+
+  private static <T> T resolve(Lookup<T> lookup) throws StorageException {
+    try {
+      return lookup.find();
+    } catch (StorageFailure failure) {
+      throw Refusal.of(failure);
+    }
   }
 
   private Inventory seen(Call call) throws IOException {
@@ -141,7 +159,8 @@ final class SystemResources implements ResourceGroup {
     var host = estate.member(call.segment("system")).setup();
     try {
       var inventory = host.system().inventory();
-      return new Found(host, inventory, new Named(inventory).snapshot(call.segment("snapshot")));
+      return new Found(
+          host, inventory, new NameResolver(inventory).snapshot(call.segment("snapshot")));
     } catch (StorageFailure failure) {
       throw Refusal.of(failure);
     }

@@ -1,6 +1,7 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Volume;
 import java.time.Instant;
@@ -22,7 +23,7 @@ public record TrashView(
 
   static List<TrashView> of(Inventory inventory) {
     return inventory.volumes().stream()
-        .filter(Named::isTrashed)
+        .filter(NameResolver::isTrashed)
         .map(volume ->
             new TrashView(
                 volume.name(),

@@ -1,0 +1,123 @@
+package io.lumeo.cli;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.pools.LocalVolumes;
+import io.lumeo.pools.PoolAccess;
+import io.lumeo.pools.VolumeService;
+import io.lumeo.thin.PoolFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/// The options that choose a storage system when an address names none.
+public final class SystemOptions {
+  @Option(names = "--dir", paramLabel = "DIR", description = PoolLocation.DIRECTORY)
+  private @Nullable Path directory;
+
+  @Mixin private TwoFiles twoFiles = new TwoFiles();
+
+  @Option(
+      names = "--host",
+      paramLabel = "HOST",
+      description = "A host of the configuration, any that your ssh reaches, or 'local'.")
+  private @Nullable String host;
+
+  @Option(names = "--sudo", description = "Run the host's commands through 'sudo -n'.")
+  private boolean sudo;
+
+  @Option(
+      names = "--config",
+      paramLabel = "FILE",
+      description =
+          "The configuration that names the hosts (default: $LUMEO_CONFIG, else"
+              + " /etc/lumeo/lumeo.yaml if it is there).")
+  private @Nullable Path configuration;
+
+  @Option(
+      names = "--state",
+      paramLabel = "DIR",
+      description =
+          "Where plans and locks are kept (default: $LUMEO_STATE, else as the configuration says,"
+              + " else in the pool's folder or /var/lib/lumeo).")
+  private @Nullable Path state;
+
+  /// Made by picocli, which then fills it.
+  public SystemOptions() {}
+
+  public Optional<Path> directory() {
+    return Optional.ofNullable(directory);
+  }
+
+  /// The pool that `--meta` and `--data` name.
+  public Optional<PoolFiles> files() throws StorageException {
+    return twoFiles.areGiven() ? Optional.of(twoFiles.files()) : Optional.empty();
+  }
+
+  /// Opens the pool of [#files].
+  public PoolAccess filesAccess() throws StorageException {
+    var where = new PoolLocation();
+    where.twoFiles = twoFiles;
+    var files = where.files();
+    return new PoolAccess() {
+      @Override
+      public VolumeService connect() throws IOException {
+        return ServedElsewhere.orSaid(where, () -> LocalVolumes.open(files));
+      }
+
+      @Override
+      public List<String> options() {
+        return List.of(
+            "--meta",
+            files.metadata().toString(),
+            "--data",
+            files.data().toString(),
+            "--catalogue",
+            files.catalogue().toString());
+      }
+    };
+  }
+
+  public Optional<String> host() {
+    return Optional.ofNullable(host);
+  }
+
+  public boolean sudo() {
+    return sudo;
+  }
+
+  /// The configuration, or null for the usual one.
+  public @Nullable Path configuration() {
+    return configuration;
+  }
+
+  /// The state folder, or null for the usual one.
+  public @Nullable Path state() {
+    return state;
+  }
+
+  /// The options by which another command finds the same host.
+  ///
+  /// @param system that was named in place of `--host`, or empty
+  public List<String> hostWords(String system) {
+    var words = new ArrayList<String>();
+    var name = system.isEmpty() ? host : system;
+    if (name != null) {
+      words.addAll(List.of("--host", name));
+    }
+    if (sudo) {
+      words.add("--sudo");
+    }
+    if (configuration != null) {
+      words.addAll(List.of("--config", configuration.toString()));
+    }
+    if (state != null) {
+      words.addAll(List.of("--state", state.toString()));
+    }
+    return List.copyOf(words);
+  }
+}

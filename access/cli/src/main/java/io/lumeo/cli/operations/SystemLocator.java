@@ -1,0 +1,244 @@
+package io.lumeo.cli.operations;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cli.SystemOptions;
+import io.lumeo.cli.operations.LocatedSystem.Configured;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.HostSettings;
+import io.lumeo.configuration.HostSettings.LumeoPool;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.thin.PoolFiles;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/// Finds the storage system that the SYSTEM of an address, the options and the environment name. It
+/// opens no state database and asks no system anything.
+///
+/// A SYSTEM with a slash is a pool's folder. Any other is looked up in the configuration of
+/// `--config`, `LUMEO_CONFIG` or `/etc`; then `local` is this host's LVM; then come the other hosts
+/// in the configuration of the default folder; what is left is an ssh destination.
+public final class SystemLocator {
+  private static final String LOCAL = "local";
+
+  private final ProcessEnvironment surroundings;
+  private final SystemOptions options;
+
+  public SystemLocator(ProcessEnvironment surroundings, SystemOptions options) {
+    this.surroundings = surroundings;
+    this.options = options;
+  }
+
+  /// The system of an address.
+  ///
+  /// @param system [Address#system]; empty for the default system
+  public LocatedSystem locate(String system) throws StorageFailure, IOException {
+    if (system.isEmpty()) {
+      return defaultSystem();
+    }
+    var folder = Address.folderOf(system);
+    return folder.isPresent() ? inFolder(system, folder.get()) : host(system, system);
+  }
+
+  /// Everything the user has, each once, the default system first: the pool of this folder, the
+  /// configured systems and this host's LVM. If an option chooses a system, only that one.
+  ///
+  /// @param warnings is told, in one line each, of a configuration or system that is left out
+  public List<LocatedSystem> all(Consumer<String> warnings) throws StorageFailure, IOException {
+    if (choices() > 0) {
+      return List.of(defaultSystem());
+    }
+    var found = new LinkedHashMap<Object, LocatedSystem>();
+    var folder = defaultFolder();
+    if (folder.isPresent()) {
+      found.put(realPath(folder.get()), inFolder("", folder.get()));
+    }
+    var usual = orWarn(this::usualConfiguration, warnings);
+    var hosts = new ArrayList<Host>(List.of(local(usual)));
+    Stream.concat(usual.stream(), orWarn(this::folderConfiguration, warnings).stream())
+        .flatMap(SystemLocator::hostsOf)
+        .forEach(hosts::add);
+    var names = new ArrayList<String>();
+    for (var host : hosts) {
+      var name = host.settings().name();
+      var identity = identity(host.settings());
+      // A name that is taken would lead to the other system when it is pasted.
+      if (!found.containsKey(identity) && !names.contains(name)) {
+        names.add(name);
+        try {
+          found.put(identity, located(found.isEmpty() ? "" : name, host));
+        } catch (StorageFailure failure) {
+          warnings.accept("%s is left out: %s".formatted(name, failure.getMessage()));
+        }
+      }
+    }
+    return List.copyOf(found.values());
+  }
+
+  private LocatedSystem defaultSystem() throws StorageFailure, IOException {
+    if (choices() > 1) {
+      throw new StorageException.InvalidArgument(
+          "--dir, --host and --meta each name a system; give only one of them");
+    }
+    if (options.host().isPresent()) {
+      return host("", options.host().get());
+    }
+    var files = options.files();
+    if (files.isPresent()) {
+      return inFiles(files.get());
+    }
+    var folder = defaultFolder();
+    return folder.isPresent() ? inFolder("", folder.get()) : host("", LOCAL);
+  }
+
+  private long choices() throws StorageException {
+    return Stream.of(options.directory(), options.host(), options.files())
+        .filter(Optional::isPresent)
+        .count();
+  }
+
+  private Optional<Path> defaultFolder() {
+    return options.directory().or(surroundings::poolFolder);
+  }
+
+  // --- hosts
+
+  private record Host(HostSettings settings, Optional<Configuration> configuration) {}
+
+  private LocatedSystem host(String prefix, String name) throws StorageFailure, IOException {
+    var usual = usualConfiguration();
+    if (name.equals(LOCAL)) {
+      return located(prefix, local(usual));
+    }
+    var host = called(name, usual);
+    if (host.isEmpty()) {
+      host = called(name, folderConfiguration());
+    }
+    return located(
+        prefix,
+        host.orElseGet(() -> new Host(ConfiguredHosts.settings(name, hosts(usual)), usual)));
+  }
+
+  private static Host local(Optional<Configuration> usual) {
+    return new Host(ConfiguredHosts.settings(LOCAL, hosts(usual)), usual);
+  }
+
+  private static Optional<Host> called(String name, Optional<Configuration> configuration) {
+    return configuration.stream()
+        .flatMap(SystemLocator::hostsOf)
+        .filter(host -> host.settings().name().equals(name))
+        .findFirst();
+  }
+
+  private static Stream<Host> hostsOf(Configuration configuration) {
+    return configuration.hosts().stream().map(host -> new Host(host, Optional.of(configuration)));
+  }
+
+  private static List<HostSettings> hosts(Optional<Configuration> configuration) {
+    return configuration.map(Configuration::hosts).orElse(List.of());
+  }
+
+  private LocatedSystem located(String prefix, Host host) throws StorageFailure {
+    var systems = new ConfiguredHosts(surroundings);
+    var state = systems.state(options.state(), host.configuration());
+    var setup = systems.setup(host.settings(), state, options.sudo());
+    return new LocatedSystem(
+        prefix, setup.system(), () -> new Configured(setup, host.configuration()));
+  }
+
+  /// Equal for two names of the same storage.
+  private static Object identity(HostSettings host) throws IOException {
+    return switch (host.location()) {
+      case LumeoPool(var folder) -> realPath(folder);
+      case HostSettings.LocalLvm _ -> HostSettings.LocalLvm.class;
+      case HostSettings.RemoteLvm remote -> remote.destination();
+    };
+  }
+
+  private static Path realPath(Path folder) throws IOException {
+    return Files.exists(folder) ? folder.toRealPath() : folder.toAbsolutePath().normalize();
+  }
+
+  // --- pools
+
+  private LocatedSystem inFolder(String prefix, Path folder) throws StorageFailure {
+    return inFolder(prefix, folder, new ConfiguredHosts(surroundings));
+  }
+
+  private LocatedSystem inFolder(String prefix, Path folder, ConfiguredHosts systems)
+      throws StorageFailure {
+    var unconfigured = new HostSettings(LOCAL, new LumeoPool(folder));
+    var reader = systems.setup(unconfigured, folder.resolve(PoolConfiguration.STATE), false);
+    return new LocatedSystem(prefix, reader.system(), () -> configured(folder, systems));
+  }
+
+  private Configured configured(Path folder, ConfiguredHosts systems)
+      throws StorageFailure, IOException {
+    var configuration = PoolConfiguration.read(folder, options.configuration(), surroundings);
+    if (configuration.isPresent()) {
+      var settings = PoolConfiguration.hostOf(configuration.get(), folder).orElseThrow();
+      var state = systems.state(options.state(), configuration);
+      return new Configured(systems.setup(settings, state, options.sudo()), configuration);
+    }
+    var own = options.state() == null ? PoolConfiguration.ownState(folder) : Optional.<Path>empty();
+    // A state folder that serves several pools needs a name for each.
+    var name = own.isPresent() ? LOCAL : sharedName(folder);
+    var state = own.orElseGet(() -> systems.state(options.state(), configuration));
+    var settings = new HostSettings(name, new LumeoPool(folder));
+    return new Configured(systems.setup(settings, state, options.sudo()), configuration);
+  }
+
+  private static String sharedName(Path place) throws IOException {
+    return "pool-"
+        + UUID.nameUUIDFromBytes(realPath(place).toString().getBytes(StandardCharsets.UTF_8));
+  }
+
+  /// Plans and locks are kept beside the catalogue, unless the files are those of a pool's folder.
+  private LocatedSystem inFiles(PoolFiles files) throws StorageFailure, IOException {
+    var access = options.filesAccess();
+    var systems = new ConfiguredHosts(surroundings, _ -> access);
+    var folder = files.catalogue().toAbsolutePath().resolveSibling(".").normalize();
+    if (PoolFiles.in(folder).metadata().equals(files.metadata().toAbsolutePath().normalize())) {
+      return inFolder("", folder, systems);
+    }
+    var state = options.state() == null ? Path.of(files.catalogue() + ".state") : options.state();
+    var setup =
+        systems.setup(new HostSettings(LOCAL, new LumeoPool(folder)), state, options.sudo());
+    return new LocatedSystem("", setup.system(), () -> new Configured(setup, Optional.empty()));
+  }
+
+  // --- configurations
+
+  private Optional<Configuration> usualConfiguration() throws IOException {
+    return ConfigurationFile.ifThere(options.configuration(), surroundings);
+  }
+
+  private Optional<Configuration> folderConfiguration() throws IOException {
+    var folder = defaultFolder().filter(Files::isDirectory);
+    return folder.isPresent() && PoolConfiguration.mayNameOthers(folder.get())
+        ? PoolConfiguration.read(folder.get(), null, surroundings)
+        : Optional.empty();
+  }
+
+  private interface Reading {
+    Optional<Configuration> read() throws IOException;
+  }
+
+  private static Optional<Configuration> orWarn(Reading reading, Consumer<String> warnings) {
+    try {
+      return reading.read();
+    } catch (IOException e) {
+      warnings.accept("the systems of a configuration are left out: " + e.getMessage());
+      return Optional.empty();
+    }
+  }
+}

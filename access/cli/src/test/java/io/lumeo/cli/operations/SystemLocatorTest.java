@@ -1,0 +1,120 @@
+package io.lumeo.cli.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cli.SystemOptions;
+import io.lumeo.cli.lvm.HostFixture;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+class SystemLocatorTest {
+  @TempDir Path folder;
+
+  private HostFixture lumeo;
+  private Path pool;
+
+  @BeforeEach
+  void make() {
+    lumeo = new HostFixture(folder, HostFixture.example());
+    pool = folder.resolve("lumeo-data");
+    lumeo.ok("pool create --data-size 32M --dir " + pool);
+    lumeo.ok("volume create photos 8M --dir " + pool);
+  }
+
+  private SystemLocator locator(String... words) {
+    return new SystemLocator(
+        lumeo.surroundings(), CommandLine.populateCommand(new SystemOptions(), words));
+  }
+
+  private String nameOf(String system, String... words) throws StorageFailure, IOException {
+    return locator(words).locate(system).configured().setup().name();
+  }
+
+  private void configure() throws IOException {
+    Files.writeString(
+        folder.resolve("lumeo.yaml"),
+        """
+        state: %s/state
+        hosts:
+          - {name: here, kind: lvm}
+          - {name: database, kind: lvm, ssh: db1}
+          - {name: images, kind: pool, folder: %s}
+        """
+            .formatted(folder, pool));
+  }
+
+  @Test
+  void aSystemIsANameAnSshHostLocalOrAFolder() throws StorageFailure, IOException {
+    configure();
+    assertThat(nameOf("")).isEqualTo(nameOf("local")).isEqualTo("here");
+    assertThat(nameOf("db1")).isEqualTo(nameOf("", "--host", "database")).isEqualTo("database");
+    assertThat(nameOf("web9")).isEqualTo("ssh-web9");
+    assertThat(nameOf(pool.toString())).isEqualTo("images");
+    lumeo.environment.put("PWD", folder.toString());
+    assertThat(nameOf("")).isEqualTo("images");
+  }
+
+  @Test
+  void allSystemsAreListedOnceWithPrefixesThatLeadBack() throws StorageFailure, IOException {
+    lumeo.environment.put("LUMEO_DIR", pool.toString());
+    var warnings = new ArrayList<String>();
+    assertThat(locator().all(warnings::add))
+        .map(LocatedSystem::prefix)
+        .containsExactly("", "local");
+    configure();
+    assertThat(locator().all(warnings::add))
+        .map(LocatedSystem::prefix)
+        .containsExactly("", "here", "database");
+    assertThat(locator("--host", "db1").all(warnings::add)).hasSize(1);
+    assertThat(warnings).isEmpty();
+
+    Files.writeString(folder.resolve("lumeo.yaml"), "hots: []\n");
+    assertThat(locator().all(warnings::add)).hasSize(2);
+    assertThat(warnings).singleElement().asString().contains("lumeo.yaml:1:1");
+  }
+
+  @Test
+  void aPoolWithoutAConfigurationKeepsItsPlansInItsFolder() throws StorageFailure, IOException {
+    var located = locator().locate(pool.toString());
+    var names = located.names(located.reader().inventory());
+    assertThat(names.address(names.volume("photos"))).hasToString(pool + ":photos");
+    assertThat(pool.resolve("state")).doesNotExist();
+
+    assertThat(located.configured().configuration()).isEmpty();
+    assertThat(pool.resolve("state")).isDirectory();
+    var files = locator("--meta", pool + "/pool.meta", "--data", pool + "/pool.data").locate("");
+    assertThat(files.configured().setup().system().inventory().volumes()).hasSize(1);
+  }
+
+  @Test
+  void theFolderIsEnoughAndACopyNeverReachesTheOriginal() throws IOException {
+    lumeo.environment.put("PWD", pool.toString());
+    lumeo.ok("policy list");
+    assertThat(pool.resolve("lumeo.yaml")).doesNotExist();
+    assertThat(lumeo.ok("doctor --output json")).contains("\"pool");
+    lumeo.ok("config apply");
+    lumeo.ok("snapshot create photos monday --dir " + pool);
+
+    var copy = folder.resolve("copy");
+    try (var files = Files.walk(pool)) {
+      for (var file : files.toList()) {
+        Files.copy(file, copy.resolve(pool.relativize(file)));
+      }
+    }
+    lumeo.ok("snapshot hold photos@monday --by anna");
+
+    assertThat(lumeo.ok("audit list")).contains("anna");
+    assertThat(lumeo.ok("audit list --config " + copy.resolve("lumeo.yaml")))
+        .contains("snapshot.create")
+        .doesNotContain("anna");
+    lumeo.ok("snapshot hold " + copy + ":photos@monday --by bert");
+    assertThat(lumeo.ok("audit list")).doesNotContain("bert");
+  }
+}

@@ -1,0 +1,237 @@
+package io.lumeo.storage;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Looks up names in the inventory of one system, and gives each object its [Address].
+///
+/// A name is the [path][Address#path] of an address (`home`, `vg0/home`, `vg0/thin/home`,
+/// `home@monday`), a device (`/dev/vg0/home`) or a uuid. A full name wins over a short one. Only
+/// [#trashed] finds what is in the trash.
+///
+/// Every lookup throws [StorageFailure.NotFound] if nothing matches, and [StorageFailure.Refused]
+/// with the addresses to choose from if several things do.
+///
+/// @param system the SYSTEM of the addresses it prints; empty for the default system
+public record NameResolver(Inventory inventory, String system) {
+  private static final String DEVICES = "/dev/";
+
+  /// For the default system.
+  public NameResolver(Inventory inventory) {
+    this(inventory, "");
+  }
+
+  /// A volume that is not a snapshot.
+  public Volume volume(String name) throws StorageFailure {
+    return find("volume", name, volume -> !volume.isSnapshot());
+  }
+
+  public Volume snapshot(String name) throws StorageFailure {
+    return find("snapshot", name, Volume::isSnapshot);
+  }
+
+  public Volume volumeOrSnapshot(String name) throws StorageFailure {
+    return find("volume", name, _ -> true);
+  }
+
+  /// An item in the trash, by its former name or the one it has there.
+  public Volume trashed(String name) throws StorageFailure {
+    var found = matches(name, NameResolver::isTrashed);
+    if (found.isEmpty()) {
+      throw new StorageFailure.NotFound(
+          "%s is not in the trash of %s".formatted(Words.printable(name), systemName()));
+    }
+    return only(name, found, this::address, Volume::uuid);
+  }
+
+  public Pool pool(String name) throws StorageFailure {
+    return pool(name, "pool", _ -> true);
+  }
+
+  /// A pool among those that `wanted` accepts.
+  ///
+  /// @param noun what an error calls such a pool
+  public Pool pool(String name, String noun, Predicate<Pool> wanted) throws StorageFailure {
+    var candidates = inventory.pools().stream().filter(wanted).toList();
+    var found = poolsCalled(name, candidates);
+    if (found.isEmpty()) {
+      throw notFound(
+          noun,
+          name,
+          candidates.stream().flatMap(pool -> Stream.of(inventory.nameOf(pool), pool.name())));
+    }
+    return only(name, found, this::address, Pool::uuid);
+  }
+
+  /// Whether some pool has this name.
+  public boolean isPool(String name) {
+    return !poolsCalled(name, inventory.pools()).isEmpty();
+  }
+
+  /// The volume that a snapshot was taken of.
+  public Volume origin(Volume snapshot) throws StorageFailure {
+    return liveOrigin(snapshot)
+        .orElseThrow(() ->
+            new StorageFailure.NotFound(
+                "the volume that %s was taken of is deleted"
+                    .formatted(address(snapshot).quoted())));
+  }
+
+  public static boolean isTrashed(Volume volume) {
+    return OwnTags.trashedNameIn(volume.tags()).isPresent();
+  }
+
+  /// The address to print. It leaves out the pool where the system has only one.
+  public Address address(Volume volume) {
+    var origin =
+        volume.isSnapshot() && !isTrashed(volume) ? liveOrigin(volume) : Optional.<Volume>empty();
+    return new Address(
+        system, origin.map(of -> path(of) + "@" + volume.name()).orElseGet(() -> path(volume)));
+  }
+
+  public Address address(Pool pool) {
+    return new Address(system, inventory.nameOf(pool));
+  }
+
+  private String path(Volume volume) {
+    return inventory.pools().size() == 1 ? volume.name() : inventory.nameOf(volume);
+  }
+
+  private Optional<Volume> liveOrigin(Volume snapshot) {
+    return anyOrigin(snapshot).filter(origin -> !isTrashed(origin));
+  }
+
+  private Optional<Volume> anyOrigin(Volume snapshot) {
+    return inventory.volumes().stream()
+        .filter(volume -> volume.uuid().equals(snapshot.origin()))
+        .findFirst();
+  }
+
+  private Volume find(String noun, String name, Predicate<Volume> wanted) throws StorageFailure {
+    var live = wanted.and(volume -> !isTrashed(volume));
+    var found = matches(name, live);
+    if (!found.isEmpty()) {
+      return only(name, found, this::address, Volume::uuid);
+    }
+    var other = whatElseIs(name, noun);
+    if (other.isPresent()) {
+      throw new StorageFailure.NotFound(
+          "%s on %s is %s".formatted(Words.printable(name), systemName(), other.get()));
+    }
+    throw notFound(noun, name, inventory.volumes().stream().filter(live).flatMap(this::usualNames));
+  }
+
+  private Optional<String> whatElseIs(String name, String noun) {
+    var others = matches(name, volume -> !isTrashed(volume));
+    if (!others.isEmpty()) {
+      return Optional.of(
+          "a %s, not a %s".formatted(others.getFirst().isSnapshot() ? "snapshot" : "volume", noun));
+    }
+    if (!matches(name, NameResolver::isTrashed).isEmpty()) {
+      return Optional.of("in the trash; restore it first");
+    }
+    return isPool(name) ? Optional.of("a pool, not a " + noun) : Optional.empty();
+  }
+
+  private Stream<String> usualNames(Volume volume) {
+    return Stream.of(inventory.nameOf(volume), volume.name());
+  }
+
+  private List<Volume> matches(String name, Predicate<Volume> wanted) {
+    var path = withoutDevices(name);
+    var found =
+        inventory.volumes().stream()
+            .filter(wanted)
+            .filter(volume -> isCalled(volume, path))
+            .toList();
+    return preferred(found, volume -> inventory.nameOf(volume).equals(path));
+  }
+
+  private boolean isCalled(Volume volume, String path) {
+    int at = path.lastIndexOf('@');
+    if (at < 0) {
+      return hasPlainName(volume, path);
+    }
+    return volume.isSnapshot()
+        && hasName(volume, path.substring(at + 1))
+        && anyOrigin(volume).filter(of -> hasPlainName(of, path.substring(0, at))).isPresent();
+  }
+
+  private boolean hasPlainName(Volume volume, String path) {
+    int slash = path.lastIndexOf('/');
+    return volume.uuid().equals(path)
+        || (hasName(volume, path.substring(slash + 1))
+            && (slash < 0 || poolNames(volume).contains(path.substring(0, slash))));
+  }
+
+  private static boolean hasName(Volume volume, String name) {
+    return volume.name().equals(name)
+        || OwnTags.trashedNameIn(volume.tags()).filter(name::equals).isPresent();
+  }
+
+  /// `thin`, `vg0/thin` and `vg0` for a volume in `vg0/thin`.
+  private List<String> poolNames(Volume volume) {
+    var names = new ArrayList<String>();
+    for (var pool = inventory.pool(volume.pool());
+        pool.isPresent();
+        pool = pool.map(Pool::parent).flatMap(inventory::pool)) {
+      names.add(pool.get().name());
+      names.add(inventory.nameOf(pool.get()));
+    }
+    return names;
+  }
+
+  private List<Pool> poolsCalled(String name, List<Pool> candidates) {
+    var path = withoutDevices(name);
+    Predicate<Pool> exact = pool -> pool.uuid().equals(path) || inventory.nameOf(pool).equals(path);
+    return preferred(
+        candidates.stream().filter(exact.or(pool -> pool.name().equals(path))).toList(), exact);
+  }
+
+  private static <T> List<T> preferred(List<T> found, Predicate<T> exact) {
+    var best = found.stream().filter(exact).toList();
+    return best.isEmpty() ? found : best;
+  }
+
+  private static String withoutDevices(String name) {
+    return name.startsWith(DEVICES) ? name.substring(DEVICES.length()) : name;
+  }
+
+  /// Two volume groups may have the same name; then only uuids tell their contents apart.
+  private <T> T only(
+      String name, List<T> found, Function<T, Address> address, Function<T, String> uuid)
+      throws StorageFailure {
+    if (found.size() == 1) {
+      return found.getFirst();
+    }
+    var choices = found.stream().map(address).distinct().toList();
+    if (choices.size() < found.size()) {
+      choices = found.stream().map(each -> new Address(system, uuid.apply(each))).toList();
+    }
+    throw new StorageFailure.Refused(
+        "%s is ambiguous on %s; name one of: %s"
+            .formatted(
+                Words.printable(name),
+                systemName(),
+                choices.stream().map(Address::quoted).collect(Collectors.joining(", "))));
+  }
+
+  private StorageFailure notFound(String noun, String name, Stream<String> known) {
+    var path = withoutDevices(name);
+    var hint =
+        Suggestions.meant(path.substring(path.lastIndexOf('@') + 1), known.toList())
+            .map(meant -> "did you mean %s?".formatted(new Address(system, meant).quoted()))
+            .orElse("list the %ss to see their names".formatted(noun));
+    return new StorageFailure.NotFound(
+        "there is no %s %s on %s; %s".formatted(noun, Words.printable(name), systemName(), hint));
+  }
+
+  private String systemName() {
+    return system.isEmpty() ? inventory.system() : system;
+  }
+}
