@@ -11,7 +11,6 @@ module io.lumeo.alerts {
   requires io.prometheus.writer.text;
   requires jakarta.mail;
   requires java.sql;
-  requires tools.jackson.databind;
   requires static transitive org.jspecify;
 
   exports io.lumeo.alerts;

@@ -8,7 +8,6 @@ module io.lumeo.configuration {
   requires transitive io.lumeo.state;
   requires org.snakeyaml.engine;
   requires java.sql;
-  requires tools.jackson.databind;
   requires static transitive org.jspecify;
 
   exports io.lumeo.configuration;

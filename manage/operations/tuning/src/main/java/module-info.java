@@ -7,8 +7,6 @@ module io.lumeo.tuning {
   requires transitive io.lumeo.forecasts;
   requires transitive io.lumeo.storage;
   requires io.lumeo.lvm;
-  requires tools.jackson.core;
-  requires tools.jackson.databind;
   requires static transitive org.jspecify;
 
   exports io.lumeo.tuning;

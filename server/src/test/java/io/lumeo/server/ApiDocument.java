@@ -48,6 +48,8 @@ final class ApiDocument {
     components = (ObjectNode) document.path("components");
     components
         .path("schemas")
+        .valueStream()
+        .filter(schema -> schema.has("properties")) // a oneOf has none of its own
         .forEach(schema -> ((ObjectNode) schema).put("additionalProperties", false));
   }
 

@@ -5,7 +5,6 @@ import io.lumeo.lvm.Checkup.DeviceFault;
 import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.StorageFailure;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -30,9 +29,9 @@ record DeviceStack(HostCommands host) {
   private static final Pattern FAILED_PATH = Pattern.compile(" \\d+:\\d+ F \\d+");
 
   /// A physical volume's own device, or one below it.
-  private record Layer(String physicalVolume, Map<?, ?> device) {
+  private record Layer(String physicalVolume, Object device) {
     String field(String name) {
-      return Objects.toString(device.get(name), "");
+      return Objects.toString(Json.at(device, name), "");
     }
 
     /// The file in which the kernel tells more of it, or empty.
@@ -67,9 +66,9 @@ record DeviceStack(HostCommands host) {
     var listed =
         host.expectSuccess(
             command("lsblk --json --inverse --paths --output NAME,KNAME,TYPE,RO,STATE --", paths));
-    var tree = Json.read("the output of lsblk", listed.getBytes(StandardCharsets.UTF_8));
+    var tree = Json.readOutput("lsblk", listed);
     return devices(tree, "blockdevices")
-        .flatMap(top -> downFrom(new Layer(Objects.toString(top.get("name"), ""), top)))
+        .flatMap(top -> downFrom(new Layer(Objects.toString(Json.at(top, "name"), ""), top)))
         .toList();
   }
 
@@ -80,12 +79,8 @@ record DeviceStack(HostCommands host) {
             .flatMap(lower -> downFrom(new Layer(layer.physicalVolume(), lower))));
   }
 
-  private static Stream<Map<?, ?>> devices(@Nullable Object tree, String field) {
-    return tree instanceof Map<?, ?> fields && fields.get(field) instanceof List<?> devices
-        ? devices.stream()
-            .filter(Map.class::isInstance)
-            .<Map<?, ?>>map(device -> (Map<?, ?>) device)
-        : Stream.empty();
+  private static Stream<?> devices(@Nullable Object tree, String field) {
+    return Json.at(tree, field) instanceof List<?> devices ? devices.stream() : Stream.empty();
   }
 
   private List<DeviceFault> faultsOf(List<Layer> layers) throws StorageFailure {

@@ -34,8 +34,8 @@ import tools.jackson.core.util.DefaultPrettyPrinter;
 /// Only Jackson's streaming half is used: a command that is to be over in 200 ms has no time to
 /// start its data binding, and [Records] does what we need of that.
 public final class Json {
-  /// Bounds the recursion. The deepest that we read is a stack of block devices, two levels each.
-  private static final int MAX_DEPTH = 32;
+  /// Records nest a few levels deep; more is somebody's mistake.
+  private static final int MAX_DEPTH = 16;
 
   private static final Pattern SOURCE = Pattern.compile("\\s*\\((?:start marker at )?\\[Source:.*");
 
@@ -48,6 +48,8 @@ public final class Json {
                   .maxNumberLength(32)
                   .build())
           .build();
+
+  private static final JsonFactory LENIENT = new JsonFactory();
 
   private Json() {}
 
@@ -135,9 +137,28 @@ public final class Json {
   ///
   /// @param what the text is, for messages: `the file`
   public static @Nullable Object read(String what, byte[] text) throws InvalidJson {
+    return read(FACTORY, what, text);
+  }
+
+  /// Reads the output of another program, which may nest deeper and repeat a field, as fio does.
+  public static @Nullable Object readOutput(String program, String output) throws InvalidJson {
+    return read(LENIENT, "the output of " + program, output.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /// The value at a path of field names in a tree; null if there is none.
+  public static @Nullable Object at(@Nullable Object tree, String... path) {
+    var value = tree;
+    for (var name : path) {
+      value = value instanceof Map<?, ?> fields ? fields.get(name) : null;
+    }
+    return value;
+  }
+
+  private static @Nullable Object read(JsonFactory factory, String what, byte[] text)
+      throws InvalidJson {
     var characters =
         new InputStreamReader(new ByteArrayInputStream(text), StandardCharsets.UTF_8.newDecoder());
-    try (var parser = FACTORY.createParser(ObjectReadContext.empty(), characters)) {
+    try (var parser = factory.createParser(ObjectReadContext.empty(), characters)) {
       if (parser.nextToken() == null) {
         throw new InvalidJson(what + " is empty; it must be a JSON object");
       }

@@ -59,6 +59,14 @@ class JsonTest {
   }
 
   @Test
+  void anotherProgramMayRepeatAField() throws Exception {
+    var tree = Json.readOutput("fio", "{\"a\":{\"0.00\":0,\"0.00\":1}}");
+
+    assertThat(Json.at(tree, "a", "0.00")).isEqualTo(1L);
+    assertThat(Json.at(tree, "b", "0.00")).isNull();
+  }
+
+  @Test
   void depthIsBounded() {
     assertThatThrownBy(() -> Json.read(bytes("[".repeat(100_000)))).isInstanceOf(InvalidJson.class);
   }

@@ -110,6 +110,12 @@ class HouseRulesTest {
             .callMethod(Thread.class, "ofVirtual"));
   }
 
+  /// Databind takes longer to start than a command may take in all; `Records` is the mapper.
+  @Test
+  void thereIsOneMapper() {
+    check(noClasses().should().dependOnClassesThat().resideInAPackage("tools.jackson.databind.."));
+  }
+
   @Test
   void nobodySleeps() {
     check(

@@ -2,9 +2,15 @@ package io.lumeo.alerts;
 
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
+import io.lumeo.storage.InvalidJson;
+import io.lumeo.storage.Json;
+import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jdbi.v3.core.Handle;
 
@@ -12,6 +18,8 @@ import org.jdbi.v3.core.Handle;
 /// changes and the messages it leads to are written in one transaction: after a crash either both
 /// are there, and the messages are delivered, or neither, and the next look finds the same again.
 final class AlertStore {
+  private static final System.Logger LOG = System.getLogger(AlertStore.class.getName());
+
   private static final List<String> SCRIPTS =
       List.of(
           """
@@ -94,11 +102,17 @@ final class AlertStore {
   }
 
   private static List<Alert> alerts(Handle handle) {
-    return handle
-        .select("SELECT body FROM alert ORDER BY fingerprint")
-        .mapTo(String.class)
-        .map(body -> AlertJson.alert(AlertJson.parse(body)))
-        .list();
+    var alerts = new ArrayList<Alert>();
+    for (var body :
+        handle.select("SELECT body FROM alert ORDER BY fingerprint").mapTo(String.class).list()) {
+      try {
+        alerts.add(AlertJson.stored(body, Alert.class));
+      } catch (InvalidJson e) {
+        // Another version wrote it. If the trouble lasts, the next evaluation raises it again.
+        LOG.log(Level.WARNING, "a stored alert cannot be read and is dropped: " + e.getMessage());
+      }
+    }
+    return alerts;
   }
 
   private static Optional<Instant> messagedAt(Handle handle) {
@@ -119,7 +133,7 @@ final class AlertStore {
             alert.fingerprint(),
             alert.rule(),
             alert.phase().name(),
-            AlertJson.text(AlertJson.of(alert)));
+            Json.text(alert));
       }
       var messagedAt = state.messagedAt();
       if (messagedAt != null) {
@@ -202,9 +216,7 @@ final class AlertStore {
   }
 
   private static String matchers(Silence silence) {
-    var texts = AlertJson.array();
-    silence.matchers().forEach(matcher -> texts.add(matcher.toString()));
-    return AlertJson.text(texts);
+    return Json.text(silence.matchers().stream().map(LabelMatcher::toString).toList());
   }
 
   /// Whether there was one with this id.
@@ -235,9 +247,13 @@ final class AlertStore {
   }
 
   private static List<LabelMatcher> matchers(String json) {
-    return AlertJson.parse(json)
-        .valueStream()
-        .map(text -> LabelMatcher.stored(text.stringValue()))
-        .toList();
+    try {
+      var texts = (List<?>) Json.read("the row", json.getBytes(StandardCharsets.UTF_8));
+      return Objects.requireNonNull(texts).stream()
+          .map(text -> LabelMatcher.stored((String) text))
+          .toList();
+    } catch (InvalidJson e) {
+      throw new IllegalStateException("the state file holds a silence that cannot be read", e);
+    }
   }
 }

@@ -5,6 +5,8 @@ import io.lumeo.alerts.AlertStore.Post;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.Advisor;
+import io.lumeo.storage.InvalidJson;
+import io.lumeo.storage.Json;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -173,7 +175,7 @@ public final class Alerting {
   }
 
   private static Post post(Route route, Message message) {
-    return new Post(route.channel().name(), message.id(), AlertJson.text(AlertJson.of(message)));
+    return new Post(route.channel().name(), message.id(), Json.text(message));
   }
 
   /// Tells of things that [have happened][Notice#info], in one message, unless they are silenced.
@@ -265,7 +267,11 @@ public final class Alerting {
     if (route.isEmpty()) {
       throw DeliveryFailure.lasting("there is no such channel any more");
     }
-    route.get().channel().deliver(AlertJson.message(AlertJson.parse(entry.body())));
+    try {
+      route.get().channel().deliver(AlertJson.stored(entry.body(), Message.class));
+    } catch (InvalidJson e) {
+      throw DeliveryFailure.lasting("the queued message cannot be read: " + e.getMessage());
+    }
   }
 
   private void fail(Entry entry, Instant now, DeliveryFailure failure) {

@@ -1,13 +1,13 @@
 package io.lumeo.alerts;
 
+import io.lumeo.storage.Json;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.databind.node.ObjectNode;
 
 /// Hands alerts to Prometheus' Alertmanager, by its API v2. That one groups, repeats, silences and
 /// routes by itself, and forgets at its end what it is not told again: so it is told at each minute
@@ -22,6 +22,13 @@ public final class AlertmanagerChannel implements Channel {
   private final URI address;
   private final @Nullable Secret authorization;
   private final HttpSender sender;
+
+  /// An alert in Alertmanager's API.
+  private record PostableAlert(
+      Map<String, String> labels,
+      Map<String, String> annotations,
+      Instant startsAt,
+      Instant endsAt) {}
 
   /// A channel to the Alertmanager at `address`, such as `http://localhost:9093`.
   ///
@@ -46,24 +53,22 @@ public final class AlertmanagerChannel implements Channel {
 
   @Override
   public void deliver(Message message) throws DeliveryFailure {
-    var alerts = AlertJson.array();
-    message.notices().forEach(notice -> alerts.add(alert(notice, message.at())));
+    var alerts = message.notices().stream().map(notice -> alert(notice, message.at())).toList();
     var headers = new TreeMap<>(Map.of("Content-Type", "application/json"));
     if (authorization != null) {
       headers.put("Authorization", authorization.reveal());
     }
-    sender.post(address, headers, AlertJson.text(alerts).getBytes(StandardCharsets.UTF_8));
+    sender.post(address, headers, Json.write(alerts));
   }
 
-  private static ObjectNode alert(Notice notice, Instant at) {
-    var json = AlertJson.object();
+  private static PostableAlert alert(Notice notice, Instant at) {
     var labels = new TreeMap<>(notice.alert().labels());
     labels.put("alertname", notice.alert().rule());
     labels.put("severity", notice.severity().word());
     labels.values().removeIf(String::isEmpty); // an empty label is none, in its model
-    AlertJson.putLabels(json, labels);
     var text = notice.text();
-    var annotations = json.putObject("annotations").put("summary", text.title());
+    var annotations = new LinkedHashMap<String, String>();
+    annotations.put("summary", text.title());
     if (!text.meaning().isEmpty()) {
       annotations.put("description", text.meaning());
     }
@@ -71,8 +76,7 @@ public final class AlertmanagerChannel implements Channel {
       annotations.put("next_steps", String.join("\n", text.next()));
     }
     var end = notice.endedAt();
-    json.put("startsAt", notice.begunAt().toString());
-    json.put("endsAt", (end == null ? at.plus(BELIEVED_FOR) : end).toString());
-    return json;
+    return new PostableAlert(
+        labels, annotations, notice.begunAt(), end == null ? at.plus(BELIEVED_FOR) : end);
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.alerts;
 
+import io.lumeo.storage.Json;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 
@@ -31,7 +31,7 @@ public final class CommandChannel implements Channel {
 
   @Override
   public void deliver(Message message) throws DeliveryFailure {
-    var input = AlertJson.text(AlertJson.of(message)).getBytes(StandardCharsets.UTF_8);
+    var input = Json.write(AlertJson.payload(message));
     try {
       var ending = runner.run(arguments, input, deadline);
       if (ending.exit() != 0) {

@@ -1,8 +1,10 @@
 package io.lumeo.alerts;
 
+import io.lumeo.storage.Json;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
-import tools.jackson.databind.node.ObjectNode;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 
 /// What the body of a webhook looks like. Names in it are data: they can neither leave their JSON
 /// string nor call people by `@everyone`.
@@ -22,14 +24,13 @@ public enum WebhookShape {
   private static final int NTFY_LIMIT = 3_000;
 
   byte[] body(Message message, URI address) {
-    var json =
+    return Json.write(
         switch (this) {
-          case JSON -> AlertJson.of(message);
+          case JSON -> AlertJson.payload(message);
           case NTFY -> ntfy(message, address);
           case SLACK -> slack(message);
           case DISCORD -> discord(message);
-        };
-    return AlertJson.text(json).getBytes(StandardCharsets.UTF_8);
+        });
   }
 
   /// Where to post: ntfy takes JSON at its root only.
@@ -37,15 +38,15 @@ public enum WebhookShape {
     return this == NTFY ? configured.resolve(".") : configured;
   }
 
-  private static ObjectNode ntfy(Message message, URI address) {
+  private static Map<String, Object> ntfy(Message message, URI address) {
     var first = message.notices().getFirst();
     var path = address.getPath();
-    var json = AlertJson.object();
+    var json = new LinkedHashMap<String, Object>();
     json.put("topic", path.substring(path.lastIndexOf('/') + 1));
     json.put("title", message.subject());
     json.put("message", cut(message.text(), NTFY_LIMIT));
     json.put("priority", first.isResolved() ? 2 : priority(first.severity()));
-    json.putArray("tags").add(first.isResolved() ? "white_check_mark" : tag(first.severity()));
+    json.put("tags", List.of(first.isResolved() ? "white_check_mark" : tag(first.severity())));
     return json;
   }
 
@@ -66,16 +67,16 @@ public enum WebhookShape {
   }
 
   /// Slack reads `&`, `<` and `>` as its own and nothing else.
-  private static ObjectNode slack(Message message) {
+  private static Map<String, Object> slack(Message message) {
     var text = "*" + message.subject() + "*\n" + message.text();
     var escaped = text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
-    return AlertJson.object().put("text", cut(escaped, SLACK_LIMIT));
+    return Map.of("text", cut(escaped, SLACK_LIMIT));
   }
 
-  private static ObjectNode discord(Message message) {
-    var json = AlertJson.object();
+  private static Map<String, Object> discord(Message message) {
+    var json = new LinkedHashMap<String, Object>();
     json.put("content", cut(message.subject() + "\n" + message.text(), DISCORD_LIMIT));
-    json.putObject("allowed_mentions").putArray("parse");
+    json.put("allowed_mentions", Map.of("parse", List.of()));
     return json;
   }
 

@@ -123,6 +123,22 @@ class AlertingTest {
     assertThat(mail.subjects()).hasSize(2).last().asString().startsWith("[resolved]");
   }
 
+  @Test
+  void whatAnotherVersionStoredIsDroppedAndRaisedAgain() throws IOException {
+    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    for (var table : List.of("alert", "alert_outbox")) {
+      database.write(handle -> handle.execute("UPDATE " + table + " SET body = '[]'"));
+    }
+    restart();
+    alerting.deliver();
+    assertThat(mail.messages).isEmpty();
+
+    clock.advance(Duration.ofMinutes(5));
+    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    alerting.deliver();
+    assertThat(mail.messages).hasSize(1);
+  }
+
   /// As on a full disk.
   private void letStateTakeWrites(boolean takesThem) {
     for (var table : List.of("alert", "alert_outbox")) {

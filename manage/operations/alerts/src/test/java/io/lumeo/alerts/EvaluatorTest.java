@@ -317,9 +317,7 @@ class EvaluatorTest {
       return state;
     }
     return new AlertState(
-        state.alerts().stream()
-            .map(alert -> AlertJson.alert(AlertJson.parse(AlertJson.text(AlertJson.of(alert)))))
-            .toList(),
+        state.alerts().stream().map(alert -> Samples.stored(alert, Alert.class)).toList(),
         state.messagedAt());
   }
 }

@@ -32,7 +32,7 @@ class LocalChannelsTest {
       var request = receiver.only();
       assertThat(request.path()).isEqualTo("/prefix/api/v2/alerts");
       assertThat(request.header("Authorization")).isEqualTo("Bearer t0ken");
-      var json = AlertJson.parse(request.body());
+      var json = Samples.json(request.body());
       var firing = json.get(0);
       assertThat(firing.at("/labels/alertname").stringValue()).isEqualTo("SnapshotStoreFull");
       assertThat(firing.at("/labels/severity").stringValue()).isEqualTo("critical");
@@ -62,7 +62,7 @@ class LocalChannelsTest {
     channel.deliver(Samples.firing("$(reboot)"));
     assertThat(channel.name()).isEqualTo("script");
     assertThat(given.subList(0, 2)).containsExactly("/usr/local/bin/tell", "--ops");
-    assertThat(AlertJson.parse(given.get(2)).at("/alerts/0/labels/lv").stringValue())
+    assertThat(Samples.json(given.get(2)).at("/alerts/0/labels/lv").stringValue())
         .isEqualTo("$(reboot)");
   }
 

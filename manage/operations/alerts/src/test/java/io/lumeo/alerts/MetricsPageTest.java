@@ -199,7 +199,7 @@ class MetricsPageTest {
     var uids = new ArrayList<String>();
     for (var board : List.of("fleet", "pool", "policy")) {
       var file = Repository.path(Path.of("docs/grafana/lumeo-%s.json".formatted(board)));
-      var json = AlertJson.parse(Files.readString(file));
+      var json = Samples.json(Files.readString(file));
       uids.add(json.get("uid").stringValue());
       assertThat(json.at("/templating/list/0/type").stringValue()).isEqualTo("datasource");
       assertThat(json.get("panels").size()).isGreaterThanOrEqualTo(5);
@@ -231,7 +231,7 @@ class MetricsPageTest {
   void theDashboardsAreInOrder() throws IOException {
     for (var board : List.of("fleet", "pool", "policy")) {
       var file = Repository.path(Path.of("docs/grafana/lumeo-%s.json".formatted(board)));
-      var json = AlertJson.parse(Files.readString(file));
+      var json = Samples.json(Files.readString(file));
       var variables = new HashSet<String>();
       json.at("/templating/list").forEach(one -> variables.add(one.get("name").stringValue()));
       var ids = new HashSet<Integer>();

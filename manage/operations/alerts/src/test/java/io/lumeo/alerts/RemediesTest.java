@@ -66,7 +66,7 @@ class RemediesTest {
     assertThat(poolDataFull(full).text().next())
         .startsWith("lumeo lvm pool extend vg0/pool0 --data 60G --host db1");
     var alert = poolDataFull(full).alert();
-    assertThat(AlertJson.alert(AlertJson.parse(AlertJson.text(AlertJson.of(alert)))).advice())
+    assertThat(Samples.stored(alert, Alert.class).advice())
         .extracting(Advice::change)
         .containsExactly(new Change.ExtendPoolData("pool-uuid", 60L << 30));
 

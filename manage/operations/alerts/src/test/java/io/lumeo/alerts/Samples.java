@@ -2,11 +2,16 @@ package io.lumeo.alerts;
 
 import io.lumeo.storage.Advice;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.InvalidJson;
+import io.lumeo.storage.Json;
+import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /// Messages to be sent, and channels that take them.
 final class Samples {
@@ -95,6 +100,19 @@ final class Samples {
 
     List<String> subjects() {
       return messages.stream().map(Message::subject).toList();
+    }
+  }
+
+  static JsonNode json(String text) {
+    return JsonMapper.shared().readTree(text);
+  }
+
+  /// The value after it was stored and read back.
+  static <T> T stored(T value, Class<T> type) {
+    try {
+      return AlertJson.stored(Json.text(value), type);
+    } catch (InvalidJson e) {
+      throw new UncheckedIOException(e);
     }
   }
 }

@@ -79,7 +79,7 @@ class WebhookChannelTest {
             Samples.message(
                 Samples.notice(Notice.Kind.FIRING, HOSTILE),
                 Samples.notice(Notice.Kind.RESOLVED, "b")));
-    var json = AlertJson.parse(receiver.only().body());
+    var json = Samples.json(receiver.only().body());
     assertThat(json.at("/alerts/0/labels/lv").stringValue()).isEqualTo(HOSTILE);
     assertThat(json.at("/alerts/0/status").stringValue()).isEqualTo("firing");
     assertThat(json.at("/alerts/0/severity").stringValue()).isEqualTo("critical");
@@ -94,11 +94,11 @@ class WebhookChannelTest {
     channel("/my-topic", WebhookShape.NTFY).deliver(Samples.firing("snap"));
     channel("/my-topic", WebhookShape.NTFY).deliver(Samples.resolved("snap"));
     assertThat(receiver.requests.getFirst().path()).isEqualTo("/");
-    var json = AlertJson.parse(receiver.requests.getFirst().body());
+    var json = Samples.json(receiver.requests.getFirst().body());
     assertThat(json.get("topic").stringValue()).isEqualTo("my-topic");
     assertThat(json.get("title").stringValue()).startsWith("[critical] Snapshot vg0/snap on db1");
     assertThat(json.get("priority").intValue()).isEqualTo(5);
-    var end = AlertJson.parse(receiver.requests.getLast().body());
+    var end = Samples.json(receiver.requests.getLast().body());
     assertThat(end.get("priority").intValue()).isEqualTo(2);
     assertThat(end.get("tags").get(0).stringValue()).isEqualTo("white_check_mark");
   }
@@ -107,9 +107,9 @@ class WebhookChannelTest {
   void namesCallNobodyInAChat() throws Exception {
     channel("/", WebhookShape.SLACK).deliver(Samples.firing(HOSTILE));
     channel("/", WebhookShape.DISCORD).deliver(Samples.firing(HOSTILE));
-    var slack = AlertJson.parse(receiver.requests.getFirst().body()).get("text").stringValue();
+    var slack = Samples.json(receiver.requests.getFirst().body()).get("text").stringValue();
     assertThat(slack).contains("&lt;!everyone&gt; @everyone &amp;").doesNotContain("<");
-    var discord = AlertJson.parse(receiver.requests.getLast().body());
+    var discord = Samples.json(receiver.requests.getLast().body());
     assertThat(discord.at("/allowed_mentions/parse").isArray()).isTrue();
     assertThat(discord.at("/allowed_mentions/parse").isEmpty()).isTrue();
   }
@@ -122,7 +122,7 @@ class WebhookChannelTest {
       notices[i] = Samples.notice(Notice.Kind.WORSE, HOSTILE + "\ud83d\ude00".repeat(50) + i);
     }
     channel("/t", shape).deliver(Samples.message(notices));
-    var json = AlertJson.parse(receiver.only().body());
+    var json = Samples.json(receiver.only().body());
     assertThat(json.isObject()).isTrue();
     if (shape == WebhookShape.DISCORD) {
       assertThat(json.get("content").stringValue()).hasSizeLessThan(2000).endsWith("…");
@@ -163,7 +163,7 @@ class WebhookChannelTest {
         Samples.message(
             Samples.notice(Notice.Kind.STILL_FIRING, HOSTILE),
             Samples.notice(Notice.Kind.RESOLVED, "b"));
-    var kept = AlertJson.message(AlertJson.parse(AlertJson.text(AlertJson.of(message))));
+    var kept = Samples.stored(message, Message.class);
     assertThat(kept.subject()).isEqualTo(message.subject());
     assertThat(kept.text()).isEqualTo(message.text());
     assertThat(kept.notices().stream().map(notice -> notice.alert().fingerprint()))

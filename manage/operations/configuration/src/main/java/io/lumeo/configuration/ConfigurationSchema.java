@@ -1,10 +1,8 @@
 package io.lumeo.configuration;
 
+import io.lumeo.storage.Json;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import tools.jackson.core.util.DefaultIndenter;
-import tools.jackson.core.util.DefaultPrettyPrinter;
-import tools.jackson.databind.json.JsonMapper;
 
 /// The configuration's JSON Schema (2020-12), for editors. It is written from the same keys that
 /// the parser reads by. What needs more than one place to be seen, such as a reference to a channel
@@ -14,10 +12,7 @@ public final class ConfigurationSchema {
 
   /// The schema, as it is published.
   public static String text() {
-    var indenter = new DefaultIndenter("  ", "\n");
-    var printer =
-        new DefaultPrettyPrinter().withObjectIndenter(indenter).withArrayIndenter(indenter);
-    return JsonMapper.shared().writer().with(printer).writeValueAsString(tree()) + "\n";
+    return Json.pretty(tree()) + "\n";
   }
 
   private static Map<String, Object> tree() {

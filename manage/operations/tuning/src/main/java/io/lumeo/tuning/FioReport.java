@@ -1,14 +1,14 @@
 package io.lumeo.tuning;
 
+import io.lumeo.storage.InvalidJson;
+import io.lumeo.storage.Json;
+import java.util.List;
 import java.util.Optional;
-import tools.jackson.core.JacksonException;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
+import org.jspecify.annotations.Nullable;
 
 /// What fio says of a job, from its JSON. It forgives notes before and behind it, and latencies in
 /// microseconds as fio 2 gave them.
 final class FioReport {
-  private static final JsonMapper MAPPER = JsonMapper.builder().build();
   private static final double NANOS = 1e9;
   private static final double MICROS = 1e6;
 
@@ -23,41 +23,46 @@ final class FioReport {
       return Optional.empty();
     }
     try {
-      var job = MAPPER.readTree(output.substring(begin, end + 1)).path("jobs").path(0);
-      if (job.isMissingNode() || job.path("error").asInt(0) != 0) {
+      var report = Json.readOutput("fio", output.substring(begin, end + 1));
+      if (!(Json.at(report, "jobs") instanceof List<?> jobs)
+          || jobs.isEmpty()
+          || number(jobs.getFirst(), "error") != 0) {
         return Optional.empty();
       }
-      return figures(job.path(workload.writes() ? "write" : "read"));
-    } catch (JacksonException noJson) {
+      return figures(Json.at(jobs.getFirst(), workload.writes() ? "write" : "read"));
+    } catch (InvalidJson noJson) {
       return Optional.empty();
     }
   }
 
-  private static Optional<Figures> figures(JsonNode side) {
-    double iops = side.path("iops").asDouble(0);
+  private static Optional<Figures> figures(@Nullable Object side) {
+    double iops = number(side, "iops");
     if (iops <= 0) {
       return Optional.empty();
     }
-    var bytes = side.path("io_bytes").asLong(0);
+    var bytes = (long) number(side, "io_bytes");
     return Optional.of(
         new Figures(iops, bytesPerSecond(side), latency(side), percentile(side), bytes));
   }
 
-  private static double bytesPerSecond(JsonNode side) {
-    return side.has("bw_bytes")
-        ? side.path("bw_bytes").asDouble(0)
-        : side.path("bw").asDouble(0) * 1024;
+  private static double bytesPerSecond(@Nullable Object side) {
+    return Json.at(side, "bw_bytes") != null ? number(side, "bw_bytes") : number(side, "bw") * 1024;
   }
 
-  private static double latency(JsonNode side) {
-    return side.has("lat_ns")
-        ? side.path("lat_ns").path("mean").asDouble(0) / NANOS
-        : side.path("lat").path("mean").asDouble(0) / MICROS;
+  private static double latency(@Nullable Object side) {
+    return Json.at(side, "lat_ns") != null
+        ? number(side, "lat_ns", "mean") / NANOS
+        : number(side, "lat", "mean") / MICROS;
   }
 
-  private static double percentile(JsonNode side) {
-    return side.has("clat_ns")
-        ? side.path("clat_ns").path("percentile").path("99.000000").asDouble(0) / NANOS
-        : side.path("clat").path("percentile").path("99.000000").asDouble(0) / MICROS;
+  private static double percentile(@Nullable Object side) {
+    return Json.at(side, "clat_ns") != null
+        ? number(side, "clat_ns", "percentile", "99.000000") / NANOS
+        : number(side, "clat", "percentile", "99.000000") / MICROS;
+  }
+
+  /// Zero where fio says nothing.
+  private static double number(@Nullable Object tree, String... path) {
+    return Json.at(tree, path) instanceof Number number ? number.doubleValue() : 0;
   }
 }
