@@ -27,6 +27,7 @@
     <dependency>
       <groupId>io.lumeo</groupId>
       <artifactId>lvm</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>

@@ -12,7 +12,7 @@ export function useServed(): Resource<ServedPool[]> {
 
 /** Whether a system is the pool that this server serves itself. */
 export function isServedHere(system: System, pool: ServedPool): boolean {
-  return system.kind === 'pool' && pool.data.startsWith(`${system.where}/`);
+  return pool.data.startsWith(`${system.where}/`);
 }
 
 /** What the pool is called among the hosts. */

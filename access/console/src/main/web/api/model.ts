@@ -122,7 +122,7 @@ export interface Task {
 /** A host, or a pool of Lumeo's own, that the server looks after. */
 export interface System {
   name: string;
-  kind: 'pool' | 'lvm';
+  kind: string;
   where: string;
   state: 'ok' | 'failing' | 'unknown';
   problem: string | null;
@@ -152,6 +152,8 @@ export interface StorageObject {
 }
 
 export interface HostPool extends StorageObject {
+  /** Whether its volumes take space when they are written. */
+  thin: boolean;
   metadataSizeBytes: number | null;
   metadataUsedBytes: number | null;
   options: { discards: string; zeroNewBlocks: boolean; errorIfNoSpace: boolean } | null;

@@ -42,7 +42,7 @@ export function NewHostVolume({ system, onClose }: Of) {
   const [chosen, setPool] = useState<string | null>(null);
   const [name, setName] = useState('');
   const [size, setSize] = useState('10 GiB');
-  const pool = chosen ?? pools.find((each) => each.kind !== 'volume-group')?.uuid ?? pools[0]?.uuid;
+  const pool = chosen ?? pools.find((each) => each.thin)?.uuid ?? pools[0]?.uuid;
   const sizeBytes = parseBytes(size);
   const isReady = name !== '' && sizeBytes !== null && pool !== undefined;
   return (

@@ -213,7 +213,7 @@ export function PoolPage({ system, name }: { system: string; name: string }) {
   const { may } = useSession();
   const pools = useResource<HostPool[]>(`/systems/${encodeURIComponent(system)}/pools`);
   const [isGrowing, setGrowing] = useState(false);
-  const it = pools.data?.find((each) => each.name === name && each.kind !== 'volume-group');
+  const it = pools.data?.find((each) => each.name === name && each.thin);
   return (
     <Page
       title={name}
@@ -263,7 +263,7 @@ function PoolOfHost({ pool }: { pool: HostPool }) {
         )}
         <Fact name="UUID">{pool.uuid}</Fact>
       </Facts>
-      {pool.kind !== 'volume-group' && (
+      {pool.thin && (
         <Section title={t.pools.future}>
           <Futures uuid={pool.uuid} />
         </Section>

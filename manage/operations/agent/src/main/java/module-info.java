@@ -13,7 +13,6 @@ module io.lumeo.agent {
   requires transitive io.lumeo.reports;
   requires transitive io.lumeo.state;
   requires transitive io.lumeo.storage;
-  requires io.lumeo.lvm;
   requires java.sql;
   requires jdk.httpserver;
   requires jdk.unsupported;

@@ -11,4 +11,6 @@ module io.lumeo.configuration {
   requires static transitive org.jspecify;
 
   exports io.lumeo.configuration;
+
+  uses io.lumeo.storage.StorageDriver;
 }

@@ -1,5 +1,6 @@
 package io.lumeo.cli;
 
+import io.lumeo.storage.Words;
 import java.math.BigDecimal;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -17,7 +18,6 @@ public record Size(long bytes) {
       Map.of('k', 10, 'm', 20, 'g', 30, 't', 40, 'p', 50, 'e', 60);
   private static final int SECTOR = 512;
   private static final int SMALLEST_BLOCK = 64 << 10;
-  private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
 
   /// Reads a size.
   ///
@@ -67,19 +67,7 @@ public record Size(long bytes) {
   /// For people: the largest unit that leaves at least 1, with at most two decimals.
   @Override
   public String toString() {
-    if (bytes < 1024) {
-      return bytes + " B";
-    }
-    int unit = (63 - Long.numberOfLeadingZeros(bytes)) / 10;
-    var value = BigDecimal.valueOf(bytes).divide(BigDecimal.valueOf(1L << (10 * unit)));
-    var rounded =
-        value.setScale(value.compareTo(BigDecimal.TEN) < 0 ? 2 : 1, java.math.RoundingMode.DOWN);
-    return plain(rounded) + " " + UNITS[unit];
-  }
-
-  private static String plain(BigDecimal value) {
-    var stripped = value.stripTrailingZeros();
-    return stripped.scale() < 0 ? stripped.toBigInteger().toString() : stripped.toPlainString();
+    return Words.flooredBytes(bytes);
   }
 
   /// A byte count for people.

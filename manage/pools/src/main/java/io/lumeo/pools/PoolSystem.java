@@ -99,6 +99,11 @@ public final class PoolSystem implements StorageSystem {
   }
 
   @Override
+  public boolean isInventoryCheap() {
+    return true;
+  }
+
+  @Override
   public Inventory inventory() throws StorageFailure {
     var state = look();
     inventoried = state;

@@ -23,6 +23,11 @@ public abstract class ForwardingSystem implements StorageSystem {
   }
 
   @Override
+  public boolean isInventoryCheap() {
+    return system.isInventoryCheap();
+  }
+
+  @Override
   public Inventory outline() throws StorageFailure {
     return system.outline();
   }

@@ -15,7 +15,12 @@ public interface StorageSystem {
   /// All that there is, as one consistent look. Costs what the system's own report costs.
   Inventory inventory() throws StorageFailure;
 
-  /// The same without what lies on the volumes: enough to find what a person names, and cheaper
+  /// Whether [#inventory] is cheap enough to ask for at every request, in place of a cached one.
+  default boolean isInventoryCheap() {
+    return false;
+  }
+
+  /// [#inventory] without what lies on the volumes: enough to find what a person names, and cheaper
   /// where a system has to be asked for the rest.
   default Inventory outline() throws StorageFailure {
     return inventory();

@@ -23,7 +23,7 @@ class ForwardingSystemTest {
                 new Class<?>[] {StorageSystem.class},
                 (_, method, _) -> {
                   asked.add(method);
-                  return null;
+                  return nothing(method.getReturnType());
                 });
     var before = new ForwardingSystem(behind) {};
     for (var method : StorageSystem.class.getMethods()) {

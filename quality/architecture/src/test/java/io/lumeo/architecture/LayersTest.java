@@ -21,7 +21,8 @@ import org.junit.jupiter.api.TestFactory;
 /// The arrows of ARCHITECTURE.md: which package may know which.
 class LayersTest {
 
-  /// What the agent wires: everything of `manage`. Its three packages know one another.
+  /// What the agent wires: everything of `manage` but the drivers. Its three packages know one
+  /// another.
   private static final Set<String> AGENT =
       Set.of(
           "agent",
@@ -30,7 +31,6 @@ class LayersTest {
           "storage",
           "commands",
           "commands.helper",
-          "lvm",
           "copies",
           "state",
           "policies",

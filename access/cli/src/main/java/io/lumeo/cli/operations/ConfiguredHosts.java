@@ -1,6 +1,7 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.Agent;
+import io.lumeo.agent.BlockDevices;
 import io.lumeo.agent.CommandRecorder;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Installation;
@@ -15,6 +16,9 @@ import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.HostSettings.LocalLvm;
 import io.lumeo.configuration.HostSettings.LumeoPool;
 import io.lumeo.configuration.HostSettings.RemoteLvm;
+import io.lumeo.lvm.DriverRules;
+import io.lumeo.lvm.LvmSystem;
+import io.lumeo.lvm.VolumeDevices;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
 import io.lumeo.rest.DirectoryPool;
@@ -141,6 +145,11 @@ public final class ConfiguredHosts implements HostSystems {
     return new HostSettings(systemName(wanted), new RemoteLvm(wanted, Command.DEFAULT_DEADLINE));
   }
 
+  /// The settings of a pool that is named by its folder and not by a configuration.
+  static HostSettings inFolder(String name, Path folder) {
+    return new HostSettings(name, new LumeoPool(folder));
+  }
+
   /// Whoever logs in as somebody else changes the same groups, and must wait for the same locks.
   private static boolean isSameMachine(HostSettings host, RemoteLvm remote, String wanted) {
     var machine = machine(wanted);
@@ -159,13 +168,13 @@ public final class ConfiguredHosts implements HostSystems {
 
   private static boolean isMeant(HostSettings host, @Nullable String wanted) {
     if (wanted == null) {
-      return host.location() instanceof LocalLvm;
+      return host.location().isDefault();
     }
     return host.name().equals(wanted)
         || (host.location() instanceof RemoteLvm remote && remote.destination().equals(wanted));
   }
 
-  /// A host as its settings say. Nothing is asked of it yet.
+  /// A host as its settings say: the one place that chooses a driver. Nothing is asked of it yet.
   ///
   /// @param state where plans and locks are kept
   /// @param sudo whether root's rights are wanted although the settings do not say so
@@ -173,15 +182,26 @@ public final class ConfiguredHosts implements HostSystems {
     var folder = state.toAbsolutePath();
     return switch (settings.location()) {
       case LocalLvm(var deadline, var always) ->
-          lvm(settings, surroundings.connections().local(sudo || always), deadline, folder);
+          lvm(
+              settings,
+              surroundings.connections().local(sudo || always),
+              deadline,
+              folder,
+              DriverRules.keepingStateIn(folder));
       case RemoteLvm(var destination, var deadline, var always) ->
           lvm(
               settings,
               surroundings.connections().ssh(destination, sudo || always),
               deadline,
-              folder);
+              folder,
+              DriverRules.defaults());
       case LumeoPool pool ->
           pool(settings, pool.folder(), surroundings.connections().local(sudo), folder);
+      case HostSettings.Provided(var driver, var options) ->
+          new HostSetup(
+              settings,
+              driver.open(settings.name(), options, folder),
+              new CommandRecorder(surroundings.connections().local(sudo), surroundings.time()));
     };
   }
 
@@ -198,9 +218,22 @@ public final class ConfiguredHosts implements HostSystems {
     return new HostSetup(settings, system, heard);
   }
 
-  private HostSetup lvm(HostSettings settings, Commands commands, Duration deadline, Path state) {
-    return HostSetup.lvm(
-        settings, commands, deadline, state, surroundings.time(), surroundings.random());
+  /// A host keeps the backups of its groups' metadata itself, so `rules` differ between this one
+  /// and others.
+  private HostSetup lvm(
+      HostSettings settings, Commands commands, Duration deadline, Path state, DriverRules rules) {
+    boolean throughHelper = commands instanceof HelperCommands;
+    var instrumented = HostSetup.instrumented(commands, deadline, surroundings.time());
+    var system =
+        new LvmSystem(
+            settings.name(),
+            instrumented,
+            state,
+            throughHelper ? DriverRules.throughHelper() : rules,
+            surroundings.time(),
+            surroundings.random());
+    var devices = new BlockDevices(VolumeDevices.COMMAND, VolumeDevices::read);
+    return new HostSetup(settings, system, instrumented, throughHelper, Optional.of(devices));
   }
 
   /// A name for a destination, made of what a folder's name may have: no two destinations have the

@@ -6,7 +6,6 @@ import io.lumeo.cli.PoolLocation;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationFolder;
 import io.lumeo.configuration.HostSettings;
-import io.lumeo.configuration.HostSettings.LumeoPool;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -164,9 +163,8 @@ public final class PoolConfiguration {
   /// The host of a configuration that is this pool, by whatever path: one may lead through a link.
   static Optional<HostSettings> hostOf(Configuration configuration, Path pool) throws IOException {
     for (var host : configuration.hosts()) {
-      if (host.location() instanceof LumeoPool(var named)
-          && Files.exists(named)
-          && Files.isSameFile(named, pool)) {
+      var named = host.location().directory();
+      if (named.isPresent() && Files.exists(named.get()) && Files.isSameFile(named.get(), pool)) {
         return Optional.of(host);
       }
     }
@@ -203,8 +201,7 @@ public final class PoolConfiguration {
   /// The folders of the pools that a configuration looks after.
   public static List<Path> pools(Configuration configuration) {
     return configuration.hosts().stream()
-        .flatMap(
-            host -> host.location() instanceof LumeoPool(var pool) ? Stream.of(pool) : Stream.of())
+        .flatMap(host -> host.location().directory().stream())
         .toList();
   }
 

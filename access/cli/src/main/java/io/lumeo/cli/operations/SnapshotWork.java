@@ -5,7 +5,6 @@ import io.lumeo.agent.HostSetup;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
-import io.lumeo.configuration.HostSettings.LocalLvm;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
@@ -84,7 +83,7 @@ record SnapshotWork(OperationsSession session) {
       return OperationsSession.poolHost(configuration, pool.get());
     }
     var hosts = OperationsSession.hosts(configuration, options.host);
-    var here = hosts.stream().filter(host -> host.location() instanceof LocalLvm).findFirst();
+    var here = hosts.stream().filter(host -> host.location().isDefault()).findFirst();
     if (hosts.size() == 1 || here.isPresent()) {
       return here.orElse(hosts.getFirst());
     }

@@ -5,7 +5,6 @@ import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.operations.LocatedSystem.Configured;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
-import io.lumeo.configuration.HostSettings.LumeoPool;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.thin.PoolFiles;
@@ -157,11 +156,8 @@ public final class SystemLocator {
 
   /// Equal for two names of the same storage.
   private static Object identity(HostSettings host) throws IOException {
-    return switch (host.location()) {
-      case LumeoPool(var folder) -> realPath(folder);
-      case HostSettings.LocalLvm _ -> HostSettings.LocalLvm.class;
-      case HostSettings.RemoteLvm remote -> remote.destination();
-    };
+    var folder = host.location().directory();
+    return folder.isPresent() ? realPath(folder.get()) : host.location().identity();
   }
 
   private static Path realPath(Path folder) throws IOException {
@@ -176,7 +172,7 @@ public final class SystemLocator {
 
   private LocatedSystem inFolder(String prefix, Path folder, ConfiguredHosts systems)
       throws StorageFailure {
-    var unconfigured = new HostSettings(LOCAL, new LumeoPool(folder));
+    var unconfigured = ConfiguredHosts.inFolder(LOCAL, folder);
     var reader = systems.setup(unconfigured, folder.resolve(PoolConfiguration.STATE), false);
     return new LocatedSystem(prefix, reader.system(), () -> configured(folder, systems));
   }
@@ -193,7 +189,7 @@ public final class SystemLocator {
     // A state folder that serves several pools needs a name for each.
     var name = own.isPresent() ? LOCAL : sharedName(folder);
     var state = own.orElseGet(() -> systems.state(options.state(), configuration));
-    var settings = new HostSettings(name, new LumeoPool(folder));
+    var settings = ConfiguredHosts.inFolder(name, folder);
     return new Configured(systems.setup(settings, state, options.sudo()), configuration);
   }
 
@@ -211,8 +207,7 @@ public final class SystemLocator {
       return inFolder("", folder, systems);
     }
     var state = options.state() == null ? Path.of(files.catalogue() + ".state") : options.state();
-    var setup =
-        systems.setup(new HostSettings(LOCAL, new LumeoPool(folder)), state, options.sudo());
+    var setup = systems.setup(ConfiguredHosts.inFolder(LOCAL, folder), state, options.sudo());
     return new LocatedSystem("", setup.system(), () -> new Configured(setup, Optional.empty()));
   }
 

@@ -10,7 +10,6 @@ import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationFolder;
 import io.lumeo.configuration.HostSettings;
-import io.lumeo.configuration.HostSettings.LumeoPool;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
 import java.time.Instant;
@@ -52,10 +51,10 @@ public record ManagedSystems(
                   "%s was not looked at yet; try again in a moment".formatted(name())));
     }
 
-    /// What it holds, as far as is known. A pool of Lumeo's own is cheap to ask, and says what is
-    /// so now; a host is not kept busy by those who watch it.
+    /// What it holds, as far as is known. A system that is cheap to ask says what is so now; others
+    /// are not kept busy by those who watch them.
     Optional<Inventory> inventory() {
-      if (settings.location() instanceof LumeoPool && look.isPresent()) {
+      if (look.isPresent() && look.get().host().system().isInventoryCheap()) {
         try {
           return Optional.of(look.get().host().system().inventory());
         } catch (StorageFailure _) {

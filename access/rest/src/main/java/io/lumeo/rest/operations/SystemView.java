@@ -1,10 +1,6 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.agent.PollResult;
-import io.lumeo.configuration.HostSettings;
-import io.lumeo.configuration.HostSettings.LocalLvm;
-import io.lumeo.configuration.HostSettings.LumeoPool;
-import io.lumeo.configuration.HostSettings.RemoteLvm;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -16,13 +12,14 @@ import org.jspecify.annotations.Nullable;
 
 /// A system at a glance.
 ///
+/// @param kind as the configuration has it, for display: `lvm`, `pool`
 /// @param where its folder, or how `ssh` calls it; `this machine` for its own volume groups
 /// @param problem why it could not be looked at, or null
 /// @param lookedAt when it last answered, or null if it never did
 /// @param sizeBytes of its groups, and of its pools that draw from none
 public record SystemView(
     String name,
-    Kind kind,
+    String kind,
     String where,
     State state,
     @Nullable String problem,
@@ -34,12 +31,6 @@ public record SystemView(
     long usedBytes,
     long freeBytes,
     List<Capability> capabilities) {
-
-  /// What it is.
-  public enum Kind {
-    POOL,
-    LVM
-  }
 
   /// Whether it answers.
   public enum State {
@@ -67,8 +58,8 @@ public record SystemView(
     var used = roots.stream().mapToLong(usage -> usage.usedBytes()).sum();
     return new SystemView(
         member.name(),
-        member.settings().location() instanceof LumeoPool ? Kind.POOL : Kind.LVM,
-        where(member.settings()),
+        member.settings().location().kind(),
+        member.settings().location().where(),
         state(member),
         member.look().orElse(null) instanceof PollResult.Missed missed ? missed.reason() : null,
         inventory.map(Inventory::takenAt).orElse(null),
@@ -91,14 +82,6 @@ public record SystemView(
       case PollResult.Seen _ -> State.OK;
       case PollResult.Missed _ -> State.FAILING;
       case null -> State.UNKNOWN;
-    };
-  }
-
-  private static String where(HostSettings settings) {
-    return switch (settings.location()) {
-      case LocalLvm _ -> "this machine";
-      case RemoteLvm remote -> remote.destination();
-      case LumeoPool(var folder) -> folder.toString();
     };
   }
 }

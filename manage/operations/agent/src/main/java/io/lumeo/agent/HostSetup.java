@@ -1,17 +1,13 @@
 package io.lumeo.agent;
 
 import io.lumeo.commands.Commands;
-import io.lumeo.commands.helper.HelperCommands;
 import io.lumeo.configuration.HostSettings;
-import io.lumeo.lvm.DriverRules;
-import io.lumeo.lvm.LvmSystem;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.random.RandomGenerator;
+import java.util.Optional;
 
 /// Storage that is looked after, and the means to do so.
 ///
@@ -19,47 +15,29 @@ import java.util.random.RandomGenerator;
 ///   would know otherwise
 /// @param throughHelper whether root's helper stands between: it hands out nothing that volumes
 ///   hold
+/// @param blockDevices empty if its volumes are not block devices of the kernel
 public record HostSetup(
-    HostSettings settings, StorageSystem system, Commands commands, boolean throughHelper) {
+    HostSettings settings,
+    StorageSystem system,
+    Commands commands,
+    boolean throughHelper,
+    Optional<BlockDevices> blockDevices) {
 
-  /// Storage that is reached without the helper.
+  /// Storage that is reached without the helper and has no block devices.
   public HostSetup(HostSettings settings, StorageSystem system, Commands commands) {
-    this(settings, system, commands, false);
+    this(settings, system, commands, false, Optional.empty());
   }
 
-  /// The LVM of a host. Nothing is asked of it yet.
+  /// The commands to give a driver: with a default deadline, recorded, and open to prefetching.
   ///
-  /// A host keeps the backups of its groups' metadata itself: this one in `state`, another one
-  /// where it has its state if nobody says otherwise.
-  ///
-  /// @param commands as they are run on it
   /// @param deadline how long a command may take that asks for nothing else
-  /// @param state the folder, here, of journals and locks
-  /// @param random for the names of plans
-  public static HostSetup lvm(
-      HostSettings settings,
-      Commands commands,
-      Duration deadline,
-      Path state,
-      TimeSource time,
-      RandomGenerator random) {
-    var rules = rules(settings, commands, state);
-    var heard =
-        Prefetch.through(new CommandRecorder(new DefaultDeadline(commands, deadline), time));
-    return new HostSetup(
-        settings,
-        new LvmSystem(settings.name(), heard, state, rules, time, random),
-        heard,
-        commands instanceof HelperCommands);
+  public static Commands instrumented(Commands commands, Duration deadline, TimeSource time) {
+    return Prefetch.through(new CommandRecorder(new DefaultDeadline(commands, deadline), time));
   }
 
-  private static DriverRules rules(HostSettings settings, Commands commands, Path state) {
-    if (commands instanceof HelperCommands) {
-      return DriverRules.throughHelper();
-    }
-    return settings.location() instanceof HostSettings.LocalLvm
-        ? DriverRules.keepingStateIn(state)
-        : DriverRules.defaults();
+  /// The same host, reached through a wrapper of its system.
+  public HostSetup with(StorageSystem wrapper) {
+    return new HostSetup(settings, wrapper, commands, throughHelper, blockDevices);
   }
 
   /// What the configuration calls it.
@@ -69,14 +47,15 @@ public record HostSetup(
 
   /// Recommends changes by the system's last inventory.
   ///
-  /// @param options by which a command finds this host; a pool of Lumeo's own is found by its
-  ///   folder
+  /// @param options by which a command finds this host; one that has a folder is found by that
   public Advisor advisor(Inventory inventory, List<String> options) {
     return new Advisor(
         inventory,
         system::preview,
-        settings.location() instanceof HostSettings.LumeoPool pool
-            ? List.of("--dir", pool.folder().toString())
-            : options);
+        settings
+            .location()
+            .directory()
+            .map(folder -> List.of("--dir", folder.toString()))
+            .orElse(options));
   }
 }

@@ -50,10 +50,6 @@ public record Installation(String id) {
 
   /// The same host as this installation sees it.
   public HostSetup own(HostSetup host) {
-    return new HostSetup(
-        host.settings(),
-        new InstalledSystem(host.system(), this),
-        host.commands(),
-        host.throughHelper());
+    return host.with(new InstalledSystem(host.system(), this));
   }
 }

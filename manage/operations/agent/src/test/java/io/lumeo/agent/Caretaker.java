@@ -30,7 +30,7 @@ final class Caretaker {
       Workplace place, Commands commands, Path folder, Random random, Installation installation) {
     setup =
         installation.own(
-            HostSetup.lvm(
+            LvmHosts.setup(
                 new HostSettings("host", new HostSettings.LocalLvm(Duration.ofMinutes(2))),
                 commands,
                 Duration.ofMinutes(2),

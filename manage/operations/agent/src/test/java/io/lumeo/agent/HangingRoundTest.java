@@ -90,7 +90,7 @@ class HangingRoundTest {
                   time,
                   new Random(1),
                   (settings, state) ->
-                      HostSetup.lvm(
+                      LvmHosts.setup(
                           settings,
                           new Hanging(),
                           Duration.ofMinutes(2),

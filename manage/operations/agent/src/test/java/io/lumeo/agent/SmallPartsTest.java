@@ -214,7 +214,7 @@ class SmallPartsTest {
     var deadline = Duration.ofMinutes(7);
     var asked = new ArrayList<Duration>();
     var setup =
-        HostSetup.lvm(
+        LvmHosts.setup(
             new HostSettings("here", new HostSettings.LocalLvm(deadline)),
             notingDeadlines(asked),
             deadline,

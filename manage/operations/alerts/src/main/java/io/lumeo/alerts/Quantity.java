@@ -1,5 +1,7 @@
 package io.lumeo.alerts;
 
+import static io.lumeo.storage.Words.roughBytes;
+
 import java.util.Locale;
 
 /// What a rule's value counts, and how people read it.
@@ -12,15 +14,13 @@ public enum Quantity {
   BYTES,
   SECONDS;
 
-  private static final String[] BINARY = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
-
   /// The value as people read it: `91 %`, `1.5 GiB`, `6 d 3 h`.
   public String text(double value) {
     return switch (this) {
       case FLAG -> value == 0 ? "no" : "yes";
       case COUNT -> number(value);
       case RATIO -> number(Math.round(value * 1000) / 10.0) + " %";
-      case BYTES -> bytes(value);
+      case BYTES -> roughBytes(value);
       case SECONDS -> duration(value);
     };
   }
@@ -33,16 +33,6 @@ public enum Quantity {
       case BYTES -> "{{ $value | humanize1024 }}B";
       case SECONDS -> "{{ $value | humanizeDuration }}";
     };
-  }
-
-  private static String bytes(double value) {
-    var rest = value;
-    var unit = 0;
-    while (Math.abs(rest) >= 1024 && unit < BINARY.length - 1) {
-      rest /= 1024;
-      unit++;
-    }
-    return number(Math.round(rest * 10) / 10.0) + " " + BINARY[unit];
   }
 
   private static String duration(double seconds) {

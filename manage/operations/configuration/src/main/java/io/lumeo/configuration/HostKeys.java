@@ -1,9 +1,15 @@
 package io.lumeo.configuration;
 
+import io.lumeo.storage.StorageDriver;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.ServiceLoader;
+import java.util.TreeMap;
 
 /// `hosts:`.
 final class HostKeys {
@@ -66,6 +72,32 @@ final class HostKeys {
     var sections = new LinkedHashMap<String, Section<? extends HostSettings>>();
     sections.put("lvm", LVM_HOST);
     sections.put("pool", POOL_HOST);
+    for (var driver : ServiceLoader.load(StorageDriver.class)) {
+      if (sections.putIfAbsent(driver.kind(), provided(driver)) != null) {
+        throw new IllegalStateException(
+            "two drivers are of kind '%s'; remove one".formatted(driver.kind()));
+      }
+    }
     return new Choice<>(sections);
+  }
+
+  private static Section<HostSettings> provided(StorageDriver driver) {
+    var options =
+        new TreeMap<>(driver.options())
+            .entrySet().stream()
+                .map(option -> Key.optional(option.getKey(), Scalars.PROSE, option.getValue()))
+                .toList();
+    var keys = new ArrayList<Key<?>>(List.of(NAME, Choice.kind(driver.kind())));
+    keys.addAll(options);
+    return Section.of(
+        driver.kind() + "Host",
+        "A system of kind " + driver.kind(),
+        keys,
+        values -> {
+          var given = new HashMap<String, String>();
+          options.forEach(key -> values.find(key).ifPresent(value -> given.put(key.name(), value)));
+          return new HostSettings(
+              values.get(NAME), new HostSettings.Provided(driver, Map.copyOf(given)));
+        });
   }
 }

@@ -1,7 +1,10 @@
 package io.lumeo.configuration;
 
+import io.lumeo.storage.StorageDriver;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
 
 /// Storage to be looked after.
 ///
@@ -9,7 +12,30 @@ import java.time.Duration;
 public record HostSettings(String name, Location location) {
 
   /// What it is and how it is reached.
-  public sealed interface Location {}
+  ///
+  /// Only the code that opens a system may tell the subtypes apart.
+  public sealed interface Location {
+    /// The value of `kind:` in the configuration, for display.
+    String kind();
+
+    /// Where it is, for display.
+    String where();
+
+    /// Equal for two locations of the same storage.
+    default Object identity() {
+      return where();
+    }
+
+    /// Whether it is what commands mean when no system is named.
+    default boolean isDefault() {
+      return false;
+    }
+
+    /// The folder by which commands can name it, if it has one.
+    default Optional<Path> directory() {
+      return Optional.empty();
+    }
+  }
 
   /// The volume groups of this machine.
   ///
@@ -19,6 +45,21 @@ public record HostSettings(String name, Location location) {
     /// As whoever runs Lumeo.
     public LocalLvm(Duration deadline) {
       this(deadline, false);
+    }
+
+    @Override
+    public String kind() {
+      return "lvm";
+    }
+
+    @Override
+    public String where() {
+      return "this machine";
+    }
+
+    @Override
+    public boolean isDefault() {
+      return true;
     }
   }
 
@@ -32,10 +73,56 @@ public record HostSettings(String name, Location location) {
     public RemoteLvm(String destination, Duration deadline) {
       this(destination, deadline, false);
     }
+
+    @Override
+    public String kind() {
+      return "lvm";
+    }
+
+    @Override
+    public String where() {
+      return destination;
+    }
   }
 
   /// A pool of Lumeo's own.
   ///
   /// @param folder where its files are
-  public record LumeoPool(Path folder) implements Location {}
+  public record LumeoPool(Path folder) implements Location {
+    @Override
+    public String kind() {
+      return "pool";
+    }
+
+    @Override
+    public String where() {
+      return folder.toString();
+    }
+
+    @Override
+    public Optional<Path> directory() {
+      return Optional.of(folder);
+    }
+  }
+
+  /// A system whose driver is a service provider.
+  ///
+  /// @param options the values of the driver's keys
+  public record Provided(StorageDriver driver, Map<String, String> options) implements Location {
+    @Override
+    public String kind() {
+      return driver.kind();
+    }
+
+    @Override
+    public Object identity() {
+      return this;
+    }
+
+    /// Not its options: only the driver knows which are confidential.
+    @Override
+    public String where() {
+      return driver.kind();
+    }
+  }
 }

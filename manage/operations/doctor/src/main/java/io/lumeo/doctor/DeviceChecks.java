@@ -3,6 +3,7 @@ package io.lumeo.doctor;
 import static io.lumeo.storage.Advice.look;
 import static io.lumeo.storage.Advice.manual;
 import static io.lumeo.storage.Words.quoted;
+import static io.lumeo.storage.Words.roughBytes;
 
 import io.lumeo.lvm.Checkup;
 import io.lumeo.lvm.Checkup.PhysicalVolume;
@@ -54,7 +55,7 @@ record DeviceChecks(Host host, Checkup checkup, Findings findings) {
           Trouble.DEVICE_NOT_ALLOCATABLE,
           path,
           "%s of group %s are free on %s, and nothing may be put there"
-              .formatted(Words.bytes(device.freeBytes()), device.group(), path),
+              .formatted(roughBytes(device.freeBytes()), device.group(), path),
           "The group has less to give than it says.",
           List.of(
               manual(
@@ -64,8 +65,7 @@ record DeviceChecks(Host host, Checkup checkup, Findings findings) {
 
   private static String sizes(PhysicalVolume device) {
     return "%s has %s and LVM uses %s of it"
-        .formatted(
-            device.path(), Words.bytes(device.deviceBytes()), Words.bytes(device.sizeBytes()));
+        .formatted(device.path(), roughBytes(device.deviceBytes()), roughBytes(device.sizeBytes()));
   }
 
   /// A table, hence long.
@@ -239,7 +239,7 @@ record DeviceChecks(Host host, Checkup checkup, Findings findings) {
             .findFirst()
             .map(device ->
                 " to %s, and LVM counts on %s"
-                    .formatted(Words.bytes(device.deviceBytes()), Words.bytes(device.sizeBytes())))
+                    .formatted(roughBytes(device.deviceBytes()), roughBytes(device.sizeBytes())))
             .orElse("");
   }
 

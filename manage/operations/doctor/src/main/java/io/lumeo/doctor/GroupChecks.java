@@ -2,6 +2,7 @@ package io.lumeo.doctor;
 
 import static io.lumeo.storage.Advice.look;
 import static io.lumeo.storage.Advice.manual;
+import static io.lumeo.storage.Words.percent;
 import static io.lumeo.storage.Words.quoted;
 
 import io.lumeo.storage.Inventory;
@@ -91,7 +92,7 @@ record GroupChecks(Host host, Findings findings) {
           Trouble.GROUP_METADATA_FULL,
           group.name(),
           "LVM's own record of group %s fills %s of its place"
-              .formatted(group.name(), Words.percent(metadata.ratio())),
+              .formatted(group.name(), percent(metadata.ratio())),
           "Each volume and snapshot takes some of it; when it is full, every change is refused.",
           List.of(
               look("vgs -o+vg_mda_free,vg_mda_size " + quoted(group.name())),

@@ -2,7 +2,9 @@ package io.lumeo.doctor;
 
 import static io.lumeo.storage.Advice.look;
 import static io.lumeo.storage.Advice.manual;
+import static io.lumeo.storage.Words.percent;
 import static io.lumeo.storage.Words.quoted;
+import static io.lumeo.storage.Words.roughBytes;
 
 import io.lumeo.lvm.Checkup;
 import io.lumeo.policies.Admission;
@@ -125,8 +127,7 @@ record PoolChecks(Host host, Findings findings) {
           Trouble.POOL_DATA_FULL,
           host.name(pool),
           "the data of pool %s is %s full, %s free"
-              .formatted(
-                  host.name(pool), Words.percent(ratio), Words.bytes(pool.data().freeBytes())),
+              .formatted(host.name(pool), percent(ratio), roughBytes(pool.data().freeBytes())),
           "When it is full, writes to every volume of it wait and then fail, although the volumes"
               + " look as if they had room.",
           host.advisor().extendData(pool));
@@ -145,9 +146,7 @@ record PoolChecks(Host host, Findings findings) {
           host.name(pool),
           "the metadata of pool %s is %s full, %s free"
               .formatted(
-                  host.name(pool),
-                  Words.percent(metadata.ratio()),
-                  Words.bytes(metadata.freeBytes())),
+                  host.name(pool), percent(metadata.ratio()), roughBytes(metadata.freeBytes())),
           "When it is full, the whole pool turns read-only and needs a repair, however much data"
               + " space is free.",
           host.advisor().extendMetadata(pool));
@@ -163,9 +162,9 @@ record PoolChecks(Host host, Findings findings) {
           Trouble.POOL_METADATA_FILLS_FIRST,
           host.name(pool),
           "the metadata of pool %s have %s, and take %s when its data are full"
-              .formatted(host.name(pool), Words.bytes(metadata.sizeBytes()), Words.bytes(needed)),
+              .formatted(host.name(pool), roughBytes(metadata.sizeBytes()), roughBytes(needed)),
           "They are full when the data are at %s, and then nothing can be written any more."
-              .formatted(Words.percent((double) metadata.sizeBytes() / needed)),
+              .formatted(percent((double) metadata.sizeBytes() / needed)),
           host.advisor().extendMetadata(pool));
     }
   }
@@ -203,8 +202,7 @@ record PoolChecks(Host host, Findings findings) {
         Trouble.POOL_OVER_PROVISIONED,
         host.name(pool),
         "pool %s has %s and has promised %s to its volumes, and LVM does not extend it"
-            .formatted(
-                host.name(pool), Words.bytes(pool.data().sizeBytes()), Words.bytes(promised)),
+            .formatted(host.name(pool), roughBytes(pool.data().sizeBytes()), roughBytes(promised)),
         "Unless somebody extends it in time, it is full before its volumes are.",
         host.advisor()
             .propose(
@@ -231,8 +229,7 @@ record PoolChecks(Host host, Findings findings) {
         Trouble.POOL_NOT_EXTENDED,
         host.name(pool),
         "pool %s is %s full and LVM should have extended it at %d %%"
-            .formatted(
-                host.name(pool), Words.percent(pool.data().ratio()), self.thresholdPercent()),
+            .formatted(host.name(pool), percent(pool.data().ratio()), self.thresholdPercent()),
         "The extension has failed or dmeventd does not see the pool; it will fill.",
         Stream.concat(
                 host.advisor().extendData(pool).stream(), Stream.of(look("journalctl -u dm-event")))
@@ -249,9 +246,9 @@ record PoolChecks(Host host, Findings findings) {
           "group %s has %s free, and the next extension of pool %s needs %s"
               .formatted(
                   group.name(),
-                  Words.bytes(group.data().freeBytes()),
+                  roughBytes(group.data().freeBytes()),
                   host.name(pool),
-                  Words.bytes(step)),
+                  roughBytes(step)),
           "The extension will fail and the pool will then fill.",
           host.advisor().addDevice(group));
     }
@@ -264,7 +261,7 @@ record PoolChecks(Host host, Findings findings) {
           Trouble.POOL_OVER_PROVISIONED,
           host.name(pool),
           "pool %s has promised %s to its volumes, and with all of its group it has %s"
-              .formatted(host.name(pool), Words.bytes(promised), Words.bytes(reachable)),
+              .formatted(host.name(pool), roughBytes(promised), roughBytes(reachable)),
           "That is what thin volumes are for, as long as somebody watches how full it gets.",
           host.advisor().addDevice(host.groupOf(pool)));
     }
@@ -336,14 +333,14 @@ record PoolChecks(Host host, Findings findings) {
             : "the spare of group %s has %s and the metadata of pool %s %s"
                 .formatted(
                     host.groupOf(pool).name(),
-                    Words.bytes(spare),
+                    roughBytes(spare),
                     name,
-                    Words.bytes(metadata.sizeBytes())),
+                    roughBytes(metadata.sizeBytes())),
         "When the metadata must be repaired, a group that is full has nowhere to put them.",
         List.of(
             manual(
                 "Keep %s free in the group. LVM makes a spare with the next pool or repair."
-                    .formatted(Words.bytes(metadata.sizeBytes() - spare)))));
+                    .formatted(roughBytes(metadata.sizeBytes() - spare)))));
   }
 
   private void snapshotsRefused(Pool pool) {

@@ -2,7 +2,9 @@ package io.lumeo.doctor;
 
 import static io.lumeo.storage.Advice.look;
 import static io.lumeo.storage.Advice.manual;
+import static io.lumeo.storage.Words.percent;
 import static io.lumeo.storage.Words.quoted;
+import static io.lumeo.storage.Words.roughBytes;
 
 import io.lumeo.lvm.Checkup;
 import io.lumeo.policies.SnapshotAdmission;
@@ -77,7 +79,7 @@ record SnapshotChecks(Host host, Findings findings) {
           Trouble.SNAPSHOT_FULL,
           name,
           "snapshot %s has used %s of its store of %s"
-              .formatted(name, Words.percent(store.ratio()), Words.bytes(store.sizeBytes())),
+              .formatted(name, percent(store.ratio()), roughBytes(store.sizeBytes())),
           "When it is full, the snapshot becomes invalid and its content is lost.",
           host.advisor().extendStore(snapshot));
     } else {
@@ -102,9 +104,9 @@ record SnapshotChecks(Host host, Findings findings) {
         "nothing extends the store of snapshot %s: %s".formatted(name, whyNot(watching, monitored)),
         "It is lost once more than %s of its origin have changed.%s"
             .formatted(
-                Words.bytes(store.sizeBytes()),
+                roughBytes(store.sizeBytes()),
                 largest > 0
-                    ? " With a store of %s it cannot overflow.".formatted(Words.bytes(largest))
+                    ? " With a store of %s it cannot overflow.".formatted(roughBytes(largest))
                     : ""),
         advice);
   }

@@ -2,7 +2,9 @@ package io.lumeo.doctor;
 
 import static io.lumeo.storage.Advice.look;
 import static io.lumeo.storage.Advice.manual;
+import static io.lumeo.storage.Words.percent;
 import static io.lumeo.storage.Words.quoted;
+import static io.lumeo.storage.Words.roughBytes;
 
 import io.lumeo.lvm.Checkup;
 import io.lumeo.storage.Advice;
@@ -143,8 +145,8 @@ record VolumeChecks(Host host, Findings findings) {
           "the file system at %s is %s full, %s free, and %s"
               .formatted(
                   fileSystem.mountPoint(),
-                  Words.percent(usage.ratio()),
-                  Words.bytes(usage.freeBytes()),
+                  percent(usage.ratio()),
+                  roughBytes(usage.freeBytes()),
                   roomBelow(volume)),
           "Programs that write there fail.",
           host.advisor().extendVolume(volume));
@@ -159,7 +161,7 @@ record VolumeChecks(Host host, Findings findings) {
         .filter(group -> !group.isThin())
         .map(group ->
             "its group %s has %s to give"
-                .formatted(group.name(), Words.bytes(group.data().freeBytes())))
+                .formatted(group.name(), roughBytes(group.data().freeBytes())))
         .orElse("its volume can be made larger");
   }
 
@@ -172,7 +174,7 @@ record VolumeChecks(Host host, Findings findings) {
         Trouble.EXTENSION_BLOCKED,
         host.name(volume),
         "%s is %s full and cannot be extended while it is active and has classic snapshots"
-            .formatted(host.name(volume), Words.percent(usage.ratio())),
+            .formatted(host.name(volume), percent(usage.ratio())),
         "When it must grow, the snapshots have to go first, or what uses it has to stop.",
         host.remove(snapshots.stream()));
   }
@@ -272,9 +274,9 @@ record VolumeChecks(Host host, Findings findings) {
         "%s has %s and its %s file system only %s"
             .formatted(
                 host.name(volume),
-                Words.bytes(volume.sizeBytes()),
+                roughBytes(volume.sizeBytes()),
                 fileSystem.type(),
-                Words.bytes(spanned)),
+                roughBytes(spanned)),
         "The volume was extended and what lies on it was not: the difference is of no use.",
         advice);
   }

@@ -1,6 +1,9 @@
 package io.lumeo.policies;
 
+import io.lumeo.storage.Words;
+
 /// A size, given outright or as a share of another.
+
 public sealed interface Amount {
 
   /// So many bytes, at least 0.
@@ -36,7 +39,7 @@ public sealed interface Amount {
   /// As people write it: `20 %`, `10 GiB`.
   default String words() {
     return switch (this) {
-      case Bytes(var bytes) -> Words.bytes(bytes);
+      case Bytes(var bytes) -> Words.roughBytes(bytes);
       case Percent(var percent) -> percent + " %";
     };
   }

@@ -7,6 +7,7 @@ import io.lumeo.policies.GrowthDecision.Grow;
 import io.lumeo.policies.GrowthDecision.Nothing;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.Words;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -121,17 +122,17 @@ public final class GrowthPolicy {
     if (maximum != null && next > maximum && self.maximumBytes() == null) {
       beyond.add(
           "its system's next step makes it %s, past its maximum of %s, and its system knows no maximum"
-              .formatted(Words.bytes(next), Words.bytes(maximum)));
+              .formatted(Words.roughBytes(next), Words.roughBytes(maximum)));
     }
     var cost = cost(next);
     if (cost > room.freeBytes()) {
       beyond.add(
           "its system's next step takes %s and the group has %s free; add a device"
-              .formatted(Words.bytes(cost), Words.bytes(room.freeBytes())));
+              .formatted(Words.roughBytes(cost), Words.roughBytes(room.freeBytes())));
     } else if (cost > available(0)) {
       beyond.add(
           "its system's next step takes %s and goes into the reserve of %s"
-              .formatted(Words.bytes(cost), rule.reserve().words()));
+              .formatted(Words.roughBytes(cost), rule.reserve().words()));
     }
     return beyond;
   }
@@ -267,12 +268,13 @@ public final class GrowthPolicy {
                   fast,
                   rule.step().words(),
                   steps,
-                  Words.bytes(facts.fillBytesPerHour() == null ? 0 : facts.fillBytesPerHour())));
+                  Words.roughBytes(
+                      facts.fillBytesPerHour() == null ? 0 : facts.fillBytesPerHour())));
     } else if (steps > 1) {
       why.append("; %d steps of %s bring it below".formatted(steps, rule.step().words()));
     }
     if (wanted > most) {
-      why.append("; cut at its maximum of ").append(Words.bytes(most));
+      why.append("; cut at its maximum of ").append(Words.roughBytes(most));
     }
     return why.toString();
   }
@@ -297,7 +299,7 @@ public final class GrowthPolicy {
         });
     return new Blocked(
         0,
-        "%s, and is at its maximum of %s".formatted(trigger, Words.bytes(most)),
+        "%s, and is at its maximum of %s".formatted(trigger, Words.roughBytes(most)),
         List.copyOf(help));
   }
 
@@ -311,7 +313,7 @@ public final class GrowthPolicy {
     }
     var shortage =
         "the group has %s free beyond its reserve of %s, and %s are needed"
-            .formatted(Words.bytes(available), rule.reserve().words(), Words.bytes(cost));
+            .formatted(Words.roughBytes(available), rule.reserve().words(), Words.roughBytes(cost));
     var devices = devicesFor(cost);
     if (!devices.isEmpty()) {
       return new AddDevices(devices, "%s; %s".formatted(reason, shortage));
@@ -322,13 +324,13 @@ public final class GrowthPolicy {
           size,
           less,
           cost(less),
-          "%s; not to %s, as %s".formatted(reason, Words.bytes(to), shortage));
+          "%s; not to %s, as %s".formatted(reason, Words.roughBytes(to), shortage));
     }
     return new Blocked(
         cost - available,
         "%s; %s".formatted(reason, shortage),
         List.of(
-            "add a device of %s or more to the group".formatted(Words.bytes(cost - available)),
+            "add a device of %s or more to the group".formatted(Words.roughBytes(cost - available)),
             "name spare devices in its growth rule",
             "delete what is not needed in the group"));
   }

@@ -3,6 +3,7 @@ package io.lumeo.policies;
 import io.lumeo.policies.RunPlan.Cause;
 import io.lumeo.policies.RunPlan.Run;
 import io.lumeo.policies.RunPlan.Skip;
+import io.lumeo.storage.Words;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -8,6 +8,7 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.Words;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
@@ -53,7 +54,7 @@ public final class SnapshotAdmission {
     if (metadata.freeBytes() < needed) {
       return new Refused(
           "pool %s has %s of metadata free and LVM wants %s before it makes a snapshot"
-              .formatted(name, Words.bytes(metadata.freeBytes()), Words.bytes(needed)),
+              .formatted(name, Words.roughBytes(metadata.freeBytes()), Words.roughBytes(needed)),
           List.of("extend the pool's metadata", "delete snapshots"));
     }
     return new Admitted();
@@ -97,7 +98,7 @@ public final class SnapshotAdmission {
     }
     var reason =
         "%s are free and the policy wants %s"
-            .formatted(Words.bytes(usage.freeBytes()), rule.free().words());
+            .formatted(Words.roughBytes(usage.freeBytes()), rule.free().words());
     if (rule.action() == MinimumFree.Action.REFUSE) {
       return new Refused(reason, List.of("extend the pool", "delete snapshots"));
     }
@@ -167,8 +168,11 @@ public final class SnapshotAdmission {
     if (left < kept) {
       return new Refused(
           "a store of %s would leave %s free in the group, less than the reserve of %s"
-              .formatted(Words.bytes(storeBytes), Words.bytes(Math.max(0, left)), reserve.words()),
-          List.of("add a device of %s or more".formatted(Words.bytes(kept - left))));
+              .formatted(
+                  Words.roughBytes(storeBytes),
+                  Words.roughBytes(Math.max(0, left)),
+                  reserve.words()),
+          List.of("add a device of %s or more".formatted(Words.roughBytes(kept - left))));
     }
     return new Admitted();
   }

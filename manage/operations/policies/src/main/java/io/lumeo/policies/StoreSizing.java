@@ -1,5 +1,6 @@
 package io.lumeo.policies;
 
+import io.lumeo.storage.Words;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +42,9 @@ public record StoreSizing(long bytes, String reason) {
         unitBytes,
         "%s change an hour, for %s, times %s"
             .formatted(
-                Words.bytes(changedBytesPerHour), Words.duration(lifetime), safetyPercent / 100.0));
+                Words.roughBytes(changedBytesPerHour),
+                Words.duration(lifetime),
+                safetyPercent / 100.0));
   }
 
   private static StoreSizing clamped(long wanted, long originBytes, long unitBytes, String reason) {

@@ -9,6 +9,7 @@ import io.lumeo.reports.Html.Element;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.Words;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -316,7 +317,7 @@ public final class HtmlReport {
           List.of(
               text(volume.name()),
               text(Phrases.kind(volume.kind())),
-              text(Phrases.bytes(volume.sizeBytes())),
+              text(Words.roughBytes(volume.sizeBytes())),
               isStore ? use(volume.data(), 0.70, 0.90) : text(Phrases.use(volume.data())),
               volume.fileSystem() == null
                   ? text(Phrases.NONE)

@@ -1,5 +1,6 @@
 package io.lumeo.reports;
 
+import io.lumeo.storage.Words;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -146,7 +147,7 @@ public final class MarkdownReport {
           List.of(
               volume.name(),
               Phrases.kind(volume.kind()),
-              Phrases.bytes(volume.sizeBytes()),
+              Words.roughBytes(volume.sizeBytes()),
               Phrases.use(volume.data()),
               mounted + Phrases.use(volume.fileSystem()),
               Phrases.health(volume.health())));

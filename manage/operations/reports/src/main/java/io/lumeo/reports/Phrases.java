@@ -4,6 +4,7 @@ import io.lumeo.alerts.Quantity;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.Words;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -45,26 +46,18 @@ final class Phrases {
     return at == null ? NONE : DATE.format(at.atZone(zone));
   }
 
-  static String bytes(long bytes) {
-    return bytes((double) bytes);
-  }
-
-  static String bytes(double bytes) {
-    return Quantity.BYTES.text(bytes);
-  }
-
   static String use(@Nullable Usage usage) {
     return usage == null
         ? NONE
         : "%s of %s (%s)"
             .formatted(
-                bytes(usage.usedBytes()),
-                bytes(usage.sizeBytes()),
+                Words.roughBytes(usage.usedBytes()),
+                Words.roughBytes(usage.sizeBytes()),
                 Quantity.RATIO.text(usage.ratio()));
   }
 
   static String perDay(double bytes) {
-    return (bytes < 0 ? "−" : "+") + bytes(Math.abs(bytes)) + " a day";
+    return (bytes < 0 ? "−" : "+") + Words.roughBytes(Math.abs(bytes)) + " a day";
   }
 
   /// When something is full, from the earliest to the latest it may be.
@@ -93,7 +86,7 @@ final class Phrases {
     row.add(plan.host().isEmpty() ? "all" : plan.host());
     row.add(plan.group().isEmpty() ? "all" : plan.group());
     row.add(
-        bytes(plan.haveBytes())
+        Words.roughBytes(plan.haveBytes())
             + (plan.unknown() == 0
                 ? ""
                 : " (%d of its parts too new to foresee)".formatted(plan.unknown())));
@@ -101,8 +94,11 @@ final class Phrases {
         .forEach(need ->
             row.add(
                 need.missingBytes() == 0
-                    ? bytes(need.bytes())
-                    : "%s: buy %s".formatted(bytes(need.bytes()), bytes(need.missingBytes()))));
+                    ? Words.roughBytes(need.bytes())
+                    : "%s: buy %s"
+                        .formatted(
+                            Words.roughBytes(need.bytes()),
+                            Words.roughBytes(need.missingBytes()))));
     return row;
   }
 

@@ -1,5 +1,7 @@
 package io.lumeo.tuning;
 
+import static io.lumeo.storage.Words.roughBytes;
+
 import io.lumeo.forecasts.TuningResult;
 import java.util.Comparator;
 import java.util.List;
@@ -109,11 +111,11 @@ final class ChunkSizeAdvice {
         String.format(
             Locale.ROOT,
             "a TiB of such chunks needs %s of metadata, so a pool can have %s",
-            Words.bytes((double) (1L << 40) / choice.bytes * METADATA_BYTES_PER_CHUNK),
-            Words.bytes(LARGEST_METADATA_BYTES / METADATA_BYTES_PER_CHUNK * choice.bytes)));
+            roughBytes((double) (1L << 40) / choice.bytes * METADATA_BYTES_PER_CHUNK),
+            roughBytes(LARGEST_METADATA_BYTES / METADATA_BYTES_PER_CHUNK * choice.bytes)));
   }
 
   private static String figure(Use use, double score) {
-    return use.figure.endsWith("iops") ? Words.number(score) + "/s" : Words.bytes(score) + "/s";
+    return use.figure.endsWith("iops") ? Words.number(score) + "/s" : roughBytes(score) + "/s";
   }
 }

@@ -4,25 +4,7 @@ import java.util.Locale;
 
 /// Figures as people read them.
 final class Words {
-  private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
-
   private Words() {}
-
-  /// `1536` → `1.5 KiB`.
-  static String bytes(long bytes) {
-    return bytes((double) bytes);
-  }
-
-  /// `1536` → `1.5 KiB`.
-  static String bytes(double bytes) {
-    double value = bytes;
-    int unit = 0;
-    while (Math.abs(value) >= 1024 && unit < UNITS.length - 1) {
-      value /= 1024;
-      unit++;
-    }
-    return number(value) + " " + UNITS[unit];
-  }
 
   static String number(double value) {
     var tenths = String.format(Locale.ROOT, value >= 100 ? "%.0f" : "%.1f", value);

@@ -1,5 +1,7 @@
 package io.lumeo.tuning;
 
+import static io.lumeo.storage.Words.roughBytes;
+
 import io.lumeo.commands.Command;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.LvmCommand;
@@ -84,7 +86,7 @@ final class Workbench implements AutoCloseable {
     ask(
         consent,
         "make scratch volumes of up to %s in group %s on %s and write to them as fast as they go"
-            .formatted(Words.bytes(neededBytes), name, host.host()));
+            .formatted(roughBytes(neededBytes), name, host.host()));
     return new Workbench(host, name, Devices.of(host, name), Optional.empty());
   }
 
@@ -93,7 +95,7 @@ final class Workbench implements AutoCloseable {
     if (needed > usable) {
       throw new OutOfSpace(
           "the study needs %s and group %s has %s free, of which %d %% of the group stay free; measure less, or give it devices"
-              .formatted(Words.bytes(needed), name, Words.bytes(free), RESERVE_PERCENT),
+              .formatted(roughBytes(needed), name, roughBytes(free), RESERVE_PERCENT),
           needed - usable);
     }
   }
@@ -136,7 +138,7 @@ final class Workbench implements AutoCloseable {
     if (neededBytes > usable) {
       throw new OutOfSpace(
           "the study needs %s and the devices have %s; measure less, or give it more devices"
-              .formatted(Words.bytes(neededBytes), Words.bytes(usable)),
+              .formatted(roughBytes(neededBytes), roughBytes(usable)),
           neededBytes - usable);
     }
   }

@@ -1,5 +1,6 @@
 package io.lumeo.tuning;
 
+import static io.lumeo.storage.Words.roughBytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.forecasts.TuningResult;
@@ -171,8 +172,8 @@ class AdviceTest {
 
   @Test
   void figuresAreReadAsPeopleReadThem() {
-    assertThat(Words.bytes(1536)).isEqualTo("1.5 KiB");
-    assertThat(Words.bytes(64L << 10)).isEqualTo("64 KiB");
+    assertThat(roughBytes(1536)).isEqualTo("1.5 KiB");
+    assertThat(roughBytes(64L << 10)).isEqualTo("64 KiB");
     assertThat(Words.chunk(64 << 10)).isEqualTo("64k");
     assertThat(Words.chunk(1 << 20)).isEqualTo("1m");
     assertThat(Words.chunkBytes("1m")).isEqualTo(1 << 20);

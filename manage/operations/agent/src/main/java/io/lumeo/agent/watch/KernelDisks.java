@@ -1,13 +1,12 @@
 package io.lumeo.agent.watch;
 
+import io.lumeo.agent.BlockDevices;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.Commands;
-import io.lumeo.configuration.HostSettings;
 import io.lumeo.forecasts.DiskCounters;
 import io.lumeo.forecasts.DiskCounters.Named;
-import io.lumeo.lvm.VolumeDevices;
 import io.lumeo.storage.StorageFailure;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,8 +17,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
-/// The counters of LVM's volumes, from `/proc/diskstats`. Which device is which volume is asked
-/// anew only when other devices have come, or the host was read again: a poll is one short command.
+/// The counters of volumes, from `/proc/diskstats`. Which device is which volume is asked anew only
+/// when other devices have come, or the host was read again: a poll is one short command.
 ///
 /// Safe for use by several threads.
 final class KernelDisks implements DiskCounting {
@@ -34,30 +33,26 @@ final class KernelDisks implements DiskCounting {
 
   @Override
   public Map<String, DiskCounters> read(HostSetup host, Instant inventoryAt) throws StorageFailure {
-    return switch (host.settings().location()) {
-      case HostSettings.LocalLvm _, HostSettings.RemoteLvm _ -> ofVolumes(host, inventoryAt);
-      case HostSettings.LumeoPool _ -> Map.of();
-    };
+    var devices = host.blockDevices();
+    return devices.isEmpty() ? Map.of() : ofVolumes(host, devices.get().reader(), inventoryAt);
   }
 
   @Override
   public List<Command> questions(HostSetup host, boolean anew) {
-    return switch (host.settings().location()) {
-      case HostSettings.LocalLvm _, HostSettings.RemoteLvm _ ->
-          anew ? List.of(STATISTICS, VolumeDevices.COMMAND) : List.of(STATISTICS);
-      case HostSettings.LumeoPool _ -> List.of();
-    };
+    return host.blockDevices()
+        .map(devices -> anew ? List.of(STATISTICS, devices.command()) : List.of(STATISTICS))
+        .orElse(List.of());
   }
 
-  private Map<String, DiskCounters> ofVolumes(HostSetup host, Instant inventoryAt)
-      throws StorageFailure {
+  private Map<String, DiskCounters> ofVolumes(
+      HostSetup host, BlockDevices.Reader reader, Instant inventoryAt) throws StorageFailure {
     var lines = statistics(host.commands());
     var numbers = lines.stream().map(Named::device).collect(Collectors.toSet());
     var devices = known.get(host.name());
     if (devices == null
         || !devices.numbers().equals(numbers)
         || !devices.inventoryAt().equals(inventoryAt)) {
-      devices = new Devices(inventoryAt, numbers, VolumeDevices.read(host.commands()));
+      devices = new Devices(inventoryAt, numbers, reader.read(host.commands()));
       known.put(host.name(), devices);
     }
     var counters = new HashMap<String, DiskCounters>();

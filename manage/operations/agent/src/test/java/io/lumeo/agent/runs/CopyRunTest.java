@@ -189,7 +189,8 @@ class CopyRunTest {
     assertThatThrownBy(() -> errand(Workplace.host(alpha), monday, Workplace.host(alpha)))
         .hasMessageContaining("name another pool");
     var host = Workplace.host(backup);
-    var helped = new HostSetup(host.settings(), host.system(), host.commands(), true);
+    var helped =
+        new HostSetup(host.settings(), host.system(), host.commands(), true, host.blockDevices());
     var throughHelper = errand(Workplace.host(alpha), monday, helped);
     assertThatThrownBy(() -> run().rehearse(throughHelper))
         .hasMessageContaining("what the volumes of backup hold is out of reach")

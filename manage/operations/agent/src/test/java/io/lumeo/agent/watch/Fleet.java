@@ -1,6 +1,8 @@
 package io.lumeo.agent.watch;
 
+import io.lumeo.agent.BlockDevices;
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.LvmHosts;
 import io.lumeo.agent.PollResult;
 import io.lumeo.commands.Commands;
 import io.lumeo.configuration.HostSettings;
@@ -31,6 +33,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -226,11 +229,12 @@ final class Fleet {
   }
 
   HostSetup setup() {
-    return setup(new HostSettings.LocalLvm(Duration.ofMinutes(2)), nothing());
+    return setup(nothing(), LvmHosts.DEVICES);
   }
 
-  HostSetup setup(HostSettings.Location location, Commands commands) {
-    return new HostSetup(new HostSettings(name, location), new Unasked(name, spaces), commands);
+  HostSetup setup(Commands commands, Optional<BlockDevices> devices) {
+    var settings = new HostSettings(name, new HostSettings.LocalLvm(Duration.ofMinutes(2)));
+    return new HostSetup(settings, new Unasked(name, spaces), commands, false, devices);
   }
 
   static Commands nothing() {

@@ -3,20 +3,18 @@ package io.lumeo.agent.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.agent.LvmHosts;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.configuration.HostSettings;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.ScriptedCommands;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class KernelDisksTest {
   private static final Instant NOW = Instant.parse("2026-03-01T00:00:00Z");
-  private static final HostSettings.Location LVM = new HostSettings.LocalLvm(Duration.ofMinutes(2));
   private static final String GROUP = "a".repeat(32);
   private static final String VOLUME = "uVnq3kAhf2XdcM0CZYXiyQPbLnhUNuWZ";
 
@@ -39,14 +37,14 @@ class KernelDisksTest {
 
   @Test
   void countersAreThoseOfTheVolumeAndNotOfWhatLiesBelowIt() throws StorageFailure {
-    var read = disks.read(Fleet.host("db1").setup(LVM, host), NOW);
+    var read = disks.read(Fleet.host("db1").setup(host, LvmHosts.DEVICES), NOW);
     assertThat(read).containsOnlyKeys("uVnq3k-Ahf2-XdcM-0CZY-XiyQ-PbLn-hUNuWZ");
     assertThat(read.values().iterator().next().reads()).isEqualTo(10);
   }
 
   @Test
   void devicesAreAskedForAgainOnlyWhenThereAreOthers() throws StorageFailure {
-    var setup = Fleet.host("db1").setup(LVM, host);
+    var setup = Fleet.host("db1").setup(host, LvmHosts.DEVICES);
     disks.read(setup, NOW);
     assertThat(host.ran()).isEqualTo(disks.questions(setup, true));
     disks.read(setup, NOW);
@@ -60,9 +58,8 @@ class KernelDisksTest {
   }
 
   @Test
-  void aPoolOfLumeosHasNoBlockDevices() throws StorageFailure {
-    var pool = new HostSettings.LumeoPool(Path.of("/srv/pool"));
-    var images = Fleet.host("images").setup(pool, host);
+  void aSystemWithoutBlockDevicesIsNotAsked() throws StorageFailure {
+    var images = Fleet.host("images").setup(host, Optional.empty());
     assertThat(disks.questions(images, true)).isEmpty();
     assertThat(disks.read(images, NOW)).isEmpty();
     assertThat(host.ran()).isEmpty();
@@ -88,7 +85,7 @@ class KernelDisksTest {
   }
 
   private void assertFails(ScriptedCommands commands, String why) {
-    assertThatThrownBy(() -> disks.read(Fleet.host("db1").setup(LVM, commands), NOW))
+    assertThatThrownBy(() -> disks.read(Fleet.host("db1").setup(commands, LvmHosts.DEVICES), NOW))
         .isInstanceOf(StorageFailure.class)
         .hasMessageContaining(why);
   }

@@ -1,0 +1,60 @@
+package io.lumeo.cli.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cli.lvm.HostFixture;
+import io.lumeo.storage.StorageDriver;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.testing.MemorySystem;
+import io.lumeo.testing.ScriptedCommands;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A driver that production code has never heard of is found as a service provider.
+class ProvidedDriverTest {
+  @TempDir Path folder;
+
+  /// Registered in `META-INF/services`.
+  public static final class MemoryDriver implements StorageDriver {
+    @Override
+    public String kind() {
+      return "memory";
+    }
+
+    @Override
+    public Map<String, String> options() {
+      return Map.of("group", "the name of its one group");
+    }
+
+    @Override
+    public StorageSystem open(String name, Map<String, String> options, Path state) {
+      return new MemorySystem(name, InstantSource.fixed(HostFixture.NOW))
+          .group(options.getOrDefault("group", "vg0"), 1L << 30);
+    }
+  }
+
+  @Test
+  void itsKindIsConfiguredAndOpenedLikeAnyOther() throws IOException {
+    var lumeo =
+        new HostFixture(folder, ScriptedCommands.answering(_ -> ScriptedCommands.success("")));
+    Files.writeString(
+        folder.resolve("lumeo.yaml"),
+        """
+        state: %1$s/state
+        audit:
+          file: %1$s/audit.jsonl
+        hosts:
+          - name: third
+            kind: memory
+            group: shelf
+        """
+            .formatted(folder));
+
+    assertThat(lumeo.ok("host show --host third")).containsPattern("shelf +volume-group +1 GiB");
+  }
+}

@@ -1,0 +1,20 @@
+package io.lumeo.agent;
+
+import io.lumeo.commands.Command;
+import io.lumeo.commands.Commands;
+import io.lumeo.storage.StorageFailure;
+import java.util.Map;
+
+/// How to find out which block devices of a host's kernel are which volumes. The driver supplies
+/// it.
+///
+/// @param command what `reader` runs, so that it can be sent ahead together with others
+public record BlockDevices(Command command, Reader reader) {
+
+  /// Reads the mapping from a host.
+  @FunctionalInterface
+  public interface Reader {
+    /// Maps the number of each device, such as `253:7`, to the uuid of its volume or pool.
+    Map<String, String> read(Commands commands) throws StorageFailure;
+  }
+}

@@ -1,0 +1,26 @@
+package io.lumeo.storage;
+
+import java.nio.file.Path;
+import java.util.Map;
+
+/// A service provider for a further kind of [StorageSystem], found by [java.util.ServiceLoader].
+/// The configuration then accepts hosts of its [#kind], and commands, server and agent open them
+/// here.
+public interface StorageDriver {
+
+  /// The value of `kind:` in the configuration.
+  String kind();
+
+  /// The keys that its hosts may have besides `name` and `kind`, each with its description.
+  default Map<String, String> options() {
+    return Map.of();
+  }
+
+  /// Creates the system without contacting it.
+  ///
+  /// @param name what the configuration calls it
+  /// @param options the values of those [#options] that are given
+  /// @param state the folder of journals and locks
+  /// @throws StorageFailure if the options are wrong
+  StorageSystem open(String name, Map<String, String> options, Path state) throws StorageFailure;
+}

@@ -1,0 +1,50 @@
+package io.lumeo.architecture;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+/// Capabilities, not kinds: nothing above the drivers can find out what kind a system or pool is.
+class DriversTest {
+  /// The drivers, and the class that chooses one for a configured system.
+  private static final String DRIVERS = "lvm\\..*|pools\\..*|cli.operations.ConfiguredHosts";
+
+  /// What exists only for LVM or measures it: its checkup, its tuning, its tools for block devices.
+  private static final String LVM_VERBS =
+      "(doctor|tuning|benchmarks)\\..*|cli.operations.(DoctorCommand|AttachedVolume|ServedVolumes)";
+
+  @Test
+  void onlyItsOwnVerbsKnowTheLvmDriver() {
+    onlyKnownTo("lvm\\..*", DRIVERS + "|" + LVM_VERBS);
+  }
+
+  @Test
+  void nobodyKnowsTheDriverOfOwnPools() {
+    onlyKnownTo("pools.PoolSystem", DRIVERS);
+  }
+
+  @Test
+  void onlyWhoReadsOrOpensALocationKnowsItsKind() {
+    onlyKnownTo(
+        "configuration.HostSettings.(LocalLvm|RemoteLvm|LumeoPool|Provided)",
+        DRIVERS + "|configuration.(HostSettings|HostKeys)");
+  }
+
+  /// Both are regular expressions for class names without `io.lumeo.`.
+  private static void onlyKnownTo(String known, String allowed) {
+    var target = withNestedClasses(known);
+    assertThat(Production.CLASSES).anyMatch(type -> type.getName().matches(target));
+    noClasses()
+        .that()
+        .haveNameNotMatching(withNestedClasses(allowed))
+        .should()
+        .dependOnClassesThat()
+        .haveNameMatching(target)
+        .check(Production.CLASSES);
+  }
+
+  private static String withNestedClasses(String names) {
+    return "io.lumeo.(" + names + ")([$].*)?";
+  }
+}
