@@ -87,8 +87,9 @@ class FullStateDiskTest {
         for (var name : List.of("a", "b", "c")) {
           var uuid = server.volumes().get(name).uuid();
           assertThat(api.list("/audit?verb=snapshot.create&text=" + uuid))
+              .extracting(line -> String.valueOf(line.get("after")))
+              .filteredOn(after -> after.contains("name="))
               .singleElement()
-              .extracting(line -> line.get("after"))
               .asString()
               .contains("name=" + name, "origin=", "uuid=" + uuid);
         }
@@ -118,8 +119,8 @@ class FullStateDiskTest {
         assertThat(api.list("/audit?actor=owner&result=done"))
             .extracting(line -> line.get("verb"))
             .containsSubsequence(
-                "lvm.trash",
-                "begin.lvm.trash",
+                "snapshot.delete",
+                "begin.snapshot.delete",
                 "volume.change",
                 "begin.volume.change",
                 "snapshot.delete",

@@ -11,7 +11,11 @@ import io.lumeo.cli.operations.Connections;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.commands.Commands;
 import io.lumeo.lvm.SimulatedHost;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -209,10 +213,8 @@ class HostChangesApiTest {
     Callable<Integer> purge =
         () -> api.send("DELETE", HOST + "/trash/home-monday", "").statusCode();
     assertThat(await().until(purge, status -> status != 409)).isIn(200, 404);
-    // The host is asked: what the agent has purged is listed until its next full look, minutes on.
-    await()
-        .untilAsserted(
-            () -> assertThat(host.shape()).doesNotContain("home-monday", "lumeo-trash-"));
+    await().forever().until(() -> api.list(HOST + "/snapshots").isEmpty());
+    assertThat(host.shape()).doesNotContain("home-monday", "lumeo-trash-");
     api.refused(422, "lumeo.managed", "DELETE", HOST + "/volumes/data", "");
   }
 
@@ -257,6 +259,27 @@ class HostChangesApiTest {
   }
 
   @Test
+  void aChangeReachesTheEventStream() throws Exception {
+    var token = Files.readString(folder.resolve("pool/token")).strip();
+    var events =
+        URI.create("http://127.0.0.1:%d/api/v1/events".formatted(server.restAddress().getPort()))
+            .toURL()
+            .openConnection();
+    events.setRequestProperty("Authorization", "Bearer " + token);
+    try (var lines =
+        new BufferedReader(
+            new InputStreamReader(events.getInputStream(), StandardCharsets.UTF_8))) {
+      api.ask("POST", HOST + "/snapshots", "{\"name\": \"home-now\", \"origin\": \"home\"}");
+
+      assertThat(
+              lines
+                  .lines()
+                  .anyMatch(line -> line.contains("\"db1\"") && line.contains("\"snapshots\":2")))
+          .isTrue();
+    }
+  }
+
+  @Test
   void aChangeIsInTheRecordInTheNameOfWhoMadeIt() throws Exception {
     api.ask("POST", HOST + "/volumes/home/trim", "");
     api.ask("POST", HOST + "/snapshots", "{\"name\": \"home-now\", \"origin\": \"home\"}");
@@ -264,15 +287,13 @@ class HostChangesApiTest {
     assertThat(api.list("/audit?verb=snapshot.create"))
         .anySatisfy(
             line -> assertThat(line).containsEntry("object", "systems/db1/snapshots/home-now"));
-    assertThat(api.list("/audit?verb=lvm.trim"))
-        .singleElement()
-        .satisfies(line -> {
-          assertThat(line).containsEntry("actor", "owner").containsEntry("via", "127.0.0.1");
-          assertThat(String.valueOf(line.get("commands"))).contains("fstrim");
-        });
     assertThat(api.list("/audit?verb=volume.trim"))
+        .filteredOn(line -> String.valueOf(line.get("commands")).contains("fstrim"))
         .singleElement()
-        .satisfies(line -> assertThat(line).containsEntry("object", "systems/db1/volumes/home"));
+        .satisfies(line ->
+            assertThat(line).containsEntry("actor", "owner").containsEntry("via", "127.0.0.1"));
+    assertThat(api.list("/audit?verb=volume.trim"))
+        .anySatisfy(line -> assertThat(line).containsEntry("object", "systems/db1/volumes/home"));
   }
 
   @Test

@@ -121,7 +121,12 @@ class ServerTest {
   void snapshotsAreCarriedFromOneServedPoolToAnother(@TempDir Path elsewhere) throws Exception {
     try (var here = start();
         var there = Server.start(ServerOptions.onFreePorts(elsewhere))) {
-      var copier = new SnapshotCopier(system("here", directory), system("there", elsewhere));
+      var copier =
+          new SnapshotCopier(
+              system("here", directory),
+              system("there", elsewhere),
+              (on, change) ->
+                  on.apply(on.planFromLastLook(change), io.lumeo.storage.Progress.none()));
       var pool = there.volumes().pool().uuid();
       here.volumes().create(VolumeRequest.empty("db", 8 << 20));
       for (int i = 1; i < 4; i++) {

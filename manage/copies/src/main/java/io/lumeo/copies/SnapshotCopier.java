@@ -9,7 +9,6 @@ import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.CommandFailed;
-import io.lumeo.storage.StorageFailure.Moved;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.StorageSystem;
@@ -36,15 +35,20 @@ import java.util.TreeSet;
 ///
 /// Safe for use by several threads, for different volumes.
 public final class SnapshotCopier {
-  /// How often a change is planned when somebody else changes the same in between.
-  private static final int ATTEMPTS = 5;
-
   private final StorageSystem source;
   private final StorageSystem target;
+  private final Applier applier;
+
+  /// Plans and applies a change on either system.
+  @FunctionalInterface
+  public interface Applier {
+    Outcome apply(StorageSystem system, Change change) throws StorageFailure;
+  }
 
   /// @param source where the snapshots are taken
   /// @param target where their copies are to be
-  public SnapshotCopier(StorageSystem source, StorageSystem target) {
+  public SnapshotCopier(StorageSystem source, StorageSystem target, Applier applier) {
+    this.applier = applier;
     this.source = source;
     this.target = target;
   }
@@ -295,21 +299,13 @@ public final class SnapshotCopier {
     }
   }
 
-  private static Outcome change(StorageSystem system, Change change) throws StorageFailure {
-    for (int attempt = 1; ; attempt++) {
-      try {
-        var outcome = system.apply(system.planFromLastLook(change), Progress.none());
-        if (outcome.result() == Outcome.Result.UNDONE) {
-          throw new CommandFailed(
-              "%s could not %s and took back what it had begun; copy again"
-                  .formatted(system.name(), change.kind().replace('-', ' ')));
-        }
-        return outcome;
-      } catch (Moved moved) {
-        if (attempt == ATTEMPTS) {
-          throw moved;
-        }
-      }
+  private Outcome change(StorageSystem system, Change change) throws StorageFailure {
+    var outcome = applier.apply(system, change);
+    if (outcome.result() == Outcome.Result.UNDONE) {
+      throw new CommandFailed(
+          "%s could not %s and took back what it had begun; copy again"
+              .formatted(system.name(), change.kind().replace('-', ' ')));
     }
+    return outcome;
   }
 }

@@ -47,7 +47,9 @@ class SnapshotCopierTest {
         new MemorySystem("there", () -> now)
             .group("far", 100 * GIB)
             .thinPool("far", "pool", GIB, GIB);
-    copier = new SnapshotCopier(here, there);
+    copier =
+        new SnapshotCopier(
+            here, there, (on, change) -> on.apply(on.planFromLastLook(change), Progress.none()));
     home = here.thinVolume("thin", "home", 10 * GIB);
     here.overwrite(home, new Extent(0, MIB));
   }

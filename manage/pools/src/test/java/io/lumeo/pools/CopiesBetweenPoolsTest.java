@@ -126,7 +126,10 @@ class CopiesBetweenPoolsTest {
   }
 
   private Copied copy(Volume snapshot, Progress progress) throws StorageFailure {
-    return new SnapshotCopier(here.system, there.system)
+    return new SnapshotCopier(
+            here.system,
+            there.system,
+            (on, change) -> on.apply(on.planFromLastLook(change), Progress.none()))
         .copy(
             new CopyRequest(
                 snapshot.uuid(), there.pool(), snapshot.name(), new TreeSet<>(), "copies"),

@@ -35,6 +35,11 @@ public record PlanView(
     return of(plan, true, null, 0, DataLoss.of(plan.change(), inventory).orElse(null));
   }
 
+  /// The same where no inventory is at hand to say what it takes away.
+  public static PlanView of(Plan plan) {
+    return of(plan, true, null, 0, null);
+  }
+
   /// Of a plan that was begun.
   public static PlanView of(UnfinishedPlan half) {
     return of(half.plan(), false, half.begunAt(), half.stepsDone(), null);

@@ -92,7 +92,7 @@ class LayersTest {
                       "pools",
                       "block")),
               entry("cli", Set.of("rest", "pools", "thin", "nbd", "block", "storage")),
-              entry("cli.lvm", Set.of("cli", "rest", "pools", "block", "storage")),
+              entry("cli.lvm", Set.of("cli", "agent", "rest", "pools", "block", "storage")),
               entry(
                   "cli.operations",
                   Set.of(

@@ -386,7 +386,7 @@ class AgentOnLvmIT {
   void aPolicyMakesKeepsAndProvesItsSnapshots() {
     assertThat(awaitDone("--verb snapshot.verify").getFirst()).contains("can be read");
     awaitDone("--verb snapshot.copy");
-    awaitDone("--verb snapshot.trash");
+    awaitDone("--verb snapshot.delete");
     assertThat(reasons("--verb snapshot.create", "done")).hasSizeGreaterThan(1);
     var snapshots =
         guest

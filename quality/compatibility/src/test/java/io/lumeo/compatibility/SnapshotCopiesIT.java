@@ -131,7 +131,9 @@ class SnapshotCopiesIT {
       StorageSystem source, String snapshot, StorageSystem target, String pool, String name)
       throws StorageFailure {
     var wanted = new CopyRequest(snapshot, pool, name, new TreeSet<>(), "other");
-    new SnapshotCopier(source, target).copy(wanted, Progress.none());
+    new SnapshotCopier(
+            source, target, (on, change) -> on.apply(on.planFromLastLook(change), Progress.none()))
+        .copy(wanted, Progress.none());
   }
 
   private static String sum(DirectoryPool pool, String volume) throws IOException {
@@ -172,7 +174,10 @@ class SnapshotCopiesIT {
   }
 
   private static Copied copy(LvmGuest guest, String name, Progress progress) throws StorageFailure {
-    return new SnapshotCopier(guest.system, guest.system)
+    return new SnapshotCopier(
+            guest.system,
+            guest.system,
+            (on, change) -> on.apply(on.planFromLastLook(change), Progress.none()))
         .copy(
             new CopyRequest(
                 guest.uuid(name), pool(guest).uuid(), "far-" + name, new TreeSet<>(), "far"),

@@ -1,11 +1,11 @@
 package io.lumeo.cli.lvm;
 
+import io.lumeo.agent.ChangeRequest;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.StopSignal;
 import io.lumeo.storage.Change;
-import io.lumeo.storage.DataLoss;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.Plan;
@@ -16,8 +16,8 @@ import io.lumeo.storage.StorageSystem;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
-import java.util.Set;
-import java.util.function.BooleanSupplier;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /// What the commands about hosts have in common: the host, the console, and the way from a wish
 /// through a plan to its outcome.
@@ -25,9 +25,6 @@ import java.util.function.BooleanSupplier;
 /// Ctrl-C and SIGTERM stop a plan between two of its steps; what was done is then taken back, or
 /// left to be finished.
 final class HostSession {
-  /// How often a change is planned when somebody else changes the same in between.
-  private static final int ATTEMPTS = 3;
-
   private static final Duration BETWEEN_TRIES = Duration.ofMillis(200);
 
   private final HostSystems systems;
@@ -40,7 +37,7 @@ final class HostSession {
     this.stop = stop;
   }
 
-  /// What is wanted, once it is known what the host has.
+  /// Builds a change from what the host has.
   @FunctionalInterface
   interface Wish {
     Change of(NameResolver found) throws StorageFailure, IOException;
@@ -48,6 +45,10 @@ final class HostSession {
 
   StorageSystem open(HostOptions options) throws StorageFailure, IOException {
     return systems.open(options);
+  }
+
+  HostSystems.Writable openToChange(HostOptions options) throws StorageFailure, IOException {
+    return systems.openToChange(options);
   }
 
   Printer printer(HostOptions options) {
@@ -64,7 +65,7 @@ final class HostSession {
   ///
   /// @return the exit code
   int change(HostChange options, Wish wish) throws StorageFailure, IOException {
-    return waiting(options, () -> changeNow(options, wish));
+    return waiting(options, () -> changeNow(options, wish, _ -> false));
   }
 
   /// Something that may find what it is about in use.
@@ -86,43 +87,36 @@ final class HostSession {
     }
   }
 
-  private int changeNow(HostChange options, Wish wish) throws StorageFailure, IOException {
-    var system = open(options);
-    for (var attempt = 1; ; attempt++) {
-      var found = new NameResolver(system.outline());
-      var plan = system.planFromLastLook(wish.of(found));
-      if (options.dryRun) {
-        return print(options, PlanView.of(plan, found.inventory()));
-      }
-      try {
-        return apply(options, system, plan);
-      } catch (StorageFailure.Moved moved) {
-        if (attempt == ATTEMPTS) {
-          throw moved;
-        }
-      }
-    }
+  private int changeNow(HostChange options, Wish wish, ChangeRequest.Confirmation confirmation)
+      throws StorageFailure, IOException {
+    var host = openToChange(options);
+    var timer = new Timer(options.timeout);
+    var request =
+        new ChangeRequest(host.system(), host.author(), seen -> wish.of(new NameResolver(seen)))
+            .confirmedBy(plan -> {
+              var isAgreed = confirmation.confirm(plan);
+              timer.start();
+              return isAgreed;
+            });
+    var changes = host.changes().dryRun(options.dryRun);
+    var result = underWay(options, timer, line -> changes.change(request.reportingTo(line)));
+    return result.outcome().isPresent()
+        ? report(options, result.plan(), result.outcome().get())
+        : print(options, result.view());
   }
 
   /// The same after asking whether what it takes away may go: once, however often it is tried.
   int destroy(HostDestroy options, Wish wish) throws StorageFailure, IOException {
     var asked = new HashSet<String>();
-    return waiting(options, () -> destroyNow(options, wish, asked));
-  }
-
-  private int destroyNow(HostDestroy options, Wish wish, Set<String> asked)
-      throws StorageFailure, IOException {
-    var system = open(options);
-    var found = new NameResolver(system.outline());
-    var plan = system.planFromLastLook(wish.of(found));
-    if (options.dryRun) {
-      return print(options, PlanView.of(plan, found.inventory()));
-    }
-    var loss = DataLoss.of(plan.change(), found.inventory()).orElse(plan.change().kind());
-    if (!plan.isEmpty() && asked.add(loss)) {
-      console.requireConsent(options.yes, loss);
-    }
-    return apply(options, system, plan);
+    ChangeRequest.Confirmation consent =
+        plan -> {
+          var loss = Objects.requireNonNullElse(plan.loss(), plan.change());
+          if (!plan.steps().isEmpty() && asked.add(loss)) {
+            requireConsent(options, loss);
+          }
+          return true;
+        };
+    return waiting(options, () -> changeNow(options, wish, consent));
   }
 
   void requireConsent(HostDestroy options, String loss) throws IOException {
@@ -141,28 +135,48 @@ final class HostSession {
   /// Ends what was begun of a plan, the one way or the other.
   ///
   /// @return the exit code
-  int settle(HostChange options, Plan plan, Work work) throws StorageFailure, IOException {
-    return waiting(options, () -> report(options, plan, underWay(options, work)));
+  int settle(HostChange options, Plan plan, Work<Outcome> work) throws StorageFailure, IOException {
+    return waiting(
+        options,
+        () -> {
+          var timer = new Timer(options.timeout);
+          timer.start();
+          return report(options, plan, underWay(options, timer, work));
+        });
   }
 
-  private int apply(HostChange options, StorageSystem system, Plan plan) throws StorageFailure {
-    return report(options, plan, underWay(options, progress -> system.apply(plan, progress)));
-  }
-
-  /// Long work under a line that says how far it is, which can be stopped.
+  /// Long work under a progress line, which can be stopped.
   @FunctionalInterface
-  interface Work {
-    Outcome with(io.lumeo.storage.Progress progress) throws StorageFailure;
+  interface Work<T> {
+    T with(io.lumeo.storage.Progress progress) throws StorageFailure, IOException;
   }
 
-  private Outcome underWay(HostChange options, Work work) throws StorageFailure {
-    stop.arm();
+  /// Ends work at its timeout or on a signal. It starts when a plan is applied: at a question,
+  /// Ctrl-C must end the process at once, and the time to answer does not count.
+  private final class Timer {
+    private final @Nullable Duration timeout;
+    private volatile @Nullable Long beganNanos;
+
+    Timer(@Nullable Duration timeout) {
+      this.timeout = timeout;
+    }
+
+    void start() {
+      stop.arm();
+      beganNanos = System.nanoTime();
+    }
+
+    boolean isOver() {
+      var began = beganNanos;
+      return stop.isAsked()
+          || (timeout != null && began != null && System.nanoTime() - began >= timeout.toNanos());
+    }
+  }
+
+  private <T> T underWay(HostChange options, Timer timer, Work<T> work)
+      throws StorageFailure, IOException {
     boolean watched = options.output().isWatched(console);
-    long began = System.nanoTime();
-    BooleanSupplier isOver =
-        () -> options.timeout != null && System.nanoTime() - began >= options.timeout.toNanos();
-    try (var line =
-        new ProgressLine(console.err(), watched, () -> stop.isAsked() || isOver.getAsBoolean())) {
+    try (var line = new ProgressLine(console.err(), watched, timer::isOver)) {
       return work.with(line);
     } catch (StorageFailure.Cancelled cancelled) {
       if (stop.isAsked()) {

@@ -72,12 +72,16 @@ final class PlanCommands {
       @Mixin HostChange options,
       @Parameters(paramLabel = "PLAN", description = "As 'lumeo plan list' names it.") String id)
       throws StorageFailure, IOException {
-    var system = session.open(options);
+    var host = session.openToChange(options);
+    var system = host.system();
     var half = find(system, id);
     if (options.dryRun) {
       return session.print(options, PlanView.of(half.plan(), system.inventory()));
     }
-    return session.settle(options, half.plan(), progress -> system.finish(half, progress));
+    return session.settle(
+        options,
+        half.plan(),
+        progress -> host.changes().finish(system, host.author(), half, progress));
   }
 
   @Command(
@@ -90,13 +94,17 @@ final class PlanCommands {
       @Mixin HostDestroy options,
       @Parameters(paramLabel = "PLAN", description = "As 'lumeo plan list' names it.") String id)
       throws StorageFailure, IOException {
-    var system = session.open(options);
+    var host = session.openToChange(options);
+    var system = host.system();
     var half = find(system, id);
     if (options.dryRun) {
       return session.print(options, PlanView.of(half.plan(), system.inventory()));
     }
     session.requireConsent(options, "what plan %s has done so far is taken back".formatted(id));
-    return session.settle(options, half.plan(), progress -> system.undo(half, progress));
+    return session.settle(
+        options,
+        half.plan(),
+        progress -> host.changes().undo(system, host.author(), half, progress));
   }
 
   private static UnfinishedPlan find(StorageSystem system, String id) throws StorageFailure {

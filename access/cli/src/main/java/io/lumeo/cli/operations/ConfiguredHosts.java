@@ -1,11 +1,12 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.Agent;
+import io.lumeo.agent.Author;
 import io.lumeo.agent.BlockDevices;
+import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.CommandRecorder;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Installation;
-import io.lumeo.agent.RecordedSystem;
 import io.lumeo.cli.lvm.HostOptions;
 import io.lumeo.cli.lvm.HostSystems;
 import io.lumeo.commands.Command;
@@ -71,11 +72,26 @@ public final class ConfiguredHosts implements HostSystems {
 
   @Override
   public StorageSystem open(HostOptions options) throws StorageFailure, IOException {
-    var configuration = ConfigurationFile.ifThere(options.configuration(), surroundings);
-    var host = setup(options, configuration);
-    return configuration.isEmpty()
-        ? host.system()
-        : recorded(owned(host, configuration.get()).system(), configuration.get());
+    return openToChange(options).system();
+  }
+
+  @Override
+  public Writable openToChange(HostOptions options) throws StorageFailure, IOException {
+    var found = ConfigurationFile.ifThere(options.configuration(), surroundings);
+    var host = setup(options, found);
+    var changes = new ChangeService(surroundings.time());
+    var author = Author.byHand(surroundings.actor(), surroundings.author(), "local");
+    if (found.isEmpty()) {
+      return new Writable(host.system(), changes, author);
+    }
+    var configuration = found.get();
+    return new Writable(
+        owned(host, configuration).system(),
+        changes
+            .recordedIn(() -> LocalOperations.open(surroundings, configuration, false))
+            .guardedBy((system, change) ->
+                Measurements.judge(surroundings, configuration, system, change)),
+        author);
   }
 
   /// What is made by hand names the installation as what its policies make does.
@@ -88,16 +104,6 @@ public final class ConfiguredHosts implements HostSystems {
     try (var state = surroundings.stateOf(configuration, Installation.COMPONENT).orElse(null)) {
       return state == null ? Optional.empty() : Installation.in(state);
     }
-  }
-
-  private StorageSystem recorded(StorageSystem system, Configuration configuration)
-      throws IOException {
-    return new RecordedSystem(
-        system,
-        () -> LocalOperations.open(surroundings, configuration, false),
-        RecordedSystem.Author.byHand(surroundings.actor(), surroundings.author(), "local"),
-        surroundings.time(),
-        (storage, change) -> Measurements.judge(surroundings, configuration, storage, change));
   }
 
   /// The host that the options name, with the way to run commands on it.

@@ -74,7 +74,7 @@ final class GrowCommands {
     var inventory = host.system().inventory();
     var now = session.surroundings().time().instant();
     var foresight = measured.foresee(host, inventory, now);
-    var growth = new GrowthRun(host, place.hand(), place.record(), place.troubles(), foresight);
+    var growth = new GrowthRun(host, place.changes(), place.record(), place.troubles(), foresight);
     return RunLine.of(
         host.name(), growth.run(items(host, inventory, measured, foresight), inventory, now));
   }

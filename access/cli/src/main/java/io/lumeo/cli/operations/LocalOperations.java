@@ -1,13 +1,10 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.Agent;
-import io.lumeo.agent.DryHand;
-import io.lumeo.agent.Hand;
+import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.KnownSecrets;
 import io.lumeo.agent.Ledger;
 import io.lumeo.agent.PendingChange;
-import io.lumeo.agent.RealHand;
-import io.lumeo.agent.RecordedSystem;
 import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.Troubles;
 import io.lumeo.audit.AuditEntry;
@@ -30,14 +27,14 @@ import java.util.Optional;
 ///
 /// Beside a running agent it adds to that agent's state. What is wrong on a host the agent says
 /// there, who keeps it in its memory too; here it is then written where nobody will read it.
-final class LocalOperations implements RecordedSystem.Book {
+final class LocalOperations implements ChangeService.OpenLedger {
   private final Database database;
   private final AuditLog audit;
   private final Scratch scratch;
   private final Ledger ledger;
   private final RunHistory runs;
   private final Troubles troubles;
-  private final Hand hand;
+  private final ChangeService changes;
 
   private LocalOperations(
       ProcessEnvironment surroundings,
@@ -59,7 +56,7 @@ final class LocalOperations implements RecordedSystem.Book {
     this.ledger = Ledger.open(audit, database).askedBy(surroundings.actor());
     this.runs = RunHistory.open(database);
     this.troubles = Troubles.open(scratch.database().orElse(database));
-    this.hand = dryRun ? new DryHand(ledger) : new RealHand(ledger, surroundings.time());
+    this.changes = new ChangeService(surroundings.time()).recordedIn(ledger).dryRun(dryRun);
   }
 
   /// Opens it, beside the agent that has the state if there is one.
@@ -122,8 +119,8 @@ final class LocalOperations implements RecordedSystem.Book {
     return troubles;
   }
 
-  Hand hand() {
-    return hand;
+  ChangeService changes() {
+    return changes;
   }
 
   @Override

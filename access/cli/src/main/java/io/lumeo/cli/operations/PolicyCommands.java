@@ -328,7 +328,7 @@ final class PolicyCommands {
       throws StorageFailure, IOException, InterruptedException {
     var ended =
         new RunNow(
-                place.hand(),
+                place.changes(),
                 place.ledger(),
                 place.runs(),
                 measured::foresee,

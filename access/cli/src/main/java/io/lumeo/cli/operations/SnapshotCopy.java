@@ -1,6 +1,6 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.RecordedSystem;
+import io.lumeo.agent.Author;
 import io.lumeo.agent.runs.CopyRun;
 import io.lumeo.agent.runs.CopyTarget;
 import io.lumeo.cli.StopSignal;
@@ -63,8 +63,8 @@ final class SnapshotCopy implements Callable<Integer> {
 
   private RunLine copy(LocalOperations place, Found found) throws StorageFailure, IOException {
     var errand = errand(found);
-    var author = RecordedSystem.Author.byHand(session.actor(), session.author(), "local");
-    var run = new CopyRun(place.ledger(), session.surroundings().time(), author);
+    var author = Author.byHand(session.actor(), session.author(), "local");
+    var run = new CopyRun(place.changes(), place.ledger(), author);
     if (options.dryRun) {
       var proposal = run.rehearse(errand);
       return proposal.there().isPresent()

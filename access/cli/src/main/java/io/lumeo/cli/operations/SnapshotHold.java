@@ -35,7 +35,8 @@ final class SnapshotHold implements Callable<Integer> {
         .run(
             options,
             (place, found) -> {
-              var restores = new Restores(place.hand(), place.ledger(), session.actor(), "local");
+              var restores =
+                  new Restores(place.changes(), place.ledger(), session.actor(), "local");
               return found.line(
                   hold
                       ? restores.hold(found.host(), found.snapshot(), name)

@@ -80,7 +80,7 @@ final class SnapshotPrune implements Callable<Integer> {
   private List<RunLine> prune(
       LocalOperations place, HostSetup host, Configuration configuration, Set<String> known)
       throws StorageFailure, IOException {
-    var retention = new RetentionRun(place.hand(), configuration::trash);
+    var retention = new RetentionRun(place.changes(), configuration::trash);
     if (policy != null && !known.contains(policy)) {
       return RunLine.of(host.name(), leftBehind(retention, host, policy, known));
     }

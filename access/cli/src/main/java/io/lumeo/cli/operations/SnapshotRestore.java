@@ -90,7 +90,7 @@ final class SnapshotRestore implements Callable<Integer> {
   }
 
   private RunLine restore(LocalOperations place, Found found) throws StorageFailure, IOException {
-    var restores = new Restores(place.hand(), place.ledger(), session.actor(), "local");
+    var restores = new Restores(place.changes(), place.ledger(), session.actor(), "local");
     if (inPlace) {
       return found.line(
           restores.inPlace(

@@ -63,7 +63,7 @@ final class TrimCommand implements Callable<Integer> {
 
   private List<RunLine> trim(LocalOperations place, HostSetup host, List<TrimSettings> trims)
       throws StorageFailure, IOException {
-    var run = new TrimRun(place.hand(), session.surroundings().time(), stop::isAsked);
+    var run = new TrimRun(place.changes(), session.surroundings().time(), stop::isAsked);
     var lines = new ArrayList<RunLine>();
     for (var settings : trims) {
       var volumes = TrimRun.volumes(settings, host.name(), host.system().inventory());

@@ -243,8 +243,8 @@ class OperationsCommandsTest {
               "grow.pool-data dry-run",
               "begin.grow.pool-data done",
               "grow.pool-data done",
-              "begin.lvm.rename done",
-              "lvm.rename done",
+              "begin.volume.rename done",
+              "volume.rename done",
               "agent.stop done");
       assertThat(lumeo.ok("audit verify")).contains("are as they were written");
       assertThat(record.verify()).isInstanceOf(Verification.Intact.class);
@@ -259,7 +259,7 @@ class OperationsCommandsTest {
     assertThat(lumeo.json("audit list")).isEqualTo(List.of());
     lumeo.environment.put("SUDO_USER", "anna");
     lumeo.ok("lvm volume rename vg/mail post");
-    assertThat(verbs()).containsExactly("begin.lvm.rename done", "lvm.rename done");
+    assertThat(verbs()).containsExactly("begin.volume.rename done", "volume.rename done");
     assertThat(Files.readString(folder.resolve("audit.jsonl")))
         .contains("here: by hand, by anna: ")
         .contains("\"uid:")
@@ -297,10 +297,10 @@ class OperationsCommandsTest {
     var file = folder.resolve("lumeo.yaml");
     Files.writeString(file, Files.readString(file) + "overProvisioning: {action: refuse}\n");
     lumeo.fails(4, "2.00 is the limit", "lvm volume create vg/pool bigger 20G");
-    assertThat(verbs()).endsWith("lvm.create-volume refused");
+    assertThat(verbs()).endsWith("volume.create refused");
     assertThat(host.find("bigger")).isEmpty();
     lumeo.fails(4, "2.00 is the limit", "lvm volume extend vg/small 20G --volume-only");
-    assertThat(verbs()).endsWith("lvm.extend-volume refused");
+    assertThat(verbs()).endsWith("volume.extend refused");
     assertThat(lumeo.run("snapshot", "restore", "vg/home-snap", "--to", "again").out())
         .contains("refused", "2.00 is the limit");
   }
@@ -317,7 +317,7 @@ class OperationsCommandsTest {
     var half = (Map<?, ?>) ((List<?>) lumeo.json("plan list")).getFirst();
     lumeo.ok("plan finish " + half.get("id"));
     assertThat(verbs())
-        .startsWith("begin.lvm.extend-volume done")
+        .startsWith("begin.volume.extend done")
         .endsWith("begin.plan.finish done", "plan.finish done");
     assertThat(backups()).hasSize(1).allMatch(backup -> backup.contains(".extend-volume."));
   }
@@ -441,7 +441,7 @@ class OperationsCommandsTest {
     assertThat(host.find("again")).isPresent();
     assertThat(lumeo.ok("snapshot restore vg/home-snap --in-place --keep --yes")).contains("done");
     assertThat(host.shape()).contains("home-before-restore-20260301T120000Z");
-    assertThat(verbs()).contains("snapshot.restore done", "snapshot.clone done");
+    assertThat(verbs()).contains("volume.rollback done", "snapshot.clone done");
   }
 
   @Test

@@ -1,10 +1,8 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.accounts.Caller;
+import io.lumeo.agent.Author;
+import io.lumeo.agent.ChangeRequest;
 import io.lumeo.agent.Gate;
-import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.Ledger;
-import io.lumeo.agent.RecordedSystem;
 import io.lumeo.agent.runs.Restores;
 import io.lumeo.agent.watch.OverProvisioningGuard;
 import io.lumeo.block.StorageException;
@@ -18,8 +16,6 @@ import io.lumeo.storage.Change.StoreSize;
 import io.lumeo.storage.Change.WithFileSystem;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.Plan;
-import io.lumeo.storage.PlanView;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
@@ -51,9 +47,6 @@ final class ChangeResources implements ResourceGroup {
 
   private static final String KEEP_HOURS = "keepHours";
 
-  /// How often a plan is made anew when somebody else changes the pool in between.
-  private static final int ATTEMPTS = 3;
-
   /// How long what is removed by hand can come back, as at the command line.
   private static final Duration USUALLY_KEPT = Duration.ofDays(7);
 
@@ -65,7 +58,7 @@ final class ChangeResources implements ResourceGroup {
     this.estate = estate;
   }
 
-  /// What is wanted, once it is known what the system holds.
+  /// Builds a change from a request and what the system holds.
   @FunctionalInterface
   private interface Wish {
     Change of(NameResolver named, Call call) throws StorageFailure, IOException;
@@ -279,77 +272,40 @@ final class ChangeResources implements ResourceGroup {
 
   private Answer make(Call call, Wish wish) throws IOException {
     var host = estate.member(call.segment("system")).setup();
-    var isPlanSeen = number(call, SEQUENCE).isPresent();
+    var caller = call.caller();
+    var author = Author.byHand(ManagedSystems.actor(caller), caller.name(), caller.from());
+    var request =
+        new ChangeRequest(host.system(), author, seen -> wish.of(new NameResolver(seen), call))
+            .reportingTo(new CallProgress(call))
+            .confirmedBy(plan -> {
+              call.isDoneBy(plan.id());
+              return false;
+            });
+    number(call, SEQUENCE).ifPresent(request::atSequence);
+    var changes = estate.state().changes().guardedBy(this::judge).dryRun(call.flag(Route.DRY_RUN));
+    var begun = estate.now();
     try {
-      for (var attempt = 1; ; attempt++) {
-        try {
-          return Answer.ok(make(call, wish, host));
-        } catch (StorageFailure.Moved moved) {
-          // Who has seen no plan wants the change, and not a certain way to it.
-          if (isPlanSeen || attempt == ATTEMPTS) {
-            throw moved;
-          }
-        }
-      }
+      var result = changes.change(request);
+      return Answer.ok(
+          result
+              .outcome()
+              .map(outcome -> ChangeView.of(result.view(), begun, outcome))
+              .orElseGet(() -> ChangeView.would(result.view())));
     } catch (StorageFailure.Cancelled stopped) {
       var interrupted = new InterruptedIOException(stopped.getMessage());
       interrupted.initCause(stopped);
       throw interrupted;
     } catch (StorageFailure failure) {
       throw Refusal.of(failure);
-    }
-  }
-
-  private ChangeView make(Call call, Wish wish, HostSetup host) throws StorageFailure, IOException {
-    var system = inTheNameOf(call.caller(), host);
-    var seen = system.outline();
-    var plan = system.planFromLastLook(wish.of(new NameResolver(seen), call));
-    var view = PlanView.of(plan, seen);
-    if (call.flag(Route.DRY_RUN)) {
-      return ChangeView.would(view);
-    }
-    requireUnmoved(plan, number(call, SEQUENCE));
-    return apply(call, host, system, plan, view);
-  }
-
-  /// Who has looked at a plan wants that one, and not what would be done by now.
-  private static void requireUnmoved(Plan plan, Optional<Long> seen) throws StorageFailure.Moved {
-    if (seen.isPresent() && seen.get() != plan.sequence()) {
-      throw new StorageFailure.Moved(
-          "%s has changed since the plan was made: it was at sequence %d and is at %d; look at the plan again"
-              .formatted(plan.system(), seen.get(), plan.sequence()));
-    }
-  }
-
-  private ChangeView apply(
-      Call call, HostSetup host, StorageSystem system, Plan plan, PlanView view)
-      throws StorageFailure {
-    var begun = estate.now();
-    call.isDoneBy(plan.id());
-    try {
-      return ChangeView.of(view, begun, system.apply(plan, new CallProgress(call)));
     } finally {
-      estate.hasChanged(host);
+      estate.agent().refresh(host.name());
     }
   }
 
-  private StorageSystem inTheNameOf(Caller caller, HostSetup host) {
-    var state = estate.state();
-    return new RecordedSystem(
-        host.system(),
-        () -> new OpenBook(state.ledger()),
-        RecordedSystem.Author.byHand(ManagedSystems.actor(caller), caller.name(), caller.from()),
-        state.time(),
-        (system, change) ->
-            OverProvisioningGuard.concern(change)
-                ? new OverProvisioningGuard(estate.configuration(), Optional.of(state.database()))
-                    .judge(system.inventory(), change, estate.now())
-                : new Gate.Open());
-  }
-
-  /// The record of the agent in this process, which stays open.
-  private record OpenBook(Ledger ledger) implements RecordedSystem.Book {
-    @Override
-    public void close() {}
+  private Gate.Verdict judge(StorageSystem system, Change change) throws StorageFailure {
+    return OverProvisioningGuard.concern(change)
+        ? new OverProvisioningGuard(estate.configuration(), Optional.of(estate.state().database()))
+            .judge(system.inventory(), change, estate.now())
+        : new Gate.Open();
   }
 }

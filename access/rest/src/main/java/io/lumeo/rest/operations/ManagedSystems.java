@@ -16,9 +16,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -26,17 +24,9 @@ import org.jspecify.annotations.Nullable;
 /// seen and what it is told.
 ///
 /// @param files of the configuration
-/// @param changed what systems held right after they were changed here, by their names: who has
-///   made a change sees it, though the agent looks again a moment later
-public record ManagedSystems(
-    EmbeddedAgent agent, Watch watch, ConfigurationFolder files, Map<String, Inventory> changed) {
-
-  public ManagedSystems(EmbeddedAgent agent, Watch watch, ConfigurationFolder files) {
-    this(agent, watch, files, new ConcurrentHashMap<>());
-  }
-
+public record ManagedSystems(EmbeddedAgent agent, Watch watch, ConfigurationFolder files) {
   /// One configured system, and the latest look at it if there was one.
-  record Member(HostSettings settings, Optional<PollResult> look, @Nullable Inventory changed) {
+  record Member(HostSettings settings, Optional<PollResult> look) {
     String name() {
       return settings.name();
     }
@@ -65,26 +55,12 @@ public record ManagedSystems(
     }
 
     private @Nullable Inventory known() {
-      var seen =
-          switch (look.orElse(null)) {
-            case PollResult.Seen latest -> latest.inventory();
-            case PollResult.Missed missed -> missed.last();
-            case null -> null;
-          };
-      return changed == null || (seen != null && seen.takenAt().isAfter(changed.takenAt()))
-          ? seen
-          : changed;
+      return switch (look.orElse(null)) {
+        case PollResult.Seen latest -> latest.inventory();
+        case PollResult.Missed missed -> missed.last();
+        case null -> null;
+      };
     }
-  }
-
-  /// Has a system looked at closely soon, and what it holds now shown until then.
-  void hasChanged(HostSetup host) {
-    try {
-      changed.put(host.name(), host.system().inventory());
-    } catch (StorageFailure _) {
-      changed.remove(host.name()); // that it does not answer, its look will say
-    }
-    agent.refresh(host.name());
   }
 
   AgentState state() {
@@ -105,8 +81,7 @@ public record ManagedSystems(
     var looks =
         watch.looks().stream().collect(Collectors.toMap(look -> look.host().name(), look -> look));
     return configuration().hosts().stream()
-        .map(host ->
-            new Member(host, Optional.ofNullable(looks.get(host.name())), changed.get(host.name())))
+        .map(host -> new Member(host, Optional.ofNullable(looks.get(host.name()))))
         .toList();
   }
 

@@ -1,8 +1,5 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.DryHand;
-import io.lumeo.agent.Hand;
-import io.lumeo.agent.RealHand;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.runs.CopyStatus;
@@ -279,10 +276,10 @@ final class PolicyResources implements ResourceGroup {
     var isDry = call.flag("dryRun");
     var state = estate.state();
     var ledger = state.ledger().askedBy(ManagedSystems.actor(call.caller()));
-    Hand hand = isDry ? new DryHand(ledger) : new RealHand(ledger, state.time());
+    var changes = state.changes().recordedIn(ledger).dryRun(isDry);
     var now =
         new RunNow(
-            hand,
+            changes,
             ledger,
             state.runs(),
             (_, _, _) -> estate.watch(),
@@ -291,9 +288,7 @@ final class PolicyResources implements ResourceGroup {
     var lines = new ArrayList<RunView>();
     for (var member : estate.members()) {
       lines.addAll(run(member, terms, now));
-      if (!isDry) {
-        estate.agent().refresh(member.name());
-      }
+      estate.agent().refresh(member.name());
     }
     return Answer.ok(lines);
   }

@@ -3,7 +3,6 @@ package io.lumeo.rest.operations;
 import io.lumeo.accounts.Caller;
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.RealHand;
 import io.lumeo.agent.runs.Holdings;
 import io.lumeo.agent.runs.Restores;
 import io.lumeo.agent.runs.VerificationRun;
@@ -185,10 +184,7 @@ final class SystemResources implements ResourceGroup {
   private Restores restores(Caller caller) {
     var ledger = estate.state().ledger();
     return new Restores(
-        new RealHand(ledger, estate.state().time()),
-        ledger,
-        ManagedSystems.actor(caller),
-        caller.from());
+        estate.state().changes(), ledger, ManagedSystems.actor(caller), caller.from());
   }
 
   private Answer verify(Call call) throws IOException {
@@ -223,7 +219,7 @@ final class SystemResources implements ResourceGroup {
     var found = find(call);
     try {
       var upshot = act.on(found);
-      estate.hasChanged(found.host());
+      estate.agent().refresh(found.host().name());
       return Answer.ok(RunView.of(found.host().name(), verb, found.name(), upshot));
     } catch (StorageFailure failure) {
       throw Refusal.of(failure);

@@ -41,7 +41,7 @@ public record SystemView(
 
   /// One that was just looked at, or was not.
   static SystemView of(PollResult look) {
-    return of(new ManagedSystems.Member(look.host().settings(), Optional.of(look), null));
+    return of(new ManagedSystems.Member(look.host().settings(), Optional.of(look)));
   }
 
   static SystemView of(ManagedSystems.Member member) {

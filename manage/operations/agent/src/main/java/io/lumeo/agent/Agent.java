@@ -32,6 +32,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -123,11 +124,13 @@ public final class Agent implements AutoCloseable {
             parts.time(),
             parts.random(),
             Redaction.of(known::texts));
+    var ledger = Ledger.open(audit, database);
     this.state =
         new AgentState(
             database,
             audit,
-            Ledger.open(audit, database),
+            ledger,
+            new ChangeService(parts.time()).recordedIn(ledger),
             RunHistory.open(database),
             Troubles.open(database),
             known.secrets(),
@@ -137,6 +140,10 @@ public final class Agent implements AutoCloseable {
     this.clock = ClockWatch.open(parts.time(), database);
     this.installation = Installation.open(database, parts.random());
     this.bell = parts.time().newBell();
+    state
+        .changes()
+        .subscribe(
+            (plan, isInDoubt) -> work(plan.system()).ifPresent(work -> work.changed(isInDoubt)));
   }
 
   /// Opens everything an agent needs. Nothing is asked of any host yet.
@@ -289,20 +296,16 @@ public final class Agent implements AutoCloseable {
     private final List<WorkLoop> lanes;
     private final List<Thread> threads = new ArrayList<>();
     private final AtomicBoolean dismissed;
-    private final Optional<HostSetup> host;
-    private final Runnable refresh;
+    private final Optional<HostWork> work;
 
     Crew(List<WorkLoop> lanes) {
-      this(lanes, new AtomicBoolean(), Optional.empty(), () -> {});
+      this(lanes, new AtomicBoolean(), Optional.empty());
     }
 
-    /// @param refresh forgets what was seen of the host
-    Crew(
-        List<WorkLoop> lanes, AtomicBoolean dismissed, Optional<HostSetup> host, Runnable refresh) {
-      this.refresh = refresh;
+    Crew(List<WorkLoop> lanes, AtomicBoolean dismissed, Optional<HostWork> work) {
       this.lanes = lanes;
       this.dismissed = dismissed;
-      this.host = host;
+      this.work = work;
     }
 
     void start(String name) {
@@ -374,20 +377,50 @@ public final class Agent implements AutoCloseable {
     var work =
         new HostWork(
             host, state, lookout, clock, this::host, () -> dismissed.get() || stopping.get());
+    var poll = lane(host.name(), RECORD, dismissed, work::watch, PATIENCE);
+    // After a round, not after each change: one round may make a thousand snapshots.
+    UnaryOperator<WorkLoop.Round> thenPoll =
+        round ->
+            () -> {
+              var before = work.changeCount();
+              var next = round.perform();
+              if (work.changeCount() != before) {
+                poll.ring();
+              }
+              return next;
+            };
     return new Crew(
         List.of(
-            lane(host.name(), RECORD, dismissed, work::watch, PATIENCE),
-            lane(host.name(), RECORD + " of snapshots", dismissed, work::protect, PATIENCE),
-            lane(host.name(), RECORD + " of upkeep", dismissed, work::upkeep, MORE_PATIENCE),
-            lane(host.name(), RECORD + " of copies", dismissed, work::copy, MORE_PATIENCE)),
+            poll,
+            lane(
+                host.name(),
+                RECORD + " of snapshots",
+                dismissed,
+                thenPoll.apply(work::protect),
+                PATIENCE),
+            lane(
+                host.name(),
+                RECORD + " of upkeep",
+                dismissed,
+                thenPoll.apply(work::upkeep),
+                MORE_PATIENCE),
+            lane(
+                host.name(),
+                RECORD + " of copies",
+                dismissed,
+                thenPoll.apply(work::copy),
+                MORE_PATIENCE)),
         dismissed,
-        Optional.of(host),
-        work::refresh);
+        Optional.of(work));
   }
 
   /// A host that is looked after now.
   private Optional<HostSetup> host(String name) {
-    return Optional.ofNullable(crews.get(name)).flatMap(crew -> crew.host);
+    return work(name).map(HostWork::host);
+  }
+
+  private Optional<HostWork> work(String host) {
+    return Optional.ofNullable(crews.get(host)).flatMap(crew -> crew.work);
   }
 
   /// Each duty has its own: alerts wait neither for a forecast that breaks nor for a check of the
@@ -466,11 +499,11 @@ public final class Agent implements AutoCloseable {
     return wish.answer();
   }
 
-  /// Has a host looked at closely soon: somebody else has changed something there.
+  /// Polls a host on the caller's thread if it was changed since its last poll, so that whoever
+  /// made the change sees it in the next list.
   public void refresh(String host) {
     var crew = crews.get(host);
-    if (crew != null) {
-      crew.refresh.run();
+    if (crew != null && crew.work.filter(HostWork::refresh).isPresent()) {
       crew.ring();
     }
   }
@@ -519,8 +552,8 @@ public final class Agent implements AutoCloseable {
     gone.values()
         .removeIf(crew ->
             configuration.hosts().stream()
-                .anyMatch(
-                    settings -> Optional.of(settings).equals(crew.host.map(HostSetup::settings))));
+                .anyMatch(settings ->
+                    Optional.of(settings).equals(crew.work.map(work -> work.host().settings()))));
     stop(gone.values());
     crews.keySet().removeAll(gone.keySet());
   }

@@ -9,11 +9,13 @@ import java.util.function.Supplier;
 /// What the parts of an agent have in common. All of it is safe for use by several threads.
 ///
 /// @param database the state file, open for writing
+/// @param changes records in `ledger`; the agent hears of all that it applies
 /// @param configuration what is in force now
 public record AgentState(
     Database database,
     AuditLog audit,
     Ledger ledger,
+    ChangeService changes,
     RunHistory runs,
     Troubles troubles,
     Secrets secrets,

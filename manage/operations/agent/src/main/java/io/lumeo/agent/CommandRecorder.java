@@ -5,6 +5,7 @@ import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
+import io.lumeo.storage.Plan;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -24,8 +25,14 @@ public final class CommandRecorder implements Commands {
   ///
   /// @param wanted which are worth it, by their arguments
   record Page(Predicate<List<String>> wanted, List<Executed> lines) {
-    static Page of(Predicate<List<String>> wanted) {
-      return new Page(wanted, new CopyOnWriteArrayList<>());
+    /// For the commands of a plan, and those that take its steps back.
+    static Page of(Plan plan) {
+      return new Page(
+          arguments ->
+              plan.steps().stream()
+                  .anyMatch(
+                      step -> arguments.equals(step.arguments()) || arguments.equals(step.undo())),
+          new CopyOnWriteArrayList<>());
     }
   }
 

@@ -85,7 +85,7 @@ public final class EmbeddedAgent implements AutoCloseable {
     return agent.reload(author, reason);
   }
 
-  /// Has a host looked at closely soon: somebody else has changed something there.
+  /// See [Agent#refresh].
   public void refresh(String host) {
     agent.refresh(host);
   }

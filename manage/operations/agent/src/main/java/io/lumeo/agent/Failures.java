@@ -21,6 +21,11 @@ public final class Failures {
         : new ActionResult.Failed(words(failure), isUncertain(failure));
   }
 
+  /// A programming mistake in a driver: the next look shows what it did.
+  static ActionResult unexpected(String system, RuntimeException bug) {
+    return new ActionResult.Failed("%s ended unexpectedly: %s".formatted(system, bug), true);
+  }
+
   /// What it says: every failure says something.
   public static String words(Exception failure) {
     return String.valueOf(failure.getMessage());

@@ -22,8 +22,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +57,7 @@ final class HostWork {
   private final AgentState state;
   private final Monitoring lookout;
   private final TimeSource time;
-  private final RealHand hand;
+
   private final PlanRecovery settlement;
   private final GrowthRun growth;
   private final Protection protection;
@@ -75,14 +78,22 @@ final class HostWork {
   /// What was asked with the last look for those who are shown it.
   private Prefetch errand = Prefetch.none();
 
-  /// Whether somebody else has changed something on it since.
-  private volatile boolean isStale;
+  /// How many plans were applied to the host, and how many of them the inventory shows.
+  private final AtomicLong applied = new AtomicLong();
+
+  private long appliedAtLook;
+
+  /// Whether a plan may be half done: one of an earlier agent, or one that ended in doubt.
+  private volatile boolean isInDoubt = true;
+
+  /// Held during a poll: it guards the inventory, and keeps the polls of one host in order.
+  private final ReentrantLock polling = new ReentrantLock();
 
   /// Why the host is polled as often as it is.
   private String pollReason = PollInterval.CALM;
 
   /// Whether something was to grow when it was last looked at, and could not for want of room.
-  private boolean isBlocked;
+  private volatile boolean isBlocked;
 
   HostWork(
       HostSetup host,
@@ -95,15 +106,15 @@ final class HostWork {
     this.state = state;
     this.lookout = lookout;
     this.time = state.time();
-    this.hand = new RealHand(state.ledger(), time);
-    this.settlement = new PlanRecovery(host, state.ledger(), state.troubles(), time);
+    var changes = state.changes();
+    this.settlement = new PlanRecovery(host, changes, state.ledger(), state.troubles(), time);
     this.growth =
-        new GrowthRun(host, hand, AuditIndex.view(state.database()), state.troubles(), lookout);
+        new GrowthRun(host, changes, AuditIndex.view(state.database()), state.troubles(), lookout);
     Set<String> inspected = ConcurrentHashMap.newKeySet();
     this.protection =
         new Protection(
             host,
-            hand,
+            changes,
             state.ledger(),
             state.runs(),
             state.troubles(),
@@ -115,12 +126,12 @@ final class HostWork {
             stopping);
     this.upkeep =
         new ScheduledMaintenance(
-            host, hand, state.ledger(), state.runs(), time, inspected, stopping);
+            host, changes, state.ledger(), state.runs(), time, inspected, stopping);
     this.copying =
         new Copying(
             host,
             hosts,
-            hand,
+            changes,
             state.ledger(),
             state.runs(),
             state.troubles(),
@@ -134,40 +145,93 @@ final class HostWork {
     return host;
   }
 
-  /// Has it looked at closely next time. May be called by any thread.
-  void refresh() {
-    isStale = true;
+  /// A plan was applied to the host, so its inventory is stale. May be called by any thread.
+  void changed(boolean mayBeHalfDone) {
+    if (mayBeHalfDone) {
+      isInDoubt = true;
+    }
+    applied.incrementAndGet();
     lately = null;
   }
 
-  /// Looks at the host, shows what it saw, and lets grow what has to.
+  long changeCount() {
+    return applied.get();
+  }
+
+  /// Takes and shows a new inventory if the last one is stale. May be called by any thread.
   ///
-  /// @return when to look again
+  /// @return whether it was
+  boolean refresh() {
+    polling.lock();
+    try {
+      var isStale = applied.get() != appliedAtLook;
+      if (isStale) {
+        var began = time.nanos();
+        show(look(true), began);
+      }
+      return isStale;
+    } catch (StorageFailure failure) {
+      missed(Failures.words(failure));
+      return true;
+    } catch (RuntimeException problem) {
+      // The caller's change is made, and must not look failed; the next poll reports this.
+      LOG.log(System.Logger.Level.WARNING, host.name() + " cannot be polled", problem);
+      return true;
+    } finally {
+      polling.unlock();
+    }
+  }
+
+  /// Polls the host, shows what it saw, and lets grow what has to.
+  ///
+  /// @return when to poll again
   /// @throws IOException if something cannot be recorded
   Instant watch() throws IOException, InterruptedException {
-    var began = time.nanos();
-    Inventory seen;
-    try {
-      var isInDoubt = isTimeToSettle() && (hand.isInDoubt() || settlement.isNeeded());
-      seen = look(isInDoubt); // one new look serves both
-      var isWholeLook = usage.isEmpty();
-      if (isTimeToSettle() && isWholeLook && settle(seen)) {
-        seen = look(true);
-      }
-    } catch (StorageFailure failure) {
-      lookout.look(new PollResult.Missed(host, time.instant(), Failures.words(failure), inventory));
+    var polled = poll();
+    if (polled.isEmpty()) {
       return time.instant().plus(state.configuration().get().monitors().pollInterval());
-    } catch (RuntimeException | Error bug) {
-      // The log will say where; people must hear that nobody looks after this host.
-      var reason = "%s cannot be looked at: %s".formatted(host.name(), bug);
-      lookout.look(new PollResult.Missed(host, time.instant(), reason, inventory));
-      throw bug;
     }
-    var cost = Duration.ofNanos(time.nanos() - began);
-    var look = new PollResult.Seen(host, time.instant(), seen, usage, cost);
-    errand.then(() -> lookout.look(look));
-    grow(UsageOverlay.of(seen, usage));
-    return next(UsageOverlay.of(seen, usage), cost);
+    var seen = polled.get();
+    var fresh = UsageOverlay.of(seen.inventory(), seen.usage());
+    grow(fresh);
+    return next(fresh, seen.usage().isEmpty() ? Duration.ZERO : seen.cost());
+  }
+
+  private Optional<PollResult.Seen> poll() throws IOException, InterruptedException {
+    polling.lockInterruptibly();
+    try {
+      var began = time.nanos();
+      Inventory seen;
+      try {
+        // One new look serves both.
+        seen = look(isTimeToSettle() && (isInDoubt || settlement.isNeeded()));
+        var isWholeLook = usage.isEmpty();
+        if (isTimeToSettle() && isWholeLook && settle(seen)) {
+          seen = look(true);
+        }
+      } catch (StorageFailure failure) {
+        missed(Failures.words(failure));
+        return Optional.empty();
+      } catch (RuntimeException | Error bug) {
+        // The log will say where; people must hear that nobody looks after this host.
+        missed("%s cannot be looked at: %s".formatted(host.name(), bug));
+        throw bug;
+      }
+      return Optional.of(show(seen, began));
+    } finally {
+      polling.unlock();
+    }
+  }
+
+  private PollResult.Seen show(Inventory seen, long beganNanos) {
+    var cost = Duration.ofNanos(time.nanos() - beganNanos);
+    var result = new PollResult.Seen(host, time.instant(), seen, usage, cost);
+    errand.then(() -> lookout.look(result));
+    return result;
+  }
+
+  private void missed(String reason) {
+    lookout.look(new PollResult.Missed(host, time.instant(), reason, inventory));
   }
 
   private boolean isTimeToSettle() {
@@ -181,14 +245,14 @@ final class HostWork {
   /// @return whether there was anything, so that the host is no longer as it was seen
   private boolean settle(Inventory seen) throws StorageFailure, IOException {
     settledNanos = time.nanos();
-    hand.inDoubt(false);
+    isInDoubt = false;
     var settled = PlanRecovery.Settled.IN_PART;
     try {
       settled = settlement.settle(seen);
       isReady = true;
     } finally {
       if (settled == PlanRecovery.Settled.IN_PART) {
-        hand.inDoubt(true);
+        isInDoubt = true;
       }
     }
     return settled != PlanRecovery.Settled.NOTHING;
@@ -196,18 +260,11 @@ final class HostWork {
 
   private Inventory look(boolean closely) throws StorageFailure {
     var known = inventory;
-    if (closely || isStale || known == null || isOld(known)) {
-      var wasStale = isStale;
-      isStale = false; // before it is looked at: what changes meanwhile is looked for again
+    var count = applied.get(); // before the look: what changes meanwhile is looked for again
+    if (closely || count != appliedAtLook || known == null || isOld(known)) {
       errand = lookout.errand(host, true);
-      try {
-        known = errand.during(host.system()::inventory);
-      } catch (StorageFailure | RuntimeException failure) {
-        if (wasStale) {
-          refresh(); // or the old inventory would pass for current until it expires
-        }
-        throw failure;
-      }
+      known = errand.during(host.system()::inventory);
+      appliedAtLook = count;
       inventory = known;
       lately = known;
       usage = List.of();
@@ -239,8 +296,7 @@ final class HostWork {
     var report = growth.run(items, fresh, time.instant());
     isBlocked = growth.isWaiting(report);
     if (report.mayHaveChanged()) {
-      inventory = null; // what is known is no longer so
-      lately = null;
+      changed(false); // also where nothing was applied: it was decided from figures that are old
     }
   }
 
@@ -252,7 +308,7 @@ final class HostWork {
             SHORTEST_POLL,
             monitors.slowestPoll(),
             timeToFull(fresh),
-            usage.isEmpty() ? Duration.ZERO : cost);
+            cost);
     if (!interval.reason().equals(pollReason)) {
       pollReason = interval.reason();
       LOG.log(

@@ -28,6 +28,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jdbi.v3.core.Handle;
 import org.jspecify.annotations.Nullable;
 
@@ -82,7 +83,7 @@ public final class Ledger {
   private final AuditLog audit;
   private final Database database;
 
-  /// The plans that this process is applying, by whatever hand.
+  /// The plans that this process is applying.
   private final Set<String> underWay;
 
   /// Who wants now what schedules want at other times, or null.
@@ -98,6 +99,14 @@ public final class Ledger {
     boolean isLook() {
       return pool.isEmpty();
     }
+
+    /// The same with more targets, such as the volumes that it has made.
+    Open alsoAbout(List<String> uuids) {
+      var targets = Stream.concat(intent.targets().stream(), uuids.stream()).distinct().toList();
+      var wider =
+          new Intent(intent.actor(), intent.source(), intent.verb(), intent.system(), targets);
+      return new Open(wider, plan, hash, pool, sequence);
+    }
   }
 
   /// What a change has left to be seen.
@@ -108,6 +117,24 @@ public final class Ledger {
   record Traces(
       SortedMap<String, String> before, SortedMap<String, String> after, Optional<String> backup) {
     static final Traces NONE = new Traces(new TreeMap<>(), new TreeMap<>(), Optional.empty());
+
+    static Traces of(ActionResult result) {
+      if (!(result instanceof ActionResult.Done(var outcome, var reclaimedBytes))) {
+        return NONE;
+      }
+      var after = words(outcome.difference().after());
+      after.put("volumes", String.join(" ", outcome.volumes()));
+      after.put("result", outcome.result().name());
+      TrimGain.record(reclaimedBytes, after);
+      return new Traces(
+          words(outcome.difference().before()), after, Optional.ofNullable(outcome.backup()));
+    }
+
+    private static SortedMap<String, String> words(SortedMap<String, Long> figures) {
+      var words = new TreeMap<String, String>();
+      figures.forEach((name, figure) -> words.put(name, String.valueOf(figure)));
+      return words;
+    }
   }
 
   private Ledger(AuditLog audit, Database database, Set<String> underWay, @Nullable String person) {

@@ -1,7 +1,6 @@
 package io.lumeo.agent;
 
 import io.lumeo.audit.AuditResult;
-import io.lumeo.audit.Executed;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.Progress;
@@ -19,11 +18,14 @@ import java.util.Set;
 /// and writes the second line of every change that has only its first.
 public final class PlanRecovery {
   private final HostSetup host;
+  private final ChangeService changes;
   private final Ledger ledger;
   private final Troubles troubles;
   private final TimeSource time;
 
-  public PlanRecovery(HostSetup host, Ledger ledger, Troubles troubles, TimeSource time) {
+  public PlanRecovery(
+      HostSetup host, ChangeService changes, Ledger ledger, Troubles troubles, TimeSource time) {
+    this.changes = changes;
     this.host = host;
     this.ledger = ledger;
     this.troubles = troubles;
@@ -106,7 +108,7 @@ public final class PlanRecovery {
     var plan = unfinished.plan();
     var open = openOf(plan);
     var began = time.nanos();
-    var page = CommandRecorder.Page.of(_ -> true);
+    var page = CommandRecorder.Page.of(plan);
     ActionResult upshot;
     try {
       upshot =
@@ -116,25 +118,25 @@ public final class PlanRecovery {
     } catch (StorageFailure failure) {
       upshot = Failures.duringTheChange(failure);
     } catch (RuntimeException bug) {
-      upshot =
-          new ActionResult.Failed("%s ended unexpectedly: %s".formatted(host.name(), bug), true);
+      upshot = Failures.unexpected(host.name(), bug);
     }
     var took = Duration.ofNanos(time.nanos() - began);
+    changes.announce(plan, !(upshot instanceof ActionResult.Done));
     if (upshot instanceof ActionResult.Done) {
       ledger.end(
           open,
           Failures.result(upshot),
           "what was begun at %s was brought to an end: %s"
               .formatted(unfinished.begunAt(), upshot.words()),
-          changes(plan, page),
+          page.lines(),
           took,
-          RealHand.traces(upshot));
+          Ledger.Traces.of(upshot));
       return Optional.empty();
     }
     var reason =
         "the plan %s, begun at %s to %s, could be neither finished nor undone: %s"
             .formatted(plan.id(), unfinished.begunAt(), titles(plan), upshot.words());
-    ledger.note(finishing(plan), AuditResult.FAILED, reason, changes(plan, page), took);
+    ledger.note(finishing(plan), AuditResult.FAILED, reason, page.lines(), took);
     return Optional.of(
         new Trouble(
             host.name(), Trouble.Kind.PLAN_UNFINISHED, plan.id(), reason, unfinished.begunAt()));
@@ -156,15 +158,6 @@ public final class PlanRecovery {
 
   private static String titles(Plan plan) {
     return String.join(", ", plan.steps().stream().map(Plan.Step::title).toList());
-  }
-
-  private static List<Executed> changes(Plan plan, CommandRecorder.Page page) {
-    return page.lines().stream()
-        .filter(line ->
-            plan.steps().stream()
-                .anyMatch(step ->
-                    line.argv().equals(step.arguments()) || line.argv().equals(step.undo())))
-        .toList();
   }
 
   /// What the system has ended and the record does not know: the agent was cut between the two.

@@ -15,6 +15,7 @@ import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import io.lumeo.state.StatePlace;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
@@ -250,9 +251,29 @@ class AgentTest {
 
     assertThat(time.instant()).isAfter(began);
     assertThat(system("one").contents().snapshotsOf(home)).hasSize(1);
+    await().until(() -> shown().snapshotsOf(home).size() == 1); // though time stands still
     await().until(() -> watching.performed.size() > 1);
     assertThat(watching.looks).allMatch(PollResult.Seen.class::isInstance);
     assertThat(records("agent.start")).hasSize(1);
+  }
+
+  private Inventory shown() {
+    return ((PollResult.Seen) watching.looks.getLast()).inventory();
+  }
+
+  @Test
+  void whoeverChangesAHostSeesItAtOnceAndAnUnchangedHostIsNotAsked() throws Exception {
+    start();
+    await().until(() -> watching.hasSeen("one"));
+    var before = shown();
+    agent.refresh("one");
+    assertThat(shown()).isSameAs(before);
+
+    var author = Author.byHand("uid:0", "anna", "local");
+    agent.state().changes().change(system("one"), author, new Change.Rename(home, "house"));
+    agent.refresh("one");
+
+    assertThat(shown().volume(home).orElseThrow().name()).isEqualTo("house");
   }
 
   @Test

@@ -45,6 +45,7 @@ final class Caretaker {
             new ClockWatch(place.time),
             _ -> Optional.empty(),
             () -> false);
+    place.changes().subscribe((_, isInDoubt) -> work.changed(isInDoubt));
   }
 
   /// What the lanes of an agent do, in a row. One that fails keeps no other from its round.

@@ -59,6 +59,7 @@ class CommandsOfARoundTest {
     assertThat(agent.round()).isEmpty();
     place.time.pass(Duration.ofHours(1));
     assertThat(agent.round()).isEmpty();
+    agent.work.watch(); // reads what the snapshots of that round have changed
     ran.clear();
   }
 

@@ -41,7 +41,7 @@ class HostWorkTest {
       work.watch();
       assertThat(words).as("an ordinary poll").doesNotContain("fullreport");
 
-      work.refresh();
+      work.changed(false);
       host.inject(SimulatedHost.Trouble.UNREACHABLE, 0);
       work.watch();
       host.heal();

@@ -107,7 +107,7 @@ class LongCommandsTest {
 
     assertThat(host.named("pool").extents()).isEqualTo(240);
     assertThat(place.results("grow.pool-data")).containsExactly(AuditResult.DONE);
-    assertThat(place.results("trim").getLast()).isEqualTo(AuditResult.DONE);
+    assertThat(place.results("volume.trim").getLast()).isEqualTo(AuditResult.DONE);
   }
 
   private Duration untilCut() throws Exception {
@@ -131,7 +131,7 @@ class LongCommandsTest {
     assertThat(place.runs().last(Task.trim("often"), "host").orElseThrow().succeeded()).isFalse();
     place.time.pass(Duration.ofHours(1));
     assertThat(agent.round()).isEmpty();
-    assertThat(place.results("trim").getLast()).isEqualTo(AuditResult.DONE);
+    assertThat(place.results("volume.trim").getLast()).isEqualTo(AuditResult.DONE);
     assertThat(place.ledger().open("host")).isEmpty();
   }
 

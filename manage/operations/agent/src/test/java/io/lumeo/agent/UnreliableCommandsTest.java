@@ -175,7 +175,7 @@ class UnreliableCommandsTest {
       assertThat(story.host.hasFile("/run/frozen")).as("somebody still waits").isFalse();
       assertThat(story.host.shape()).contains("/dev/spare").doesNotContain("lumeo-verify-");
       assertThat(story.place.results("snapshot.verify")).contains(AuditResult.DONE);
-      assertThat(story.place.results("trim")).contains(AuditResult.DONE);
+      assertThat(story.place.results("volume.trim")).contains(AuditResult.DONE);
       assertThat(story.host.isHalfGrown()).isFalse();
       assertThat(story.place.results("grow.file-system")).contains(AuditResult.DONE);
       assertThat(story.place.results("snapshot.create")).contains(AuditResult.DONE);

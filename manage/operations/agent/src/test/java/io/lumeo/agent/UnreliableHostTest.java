@@ -77,7 +77,7 @@ class UnreliableHostTest {
     private final MemorySystem system;
     private final List<String> written;
     private final List<PolicyTerms> policies;
-    private RealHand hand;
+    private boolean isInDoubt;
     private PlanRecovery settlement;
     private Protection protection;
     private GrowthRun growth;
@@ -103,12 +103,15 @@ class UnreliableHostTest {
     private void start() {
       var host =
           Workplace.host(system, ScriptedCommands.answering(_ -> ScriptedCommands.success("")));
-      hand = new RealHand(place.ledger(), place.time);
-      settlement = new PlanRecovery(host, place.ledger(), place.troubles(), place.time);
+      var changes = place.changes();
+      isInDoubt = true;
+      changes.subscribe((_, doubt) -> isInDoubt |= doubt);
+      settlement =
+          new PlanRecovery(host, place.changes(), place.ledger(), place.troubles(), place.time);
       protection =
           new Protection(
               host,
-              hand,
+              changes,
               place.ledger(),
               place.runs(),
               place.troubles(),
@@ -121,7 +124,7 @@ class UnreliableHostTest {
       growth =
           new GrowthRun(
               host,
-              hand,
+              changes,
               AuditIndex.view(place.state().database()),
               place.troubles(),
               ForecastSource.none());
@@ -130,10 +133,10 @@ class UnreliableHostTest {
     /// What the lanes of an agent do, in a row. A crash is a restart.
     void round() throws IOException, InterruptedException {
       try {
-        if (hand.isInDoubt()) {
-          hand.inDoubt(false);
+        if (isInDoubt) {
+          isInDoubt = false;
           if (!settlement.settle()) {
-            hand.inDoubt(true);
+            isInDoubt = true;
           }
         }
         var inventory = system.inventory();
@@ -148,7 +151,7 @@ class UnreliableHostTest {
         protection.round(policies);
       } catch (StorageFailure | IllegalStateException failed) {
         // As a lane does: the next round comes all the same. Whether it was settled is not known.
-        hand.inDoubt(true);
+        isInDoubt = true;
       } catch (MemorySystem.Crash crash) {
         place.restart();
         start();
@@ -234,7 +237,7 @@ class UnreliableHostTest {
         Objects.requireNonNull(Objects.requireNonNull(raw.fileSystem()).usage()).sizeBytes()
             < raw.sizeBytes();
     if (isHalf) {
-      assertThat(story.hand.isInDoubt() || !story.place.troubles().of("host").isEmpty()).isTrue();
+      assertThat(story.isInDoubt || !story.place.troubles().of("host").isEmpty()).isTrue();
     }
   }
 

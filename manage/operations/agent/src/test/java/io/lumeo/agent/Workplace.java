@@ -51,11 +51,13 @@ public final class Workplace implements AutoCloseable {
             time,
             new Random(1),
             Redaction.none());
+    var ledger = Ledger.open(audit, database);
     state =
         new AgentState(
             database,
             audit,
-            Ledger.open(audit, database),
+            ledger,
+            new ChangeService(time).recordedIn(ledger),
             RunHistory.open(database),
             Troubles.open(database),
             new Secrets(_ -> Optional.empty()),
@@ -97,6 +99,10 @@ public final class Workplace implements AutoCloseable {
 
   public Ledger ledger() {
     return state.ledger();
+  }
+
+  public ChangeService changes() {
+    return state.changes();
   }
 
   public RunHistory runs() {

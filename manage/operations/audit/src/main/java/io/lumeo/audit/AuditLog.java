@@ -33,8 +33,8 @@ public final class AuditLog implements AutoCloseable {
   /// Over HTTP an extension is a `change`.
   private static final Pattern MAKES_ROOM =
       Pattern.compile(
-          "(.*\\.)?(delete|trash|purge|trim|release)|(pool|volume|snapshot)\\.change"
-              + "|pool\\.check|(grow|plan)\\..*|lvm\\.(extend-.*|grow-file-system|add-devices)");
+          "(.*\\.)?(delete|purge|trim|release|extend|add-devices)|(pool|volume|snapshot)\\.change"
+              + "|pool\\.check|(grow|plan)\\..*");
 
   private final AuditPlace place;
   private final Reserve reserve;

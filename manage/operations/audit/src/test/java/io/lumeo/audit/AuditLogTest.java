@@ -463,11 +463,7 @@ class AuditLogTest {
       change(journal, "volume.create");
       for (var verb :
           List.of(
-              "volume.delete",
-              "pool.change",
-              "grow.pool-data",
-              "lvm.extend-volume",
-              "trash.purge")) {
+              "volume.delete", "pool.change", "grow.pool-data", "volume.extend", "trash.purge")) {
         disk.fill();
         assertThatThrownBy(() -> change(journal, "volume.create"))
             .hasMessageContaining("the disk that holds %s is full", folder.resolve("log"));

@@ -1,12 +1,11 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.agent.Author;
+import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.Failures;
-import io.lumeo.agent.Gate;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
 import io.lumeo.agent.Ledger;
-import io.lumeo.agent.RecordedSystem;
-import io.lumeo.agent.TimeSource;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.copies.Copied;
 import io.lumeo.copies.CopyProposal;
@@ -31,13 +30,13 @@ public final class CopyRun {
   private static final String VERB = "snapshot.copy";
 
   private final Ledger ledger;
-  private final TimeSource time;
-  private final RecordedSystem.Author author;
+  private final ChangeService changes;
+  private final Author author;
 
   /// @param author who wants the copies
-  public CopyRun(Ledger ledger, TimeSource time, RecordedSystem.Author author) {
+  public CopyRun(ChangeService changes, Ledger ledger, Author author) {
     this.ledger = ledger;
-    this.time = time;
+    this.changes = changes;
     this.author = author;
   }
 
@@ -90,9 +89,7 @@ public final class CopyRun {
   /// @throws IOException if it cannot be recorded that this was asked
   public CopyProposal rehearse(Errand errand) throws StorageFailure, IOException {
     checkWithinReach(errand);
-    var proposal =
-        new SnapshotCopier(errand.from().system(), errand.to().host().system())
-            .rehearse(errand.request());
+    var proposal = copier(errand).rehearse(errand.request());
     ledger.note(
         intent(errand), AuditResult.DRY_RUN, "%s: %s".formatted(errand.title(), words(proposal)));
     return proposal;
@@ -133,9 +130,7 @@ public final class CopyRun {
     var open = ledger.beginLook(intent, "copy-" + errand.request().snapshot(), errand.title());
     try {
       checkWithinReach(errand);
-      var copied =
-          new SnapshotCopier(recorded(errand.from()), recorded(errand.to().host()))
-              .copy(errand.request(), progress);
+      var copied = copier(errand).copy(errand.request(), progress);
       ledger.endLook(
           open, AuditResult.DONE, "%s %s".formatted(errand.name(), words(errand, copied)));
       return copied;
@@ -151,29 +146,25 @@ public final class CopyRun {
 
   private Intent intent(Errand errand) {
     return new Intent(
-        author.id(),
+        author.actor(),
         author.source(),
         VERB,
         errand.from().name(),
         List.of(errand.request().snapshot()));
   }
 
-  private RecordedSystem recorded(HostSetup host) {
-    return new RecordedSystem(
-        host.system(), () -> new OpenBook(ledger), author, time, (_, _) -> new Gate.Open());
-  }
-
-  /// The record that others have opened and will close.
-  private record OpenBook(Ledger ledger) implements RecordedSystem.Book {
-    @Override
-    public void close() {}
+  private SnapshotCopier copier(Errand errand) {
+    return new SnapshotCopier(
+        errand.from().system(),
+        errand.to().host().system(),
+        (system, change) -> changes.change(system, author, change));
   }
 
   private static void checkWithinReach(Errand errand) throws Refused {
     for (var host : List.of(errand.from(), errand.to().host())) {
       if (host.throughHelper()) {
         throw new Refused(
-            "what the volumes of %s hold is out of reach: this process is not root, and root's helper does not hand it out; run it as root, or reach the host by ssh"
+            "what the volumes of %s hold is out of reach: this process is not root, and root's helper does not changes it out; run it as root, or reach the host by ssh"
                 .formatted(host.name()));
       }
     }

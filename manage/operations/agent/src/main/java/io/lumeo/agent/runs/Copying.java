@@ -1,12 +1,11 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.Decision;
+import io.lumeo.agent.Author;
+import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.Failures;
-import io.lumeo.agent.Hand;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
 import io.lumeo.agent.Ledger;
-import io.lumeo.agent.RecordedSystem;
 import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.TimeSource;
@@ -59,7 +58,7 @@ public final class Copying {
 
   private final HostSetup host;
   private final Hosts hosts;
-  private final Hand hand;
+  private final ChangeService changes;
   private final Ledger ledger;
   private final RunHistory book;
   private final Troubles troubles;
@@ -89,7 +88,7 @@ public final class Copying {
   public Copying(
       HostSetup host,
       Hosts hosts,
-      Hand hand,
+      ChangeService changes,
       Ledger ledger,
       RunHistory book,
       Troubles troubles,
@@ -99,7 +98,7 @@ public final class Copying {
       Runnable alive) {
     this.host = host;
     this.hosts = hosts;
-    this.hand = hand;
+    this.changes = changes;
     this.ledger = ledger;
     this.book = book;
     this.troubles = troubles;
@@ -161,14 +160,12 @@ public final class Copying {
   }
 
   private void release(Volume snapshot, String holder, String reason) throws IOException {
-    hand.carryOut(
+    changes.attempt(
         host.system(),
-        new Decision.Act(
-            Intent.scheduled(actor(holder), "snapshot.release", host.name(), snapshot.uuid()),
-            new Change.SetTags(
-                snapshot.uuid(), new TreeSet<>(), new TreeSet<>(List.of(OwnTags.hold(holder)))),
-            "%s is held by %s no longer: %s".formatted(snapshot.name(), holder, reason)),
-        Progress.none());
+        Intent.scheduled(actor(holder), "snapshot.release", host.name(), snapshot.uuid()),
+        new Change.SetTags(
+            snapshot.uuid(), new TreeSet<>(), new TreeSet<>(List.of(OwnTags.hold(holder)))),
+        "%s is held by %s no longer: %s".formatted(snapshot.name(), holder, reason));
   }
 
   private static String actor(String copies) {
@@ -192,7 +189,7 @@ public final class Copying {
 
   private void remove(HostSetup from, String copies, Volume half, String reason)
       throws IOException {
-    new Removal(hand)
+    new Removal(changes)
         .purge(
             from,
             actor(copies),
@@ -292,7 +289,7 @@ public final class Copying {
           throw new Refused(stop);
         }
         var errand = errand(snapshot, there);
-        var copied = new CopyRun(ledger, time, author()).copy(errand, new Line());
+        var copied = new CopyRun(changes, ledger, author()).copy(errand, new Line());
         attempts.succeeded(volume);
         return Optional.of("%s %s".formatted(name, CopyRun.words(errand, copied)));
       } catch (StorageFailure failure) {
@@ -319,11 +316,11 @@ public final class Copying {
           copies.id());
     }
 
-    private RecordedSystem.Author author() {
-      return new RecordedSystem.Author(
+    private Author author() {
+      return new Author(
           policy.actor(),
-          "policy %s is to be on %s too".formatted(policy.id(), settings.to()),
-          "schedule");
+          "schedule",
+          "policy %s is to be on %s too".formatted(policy.id(), settings.to()));
     }
 
     /// Its own policy may have deleted it since it was seen, as it was too old.

@@ -1,10 +1,9 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ActionResult;
-import io.lumeo.agent.Decision;
+import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.Failures;
 import io.lumeo.agent.ForecastSource;
-import io.lumeo.agent.Hand;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
 import io.lumeo.agent.Trouble;
@@ -21,7 +20,6 @@ import io.lumeo.policies.GrowthTarget;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Duration;
@@ -67,7 +65,7 @@ public final class GrowthRun {
           Trouble.Kind.SELF_EXTENSION_BEYOND_LIMIT);
 
   private final HostSetup host;
-  private final Hand hand;
+  private final ChangeService changes;
   private final AuditIndex audit;
   private final Troubles troubles;
   private final ForecastSource foresight;
@@ -101,9 +99,13 @@ public final class GrowthRun {
 
   /// @param foresight what the items that it is asked about were made with
   public GrowthRun(
-      HostSetup host, Hand hand, AuditIndex audit, Troubles troubles, ForecastSource foresight) {
+      HostSetup host,
+      ChangeService changes,
+      AuditIndex audit,
+      Troubles troubles,
+      ForecastSource foresight) {
     this.host = host;
-    this.hand = hand;
+    this.changes = changes;
     this.audit = audit;
     this.troubles = troubles;
     this.foresight = foresight;
@@ -144,7 +146,7 @@ public final class GrowthRun {
     var first = item.decide(now);
     var isToBeChanged =
         first instanceof GrowthDecision.Grow || first instanceof GrowthDecision.AddDevices;
-    if (hand.isDry() || isAtRest(first) || !(isToBeChanged || report.build().mayHaveChanged())) {
+    if (changes.isDry() || isAtRest(first) || !(isToBeChanged || report.build().mayHaveChanged())) {
       runNow(item, inventory, now, report);
       return;
     }
@@ -348,10 +350,7 @@ public final class GrowthRun {
       GrowthItem item, Change change, String reason, Instant now, RunReport.Builder report)
       throws IOException {
     var upshot =
-        report.add(
-            item.name(),
-            hand.carryOut(
-                host.system(), new Decision.Act(intent(item), change, reason), Progress.none()));
+        report.add(item.name(), changes.attempt(host.system(), intent(item), change, reason));
     if (upshot.isGood()) {
       pauses.remove(item.name());
       troubles.clear(host.name(), Trouble.Kind.EXTENSION_FAILED, item.name());
@@ -389,7 +388,7 @@ public final class GrowthRun {
       throws IOException, InterruptedException {
     var added =
         act(item, new Change.AddDevices(item.group(), add.devices()), add.reason(), now, report);
-    if (!added.isGood() || hand.isDry()) {
+    if (!added.isGood() || changes.isDry()) {
       return;
     }
     try {
@@ -416,9 +415,7 @@ public final class GrowthRun {
     var reason = sentence(blocked.reason(), blocked.help());
     troubles.report(host.name(), Trouble.Kind.EXTENSION_FAILED, item.name(), reason, now);
     if (isToBeRecorded(item, now)) {
-      report.add(
-          item.name(),
-          hand.carryOut(host.system(), new Decision.Refuse(intent(item), reason), Progress.none()));
+      report.add(item.name(), changes.refuse(intent(item), reason));
     } else {
       report.add(item.name(), new ActionResult.Refused(reason));
     }
@@ -461,20 +458,14 @@ public final class GrowthRun {
     if (wrong.isEmpty()) {
       recorded.remove(item.name());
     } else if (isToBeRecorded(item, now)) {
-      hand.carryOut(
-          host.system(),
-          new Decision.Refuse(intent(item), sentence(delegated, wrong)),
-          Progress.none());
+      changes.refuse(intent(item), sentence(delegated, wrong));
     }
   }
 
   /// There is nobody to be told, and nothing to be judged: that is decided once.
   private void leave(GrowthItem item, GrowthDecision.Delegated delegated) throws IOException {
     if (left.add(item.uuid()) && lastDone(item, DELEGATE).isEmpty()) {
-      hand.carryOut(
-          host.system(),
-          new Decision.Leave(intent(item, DELEGATE), delegated.reason()),
-          Progress.none());
+      changes.skip(intent(item, DELEGATE), delegated.reason());
     }
   }
 
@@ -495,14 +486,12 @@ public final class GrowthRun {
     var upshot =
         report.add(
             item.name(),
-            hand.carryOut(
+            changes.attempt(
                 host.system(),
-                new Decision.Act(
-                    intent(item, DELEGATE),
-                    new Change.SetSelfExtension(item.uuid(), rule),
-                    "its rule leaves it to its system, which is to extend it by %d %% when it is %d %% full"
-                        .formatted(rule.stepPercent(), rule.thresholdPercent())),
-                Progress.none()));
+                intent(item, DELEGATE),
+                new Change.SetSelfExtension(item.uuid(), rule),
+                "its rule leaves it to its system, which is to extend it by %d %% when it is %d %% full"
+                    .formatted(rule.stepPercent(), rule.thresholdPercent())));
     if (upshot.isGood()) {
       pauses.remove(item.name());
       judge(item, Trouble.Kind.AUTOEXTEND_MISCONFIGURED, delegated, List.of(), now);

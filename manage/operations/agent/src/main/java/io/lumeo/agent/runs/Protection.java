@@ -1,8 +1,8 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ActionResult;
+import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.ForecastSource;
-import io.lumeo.agent.Hand;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Ledger;
 import io.lumeo.agent.RunHistory;
@@ -60,7 +60,7 @@ public final class Protection {
   /// @param stopping whether the agent is about to end: what need not be done now is left
   public Protection(
       HostSetup host,
-      Hand hand,
+      ChangeService changes,
       Ledger ledger,
       RunHistory book,
       Troubles troubles,
@@ -77,9 +77,9 @@ public final class Protection {
     this.clockMoved = clockMoved;
     this.inspected = inspected;
     this.dueRuns = new DueRuns(book, ledger);
-    this.snapshots = new SnapshotRun(hand, ledger, foresight, trashed, clock);
-    this.retention = new RetentionRun(hand, trashed, stopping);
-    this.trash = new TrashRun(hand, trashed, stopping);
+    this.snapshots = new SnapshotRun(changes, ledger, foresight, trashed, clock);
+    this.retention = new RetentionRun(changes, trashed, stopping);
+    this.trash = new TrashRun(changes, trashed, stopping);
   }
 
   /// Does what is due.

@@ -1,9 +1,8 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ActionResult;
-import io.lumeo.agent.Decision;
+import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.Gate;
-import io.lumeo.agent.Hand;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
 import io.lumeo.agent.Ledger;
@@ -33,15 +32,15 @@ public final class Restores {
   private static final DateTimeFormatter UTC =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-  private final Hand hand;
+  private final ChangeService changes;
   private final Ledger ledger;
   private final String actor;
   private final String source;
 
   /// @param actor who does it: `uid:0`
   /// @param source where they are: `local`, an address
-  public Restores(Hand hand, Ledger ledger, String actor, String source) {
-    this.hand = hand;
+  public Restores(ChangeService changes, Ledger ledger, String actor, String source) {
+    this.changes = changes;
     this.ledger = ledger;
     this.actor = actor;
     this.source = source;
@@ -70,7 +69,7 @@ public final class Restores {
       throws IOException {
     return act(
         host,
-        "snapshot.restore",
+        "volume.rollback",
         List.of(volume.uuid(), snapshot.uuid()),
         new Change.RollBack(
             volume.uuid(), snapshot.uuid(), keepSnapshot, safetyName(inventory, volume, now)),
@@ -81,23 +80,14 @@ public final class Restores {
   /// Makes a new volume of a snapshot.
   ///
   /// @param gate the owner's rules for new volumes
-  /// @throws StorageFailure if these cannot be asked
   /// @throws IOException if it cannot be recorded
   public ActionResult toNewVolume(
       HostSetup host, Volume snapshot, String name, Gate gate, Progress progress)
-      throws StorageFailure, IOException {
+      throws IOException {
     var change = new Change.CreateClone(snapshot.uuid(), name, true, new TreeSet<>());
     var reason = "%s as a new volume %s".formatted(snapshot.name(), name);
-    var verb = "snapshot.clone";
-    var targets = List.of(snapshot.uuid());
-    return switch (gate.judge(host.system(), change)) {
-      case Gate.Open() -> act(host, verb, targets, change, reason, progress);
-      case Gate.Warned(var warning) ->
-          act(host, verb, targets, change, "%s; warning: %s".formatted(reason, warning), progress);
-      case Gate.Closed(var refusal) ->
-          hand.carryOut(
-              host.system(), new Decision.Refuse(intent(host, verb, targets), refusal), progress);
-    };
+    var intent = intent(host, "snapshot.clone", List.of(snapshot.uuid()));
+    return changes.guardedBy(gate).attempt(host.system(), intent, change, reason, progress);
   }
 
   /// Copies files and folders out of a snapshot.
@@ -111,7 +101,7 @@ public final class Restores {
       throws StorageFailure, IOException {
     var intent = intent(host, "snapshot.copy-out", List.of(snapshot.uuid()));
     var what = "%s out of %s to %s".formatted(String.join(", ", files), snapshot.name(), folder);
-    if (hand.isDry()) {
+    if (changes.isDry()) {
       ledger.note(intent, AuditResult.DRY_RUN, what);
       return new Inspection(List.of(), List.of());
     }
@@ -157,12 +147,9 @@ public final class Restores {
       String name)
       throws IOException {
     if (!name.matches("[A-Za-z0-9_+.-]{1,64}")) {
-      return hand.carryOut(
-          host.system(),
-          new Decision.Refuse(
-              intent(host, verb, List.of(snapshot.uuid())),
-              "the name of a hold is 1 to 64 letters, digits and _+.-"),
-          Progress.none());
+      return changes.refuse(
+          intent(host, verb, List.of(snapshot.uuid())),
+          "the name of a hold is 1 to 64 letters, digits and _+.-");
     }
     return act(
         host,
@@ -181,8 +168,7 @@ public final class Restores {
       String reason,
       Progress progress)
       throws IOException {
-    return hand.carryOut(
-        host.system(), new Decision.Act(intent(host, verb, targets), change, reason), progress);
+    return changes.attempt(host.system(), intent(host, verb, targets), change, reason, progress);
   }
 
   private Intent intent(HostSetup host, String verb, List<String> targets) {

@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ActionResult;
-import io.lumeo.agent.Hand;
+import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.configuration.TrashSettings;
 import io.lumeo.policies.Retention;
@@ -34,13 +34,13 @@ public final class RetentionRun {
   private final BooleanSupplier stopping;
 
   /// @param trash how long what is deleted can be taken back, as it is configured then
-  public RetentionRun(Hand hand, Supplier<TrashSettings> trash) {
-    this(hand, trash, () -> false);
+  public RetentionRun(ChangeService changes, Supplier<TrashSettings> trash) {
+    this(changes, trash, () -> false);
   }
 
   /// @param stopping whether the agent is about to end: then the rest is left for the next
-  RetentionRun(Hand hand, Supplier<TrashSettings> trash, BooleanSupplier stopping) {
-    this.removal = new Removal(hand);
+  RetentionRun(ChangeService changes, Supplier<TrashSettings> trash, BooleanSupplier stopping) {
+    this.removal = new Removal(changes);
     this.trash = trash;
     this.stopping = stopping;
   }

@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.ForecastSource;
-import io.lumeo.agent.Hand;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Ledger;
 import io.lumeo.agent.RunHistory;
@@ -25,11 +25,11 @@ import java.util.stream.Stream;
 /// A policy that runs because a person wants it now, and not because it is due: its hooks and
 /// snapshots, and then its retention. What is decided is what the agent would decide.
 ///
-/// @param hand a dry one decides the same and does nothing
+/// @param changes a dry one decides the same and does nothing
 /// @param foresight what is known of the future of a host that was just looked at
 /// @param trash how long what is deleted can be taken back
 public record RunNow(
-    Hand hand,
+    ChangeService changes,
     Ledger ledger,
     RunHistory runs,
     Foreseeing foresight,
@@ -62,13 +62,13 @@ public record RunNow(
       throws StorageFailure, IOException, InterruptedException {
     var inventory = host.system().outline();
     var volumes = terms.volumes(host.name(), inventory);
-    if (!hand.isDry()) {
+    if (!changes.isDry()) {
       runs.selected(Task.snapshot(terms.id()), host.name(), volumes.size());
     }
     var made =
         volumes.isEmpty() ? new RunReport(List.of()) : snapshots(host, terms, inventory, volumes);
     var deleted =
-        new RetentionRun(hand, trash)
+        new RetentionRun(changes, trash)
             .runAfter(made, host, terms, Set.of(), clock.instant(), Duration.ZERO);
     return new Ended(volumes.size(), made, deleted);
   }
@@ -78,13 +78,14 @@ public record RunNow(
       throws StorageFailure, IOException, InterruptedException {
     var began = clock.instant().truncatedTo(ChronoUnit.SECONDS);
     var made =
-        new SnapshotRun(hand, ledger, foresight.of(host, inventory, clock.instant()), trash, clock)
+        new SnapshotRun(
+                changes, ledger, foresight.of(host, inventory, clock.instant()), trash, clock)
             .run(
                 host,
                 terms,
                 new RunKey(terms.id(), began),
                 volumes.stream().map(Volume::uuid).toList());
-    if (!hand.isDry()) {
+    if (!changes.isDry()) {
       runs.add(
           Task.snapshot(terms.id()),
           host.name(),

@@ -1,6 +1,6 @@
 package io.lumeo.agent.runs;
 
-import io.lumeo.agent.Hand;
+import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
 import io.lumeo.agent.Ledger;
@@ -43,7 +43,7 @@ public final class ScheduledMaintenance {
   /// @param stopping whether the agent is about to end: then what takes long is cut
   public ScheduledMaintenance(
       HostSetup host,
-      Hand hand,
+      ChangeService changes,
       Ledger ledger,
       RunHistory book,
       TimeSource time,
@@ -56,7 +56,7 @@ public final class ScheduledMaintenance {
     this.stopping = stopping;
     this.dueRuns = new DueRuns(book, ledger);
     this.verification = new VerificationRun(ledger, inspected);
-    this.trim = new TrimRun(hand, time, stopping);
+    this.trim = new TrimRun(changes, time, stopping);
   }
 
   /// Does what is due.

@@ -1,9 +1,8 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ActionResult;
-import io.lumeo.agent.Decision;
+import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.ForecastSource;
-import io.lumeo.agent.Hand;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
 import io.lumeo.agent.Ledger;
@@ -12,7 +11,6 @@ import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
@@ -31,7 +29,7 @@ import java.util.stream.Collectors;
 /// Whatever would be refused is found before a hook has stopped anybody's work. After the hooks
 /// that come before were begun, those that come after run, whatever happened.
 public final class SnapshotRun {
-  private final Hand hand;
+  private final ChangeService changes;
   private final ForecastSource foresight;
   private final Supplier<TrashSettings> trash;
   private final InstantSource clock;
@@ -40,17 +38,17 @@ public final class SnapshotRun {
 
   /// @param trash how long what policies delete can be taken back
   public SnapshotRun(
-      Hand hand,
+      ChangeService changes,
       Ledger ledger,
       ForecastSource foresight,
       Supplier<TrashSettings> trash,
       InstantSource clock) {
-    this.hand = hand;
+    this.changes = changes;
     this.foresight = foresight;
     this.trash = trash;
     this.clock = clock;
     this.hooks = new Hooks(ledger);
-    this.removal = new Removal(hand);
+    this.removal = new Removal(changes);
   }
 
   /// A snapshot that is to be made.
@@ -94,7 +92,7 @@ public final class SnapshotRun {
       if (SnapshotTags.isWholeGroup(made.stream().map(Volume::tags).toList())) {
         return report.build(); // what the policy selects since then is for its next run
       }
-      inventory = hand.isDry() ? inventory : without(made, host, terms, inventory, report);
+      inventory = changes.isDry() ? inventory : without(made, host, terms, inventory, report);
     }
     List<Wanted> wanted = new ArrayList<>();
     var sight = Sight.of(inventory);
@@ -116,7 +114,7 @@ public final class SnapshotRun {
     if (wanted.isEmpty()) {
       return report.build();
     }
-    if (hand.isDry()) {
+    if (changes.isDry()) {
       make(host, terms, wanted, inventory, report);
     } else {
       makeBetweenHooks(host, terms, key, wanted, inventory, report);
@@ -197,7 +195,7 @@ public final class SnapshotRun {
         }
         case SnapshotChoice.DeleteFirst(var snapshot, var reason) -> {
           var removed = removal.removeNow(host, terms.actor(), snapshot.uuid(), reason);
-          if (hand.isDry() || !removed.isGood()) {
+          if (changes.isDry() || !removed.isGood()) {
             report.add(name, removed);
             return sight;
           }
@@ -232,10 +230,7 @@ public final class SnapshotRun {
 
   private ActionResult refuse(HostSetup host, PolicyTerms terms, Volume volume, String reason)
       throws IOException {
-    return hand.carryOut(
-        host.system(),
-        new Decision.Refuse(intent(host, terms, "snapshot.create", volume.uuid()), reason),
-        Progress.none());
+    return changes.refuse(intent(host, terms, "snapshot.create", volume.uuid()), reason);
   }
 
   private static Intent intent(HostSetup host, PolicyTerms terms, String verb, String uuid) {
@@ -316,13 +311,11 @@ public final class SnapshotRun {
     for (var one : wanted) {
       var name = Holdings.name(inventory, one.volume());
       var upshot =
-          hand.carryOut(
+          changes.attempt(
               host.system(),
-              new Decision.Act(
-                  intent(host, terms, "snapshot.create", one.volume().uuid()),
-                  one.choice().change(),
-                  one.choice().reason()),
-              Progress.none());
+              intent(host, terms, "snapshot.create", one.volume().uuid()),
+              one.choice().change(),
+              one.choice().reason());
       report.add(name, upshot);
       if (upshot.isGood()) {
         made.add(one.choice().change());
@@ -331,7 +324,7 @@ public final class SnapshotRun {
         break;
       }
     }
-    if (trouble.isPresent() && !hand.isDry()) {
+    if (trouble.isPresent() && !changes.isDry()) {
       takeBack(host, terms, made, trouble.get(), report);
     }
   }

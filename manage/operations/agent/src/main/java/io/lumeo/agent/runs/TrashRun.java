@@ -1,8 +1,8 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ActionResult;
+import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.Failures;
-import io.lumeo.agent.Hand;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.configuration.TrashSettings;
 import io.lumeo.storage.Change;
@@ -50,8 +50,8 @@ public final class TrashRun {
 
   /// @param given how long policies let things be taken back
   /// @param stopping whether the agent is about to end: then the rest is left for the next
-  TrashRun(Hand hand, Supplier<TrashSettings> given, BooleanSupplier stopping) {
-    this.removal = new Removal(hand);
+  TrashRun(ChangeService changes, Supplier<TrashSettings> given, BooleanSupplier stopping) {
+    this.removal = new Removal(changes);
     this.given = given;
     this.stopping = stopping;
   }

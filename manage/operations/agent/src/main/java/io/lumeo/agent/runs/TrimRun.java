@@ -1,8 +1,7 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ActionResult;
-import io.lumeo.agent.Decision;
-import io.lumeo.agent.Hand;
+import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
 import io.lumeo.agent.TimeSource;
@@ -17,6 +16,7 @@ import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -24,12 +24,12 @@ import java.util.stream.Stream;
 /// Returns the blocks that file systems have freed to their pools, one volume after the other, and
 /// says how many bytes that gave back.
 public final class TrimRun {
-  private final Hand hand;
+  private final ChangeService changes;
   private final TimeSource time;
   private final BooleanSupplier stopping;
 
-  public TrimRun(Hand hand, TimeSource time, BooleanSupplier stopping) {
-    this.hand = hand;
+  public TrimRun(ChangeService changes, TimeSource time, BooleanSupplier stopping) {
+    this.changes = changes;
     this.time = time;
     this.stopping = stopping;
   }
@@ -67,15 +67,19 @@ public final class TrimRun {
     for (var uuid : volumes) {
       var volume = before.volume(uuid);
       if (volume.isPresent()) {
+        var intent = Intent.scheduled("trim:" + settings.name(), "volume.trim", host.name(), uuid);
+        var degraded = degraded(before, volume.get());
         report.add(
             Holdings.name(before, volume.get()),
-            hand.carryOut(
-                host.system(),
-                decide(
-                    Intent.scheduled("trim:" + settings.name(), "trim", host.name(), uuid),
-                    before,
-                    volume.get()),
-                new Deadline(time, settings.deadline(), stopping)));
+            degraded.isPresent()
+                ? changes.refuse(
+                    intent, "it waits until this is mended: " + degraded.get().reason())
+                : changes.attempt(
+                    host.system(),
+                    intent,
+                    new Change.Trim(uuid),
+                    "as configured",
+                    new Deadline(time, settings.deadline(), stopping)));
       }
     }
     var done = report.build();
@@ -83,14 +87,11 @@ public final class TrimRun {
   }
 
   /// What has lost a copy, or is making one anew, gets no more work than it must: a trim can wait.
-  private static Decision decide(Intent intent, Inventory inventory, Volume volume) {
+  private static Optional<Health> degraded(Inventory inventory, Volume volume) {
     var pool = inventory.pool(volume.pool());
     return Stream.concat(Stream.of(volume.health()), pool.map(Pool::health).stream())
         .filter(health -> health.state() == Health.State.DEGRADED)
-        .findFirst()
-        .<Decision>map(health ->
-            new Decision.Refuse(intent, "it waits until this is mended: " + health.reason()))
-        .orElseGet(() -> new Decision.Act(intent, new Change.Trim(volume.uuid()), "as configured"));
+        .findFirst();
   }
 
   private static OptionalLong reclaimed(RunReport report) {

@@ -18,9 +18,6 @@ import java.util.Set;
 final class AuditEvents {
   private AuditEvents() {}
 
-  /// The verbs of what a person did by hand.
-  private static final String BY_HAND = "lvm.";
-
   /// The events of a host's pools and volumes, by uuid.
   static Map<String, List<Event>> of(List<AuditRecord> records, Inventory inventory) {
     var events = new HashMap<String, List<Event>>();
@@ -46,14 +43,11 @@ final class AuditEvents {
   private static Optional<Event.Kind> kind(String verb) {
     return switch (verb) {
       case "grow.delegate" -> Optional.empty(); // it only says who is to extend
-      case "trim", BY_HAND + "trim" -> Optional.of(Event.Kind.TRIM);
-      case "snapshot.restore", BY_HAND + "roll-back" -> Optional.of(Event.Kind.RESTORE);
-      case "trash.purge", BY_HAND + "purge" -> Optional.of(Event.Kind.SNAPSHOT_DELETION);
-      case BY_HAND + "grow-file-system" -> Optional.of(Event.Kind.EXTENSION);
-      default ->
-          verb.startsWith("grow.") || verb.startsWith(BY_HAND + "extend-")
-              ? Optional.of(Event.Kind.EXTENSION)
-              : Optional.empty();
+      case "volume.trim" -> Optional.of(Event.Kind.TRIM);
+      case "volume.rollback" -> Optional.of(Event.Kind.RESTORE);
+      case "trash.purge" -> Optional.of(Event.Kind.SNAPSHOT_DELETION);
+      case "volume.extend", "snapshot.extend", "pool.extend" -> Optional.of(Event.Kind.EXTENSION);
+      default -> verb.startsWith("grow.") ? Optional.of(Event.Kind.EXTENSION) : Optional.empty();
     };
   }
 
@@ -62,10 +56,6 @@ final class AuditEvents {
   /// host; a step that a series does not have is not taken out of it.
   private static Set<String> concerned(AuditEntry entry, Event.Kind kind, Inventory inventory) {
     var uuids = new HashSet<>(entry.targets());
-    if (entry.verb().startsWith(BY_HAND)) {
-      entry.targets().forEach(target -> uuids.addAll(within(target, inventory)));
-      return uuids;
-    }
     if (kind == Event.Kind.EXTENSION) {
       return uuids;
     }
@@ -77,23 +67,6 @@ final class AuditEvents {
         inventory.pools().stream().filter(Pool::isThin).forEach(pool -> uuids.add(pool.uuid()));
       }
     }
-    return uuids;
-  }
-
-  /// Of what was done by hand only the group is recorded, so it may concern whatever lies in it.
-  private static Set<String> within(String group, Inventory inventory) {
-    var uuids = new HashSet<String>();
-    var pools = new HashSet<String>();
-    inventory.pool(group).ifPresent(pool -> pools.add(pool.uuid()));
-    for (var pool : inventory.pools()) {
-      if (pool.parent() != null && pools.contains(pool.parent())) {
-        uuids.add(pool.uuid());
-      }
-    }
-    pools.addAll(uuids);
-    inventory.volumes().stream()
-        .filter(volume -> pools.contains(volume.pool()))
-        .forEach(volume -> uuids.add(volume.uuid()));
     return uuids;
   }
 }

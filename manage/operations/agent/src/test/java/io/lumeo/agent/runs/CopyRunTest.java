@@ -4,8 +4,8 @@ import static io.lumeo.agent.Workplace.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.agent.Author;
 import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.RecordedSystem;
 import io.lumeo.agent.Workplace;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.copies.Copied;
@@ -63,8 +63,7 @@ class CopyRunTest {
   }
 
   private CopyRun run() {
-    return new CopyRun(
-        place.ledger(), place.time, RecordedSystem.Author.byHand("uid:0", "anna", "local"));
+    return new CopyRun(place.changes(), place.ledger(), Author.byHand("uid:0", "anna", "local"));
   }
 
   private CopyRun.Errand errand(Volume snapshot) throws StorageFailure {
@@ -116,8 +115,8 @@ class CopyRunTest {
 
     assertThat(place.results("snapshot.copy"))
         .containsExactly(AuditResult.DONE, AuditResult.DRY_RUN, AuditResult.DONE);
-    assertThat(place.results("lvm.begin-copy")).containsExactly(AuditResult.DONE, AuditResult.DONE);
-    assertThat(place.records("lvm.set-tags").getFirst().entry().reason())
+    assertThat(place.results("copy.begin")).containsExactly(AuditResult.DONE, AuditResult.DONE);
+    assertThat(place.records("volume.tag").getFirst().entry().reason())
         .startsWith("alpha: by hand, by anna: ");
     assertThat(place.ledger().open("alpha")).isEmpty();
     assertThat(place.ledger().open("backup")).isEmpty();

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.agent.ClockWatch;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.PlanRecovery;
-import io.lumeo.agent.RealHand;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.Trouble;
 import io.lumeo.agent.Workplace;
@@ -114,7 +113,7 @@ class CopyingTest {
     return new Copying(
         Workplace.host(system),
         name -> Optional.of(name).filter("backup"::equals).map(_ -> Workplace.host(backup)),
-        new RealHand(place.ledger(), place.time),
+        place.changes(),
         place.ledger(),
         place.runs(),
         place.troubles(),
@@ -128,7 +127,7 @@ class CopyingTest {
     var clock = ClockWatch.open(place.time, place.state().database());
     return new Protection(
         Workplace.host(system),
-        new RealHand(place.ledger(), place.time),
+        place.changes(),
         place.ledger(),
         place.runs(),
         place.troubles(),
@@ -184,7 +183,7 @@ class CopyingTest {
     var upkeep =
         new ScheduledMaintenance(
             Workplace.host(backup),
-            new RealHand(place.ledger(), place.time),
+            place.changes(),
             place.ledger(),
             place.runs(),
             place.time,
@@ -218,7 +217,7 @@ class CopyingTest {
     assertThat(place.runs().handledUpTo(Task.copy(ID), "host", Instant.MAX))
         .isEqualTo(newest.createdAt());
     assertThat(place.troubles().all()).isEmpty();
-    var trashed = place.records("snapshot.trash").getFirst().entry();
+    var trashed = place.records("snapshot.delete").getFirst().entry();
     assertThat(trashed.actor()).isEqualTo("policy:" + ID);
     assertThat(trashed.reason()).contains("past the 5 daily that are kept");
   }
@@ -398,7 +397,12 @@ class CopyingTest {
   private void settle() throws Exception {
     for (var system : List.of(source, backup)) {
       assertThat(
-              new PlanRecovery(Workplace.host(system), place.ledger(), place.troubles(), place.time)
+              new PlanRecovery(
+                      Workplace.host(system),
+                      place.changes(),
+                      place.ledger(),
+                      place.troubles(),
+                      place.time)
                   .settle())
           .isTrue();
     }

@@ -3,11 +3,9 @@ package io.lumeo.agent.runs;
 import static io.lumeo.agent.Workplace.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.DryHand;
+import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.ForecastSource;
-import io.lumeo.agent.Hand;
 import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.RealHand;
 import io.lumeo.agent.Trouble;
 import io.lumeo.agent.Workplace;
 import io.lumeo.audit.AuditIndex;
@@ -55,7 +53,7 @@ class GrowthRunTest {
     system = new MemorySystem("host", place.time).group("vg0", 100 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB);
     home = system.thinVolume("thin", "home", 20 * GIB);
-    growth = growth(new RealHand(place.ledger(), place.time));
+    growth = growth(place.changes());
   }
 
   @AfterEach
@@ -63,10 +61,10 @@ class GrowthRunTest {
     place.close();
   }
 
-  private GrowthRun growth(Hand hand) {
+  private GrowthRun growth(ChangeService changes) {
     return new GrowthRun(
         host(),
-        hand,
+        changes,
         AuditIndex.view(place.state().database()),
         place.troubles(),
         new Foreseeing());
@@ -191,7 +189,7 @@ class GrowthRunTest {
     system = new MemorySystem("host", place.time).group("vg0", 15 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     home = system.thinVolume("thin", "home", 20 * GIB);
-    growth = growth(new RealHand(place.ledger(), place.time));
+    growth = growth(place.changes());
     system.useMetadata("thin", GIB * 4 / 10);
     system.write(home, 9 * GIB);
 
@@ -263,7 +261,7 @@ class GrowthRunTest {
     system = new MemorySystem("host", place.time).group("vg0", 13 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     home = system.thinVolume("thin", "home", 20 * GIB);
-    growth = growth(new RealHand(place.ledger(), place.time));
+    growth = growth(place.changes());
     foresight = dataFullInTwoHours();
     system.write(home, 5 * GIB);
 
@@ -289,7 +287,7 @@ class GrowthRunTest {
     system = new MemorySystem("host", place.time).group("vg0", 13 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     home = system.thinVolume("thin", "home", 20 * GIB);
-    growth = growth(new RealHand(place.ledger(), place.time));
+    growth = growth(place.changes());
     var rules = POOLS + "    spareDevices: [/dev/nothing, /dev/spare]\n";
     system.write(home, 9 * GIB);
 
@@ -314,7 +312,7 @@ class GrowthRunTest {
     system = new MemorySystem("host", place.time).group("vg0", 13 * GIB).deviceInUse("/dev/used");
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     home = system.thinVolume("thin", "home", 20 * GIB);
-    growth = growth(new RealHand(place.ledger(), place.time));
+    growth = growth(place.changes());
     system.write(home, 9 * GIB);
 
     grow(POOLS + "    spareDevices: [/dev/used, /dev/spare]\n");
@@ -340,7 +338,7 @@ class GrowthRunTest {
     for (var name : List.of("one", "other")) {
       system.write(system.thickVolume("vg0", name, 5 * GIB), 4 * GIB + GIB / 2);
     }
-    growth = growth(new RealHand(place.ledger(), place.time));
+    growth = growth(place.changes());
     var rules =
         """
           - {name: all, volume: vg0/*, threshold: 80%, step: 3GiB, reserve: 1GiB}
@@ -418,7 +416,7 @@ class GrowthRunTest {
   void aGroupThatCouldNotPayForTheNextStepIsSaidBeforeItIsNeeded() throws Exception {
     system = new MemorySystem("host", place.time).group("vg0", 12 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
-    growth = growth(new RealHand(place.ledger(), place.time));
+    growth = growth(place.changes());
 
     grow(POOLS);
 
@@ -628,7 +626,7 @@ class GrowthRunTest {
       assertThat(grow(STORES + "    mode: delegate\n").lines()).isEmpty();
       place.time.pass(Duration.ofHours(1));
     }
-    growth = growth(new RealHand(place.ledger(), place.time)); // as of the next agent
+    growth = growth(place.changes()); // as of the next agent
     grow(STORES + "    mode: delegate\n");
 
     assertThat(place.records("grow.delegate"))
@@ -639,7 +637,7 @@ class GrowthRunTest {
         });
     assertThat(place.results("grow.snapshot-store")).isEmpty();
     assertThat(troubles()).isEmpty();
-    grow(growth(new DryHand(place.ledger())), STORES + "    mode: delegate\n");
+    grow(growth(place.changes().dryRun(true)), STORES + "    mode: delegate\n");
     assertThat(place.results("grow.delegate")).containsExactly(AuditResult.DONE);
   }
 
@@ -673,7 +671,7 @@ class GrowthRunTest {
     home = system.thinVolume("thin", "home", 20 * GIB);
     system.write(home, 9 * GIB);
     var report =
-        grow(growth(new DryHand(place.ledger())), POOLS + "    spareDevices: [/dev/spare]\n");
+        grow(growth(place.changes().dryRun(true)), POOLS + "    spareDevices: [/dev/spare]\n");
 
     assertThat(report.lines())
         .singleElement()

@@ -5,12 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.agent.ActionResult;
-import io.lumeo.agent.DryHand;
+import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.Gate;
-import io.lumeo.agent.Hand;
 import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.RealHand;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.Trouble;
@@ -104,7 +102,7 @@ class ProtectionTest {
   private Protection protection(HostSetup host) {
     return new Protection(
         host,
-        new RealHand(place.ledger(), place.time),
+        place.changes(),
         place.ledger(),
         place.runs(),
         place.troubles(),
@@ -225,8 +223,9 @@ class ProtectionTest {
             "home-nightly-20260304T010000Z",
             "home-nightly-20260305T010000Z",
             "home-nightly-20260306T010000Z");
-    assertThat(place.results("snapshot.trash")).containsExactly(AuditResult.DONE, AuditResult.DONE);
-    assertThat(place.records("snapshot.trash").getFirst().entry().reason())
+    assertThat(place.results("snapshot.delete"))
+        .containsExactly(AuditResult.DONE, AuditResult.DONE);
+    assertThat(place.records("snapshot.delete").getFirst().entry().reason())
         .contains("day 2026-03-02 is past the 3 daily that are kept");
     assertThat(place.results("trash.purge")).containsExactly(AuditResult.DONE);
     assertThat(place.runs().last(Task.retention("nightly"), "host"))
@@ -267,14 +266,14 @@ class ProtectionTest {
     runNightly(protection, terms, 4);
     at("2026-03-05T01:00:00Z");
     var key = new RunKey("nightly", Instant.parse("2026-03-05T01:00:00Z"));
-    var dry = run(new DryHand(place.ledger()), terms.getFirst(), key, Set.of(home));
+    var dry = run(place.changes().dryRun(true), terms.getFirst(), key, Set.of(home));
     assertThat(dry.lines())
         .singleElement()
         .satisfies(line ->
             assertThat(line.upshot().words())
                 .isEqualTo("would take the thin snapshot home-nightly-20260305T010000Z"));
     var gone =
-        new RetentionRun(new DryHand(place.ledger()), TrashSettings::standard)
+        new RetentionRun(place.changes().dryRun(true), TrashSettings::standard)
             .runAfter(dry, host(), terms.getFirst(), Set.of(), place.time.instant(), Duration.ZERO);
     assertThat(gone.lines())
         .as("it goes because of the new one")
@@ -286,9 +285,10 @@ class ProtectionTest {
     assertThat(names()).hasSize(3).last().isEqualTo("home-nightly-20260305T010000Z");
   }
 
-  private RunReport run(Hand hand, PolicyTerms terms, RunKey key, Set<String> volumes)
+  private RunReport run(ChangeService changes, PolicyTerms terms, RunKey key, Set<String> volumes)
       throws Exception {
-    return new SnapshotRun(hand, place.ledger(), ForecastSource.none(), () -> trashed, place.time)
+    return new SnapshotRun(
+            changes, place.ledger(), ForecastSource.none(), () -> trashed, place.time)
         .run(host(), terms, key, new TreeSet<>(volumes));
   }
 
@@ -297,8 +297,7 @@ class ProtectionTest {
     var protection = protection();
     var terms = nightly();
     protection.round(terms);
-    var restores =
-        new Restores(new RealHand(place.ledger(), place.time), place.ledger(), "uid:0", "local");
+    var restores = new Restores(place.changes(), place.ledger(), "uid:0", "local");
     for (var day = 2; day <= 9; day++) {
       at("2026-03-0%dT01:00:00Z".formatted(day));
       protection.round(terms);
@@ -383,7 +382,7 @@ class ProtectionTest {
     assertThat(names())
         .containsExactly("home-nightly-20260303T010000Z", "home-nightly-20260304T010000Z");
     assertThat(place.runs().selected(Task.snapshot("nightly"), "host")).hasValue(0);
-    assertThat(place.results("snapshot.trash")).containsExactly(AuditResult.DONE);
+    assertThat(place.results("snapshot.delete")).containsExactly(AuditResult.DONE);
   }
 
   @Test
@@ -508,7 +507,7 @@ class ProtectionTest {
     at("2026-03-03T01:00:00Z");
     protection().round(together());
     assertThat(names()).hasSize(2);
-    assertThat(place.records("snapshot.trash").getLast().entry().reason())
+    assertThat(place.records("snapshot.delete").getLast().entry().reason())
         .contains("its group is not complete: vg0/mail failed");
   }
 
@@ -519,8 +518,8 @@ class ProtectionTest {
     at("2026-03-02T01:00:00Z");
     var scheduled = place.time.instant();
     place.runs().begin(Task.snapshot("pair"), "host", scheduled, scheduled, scheduled);
-    var hand = new RealHand(place.ledger(), place.time);
-    run(hand, terms.getFirst(), new RunKey("pair", scheduled), Set.of(home));
+    var changes = place.changes();
+    run(changes, terms.getFirst(), new RunKey("pair", scheduled), Set.of(home));
     var trash = new Change.Trash(snapshots().getFirst().uuid(), Duration.ZERO);
     system.apply(system.plan(trash), Progress.none());
     place.restart();
@@ -537,8 +536,8 @@ class ProtectionTest {
     at("2026-03-02T01:00:00Z");
     var scheduled = place.time.instant();
     place.runs().begin(Task.snapshot("pair"), "host", scheduled, scheduled, scheduled);
-    var hand = new RealHand(place.ledger(), place.time);
-    run(hand, terms.getFirst(), new RunKey("pair", scheduled), Set.of(home, mail));
+    var changes = place.changes();
+    run(changes, terms.getFirst(), new RunKey("pair", scheduled), Set.of(home, mail));
     system.apply(
         system.plan(new Change.Trash(snapshots().getLast().uuid(), Duration.ZERO)),
         Progress.none());
@@ -558,8 +557,8 @@ class ProtectionTest {
     at("2026-03-02T01:00:00Z");
     var scheduled = place.time.instant();
     place.runs().begin(Task.snapshot("pair"), "host", scheduled, scheduled, scheduled);
-    var hand = new RealHand(place.ledger(), place.time);
-    run(hand, together().getFirst(), new RunKey("pair", scheduled), Set.of(home, mail));
+    var changes = place.changes();
+    run(changes, together().getFirst(), new RunKey("pair", scheduled), Set.of(home, mail));
     var made = snapshots();
     place.restart();
     at("2026-03-02T01:20:00Z");
@@ -846,7 +845,7 @@ class ProtectionTest {
 
     var dry =
         run(
-            new DryHand(place.ledger()),
+            place.changes().dryRun(true),
             terms.getFirst(),
             new RunKey("nightly", Instant.parse("2026-03-07T01:00:00Z")),
             Set.of(home));
@@ -1196,8 +1195,7 @@ class ProtectionTest {
     var inventory = system.inventory();
     var volume = inventory.volume(home).orElseThrow();
     var snapshot = snapshots().getFirst();
-    var restores =
-        new Restores(new RealHand(place.ledger(), place.time), place.ledger(), "uid:0", "local");
+    var restores = new Restores(place.changes(), place.ledger(), "uid:0", "local");
 
     assertThat(
             restores
@@ -1231,10 +1229,10 @@ class ProtectionTest {
     assertThat(names()).contains("home-before-restore-20260302T010000Z", snapshot.name());
     assertThat(system.inventory().volume(home).orElseThrow().fileSystem().usage().usedBytes())
         .isEqualTo(GIB);
-    assertThat(place.records("snapshot.restore").getFirst().entry().actor()).isEqualTo("uid:0");
+    assertThat(place.records("volume.rollback").getFirst().entry().actor()).isEqualTo("uid:0");
     assertThat(place.results("snapshot.copy-out")).containsExactly(AuditResult.DONE);
 
-    var dry = new Restores(new DryHand(place.ledger()), place.ledger(), "uid:0", "local");
+    var dry = new Restores(place.changes().dryRun(true), place.ledger(), "uid:0", "local");
     assertThat(
             dry.files(host(), snapshot, List.of("/x"), Path.of("/tmp"), Progress.none()).copied())
         .isEmpty();

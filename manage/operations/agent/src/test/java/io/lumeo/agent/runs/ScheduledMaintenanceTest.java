@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.RealHand;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.TrimGain;
@@ -91,7 +90,7 @@ class ScheduledMaintenanceTest {
   private ScheduledMaintenance upkeep() {
     return new ScheduledMaintenance(
         host(),
-        new RealHand(place.ledger(), place.time),
+        place.changes(),
         place.ledger(),
         place.runs(),
         place.time,
@@ -124,7 +123,7 @@ class ScheduledMaintenanceTest {
     var protection =
         new Protection(
             host(),
-            new RealHand(place.ledger(), place.time),
+            place.changes(),
             place.ledger(),
             place.runs(),
             place.troubles(),
@@ -424,11 +423,11 @@ class ScheduledMaintenanceTest {
     assertThat(end.result()).isEqualTo(RunRecord.Result.DONE);
     assertThat(end.detail()).isEqualTo("%d bytes given back; 2 done".formatted(3 * GIB));
     assertThat(system.inventory().pool("thin").orElseThrow().data().usedBytes()).isEqualTo(2 * GIB);
-    assertThat(place.results("trim")).containsOnly(AuditResult.DONE).hasSize(2);
-    assertThat(place.records("trim"))
+    assertThat(place.results("volume.trim")).containsOnly(AuditResult.DONE).hasSize(2);
+    assertThat(place.records("volume.trim"))
         .extracting(record -> TrimGain.in(record.entry()))
         .containsExactlyInAnyOrder(OptionalLong.of(3 * GIB), OptionalLong.of(0));
-    assertThat(place.records("trim"))
+    assertThat(place.records("volume.trim"))
         .filteredOn(record -> record.entry().targets().equals(List.of(home)))
         .singleElement()
         .extracting(record -> record.entry().reason())
@@ -454,7 +453,7 @@ class ScheduledMaintenanceTest {
     assertThat(names).containsExactly("home");
     system.setMounted(home, false);
     var gain =
-        new TrimRun(new RealHand(place.ledger(), place.time), place.time, () -> false)
+        new TrimRun(place.changes(), place.time, () -> false)
             .run(host(), configuration.trim().getFirst(), List.of(home, "nothing"));
     assertThat(gain.report().result()).isEqualTo(RunRecord.Result.REFUSED);
     assertThat(gain.detail()).contains("home is not mounted");
@@ -474,10 +473,10 @@ class ScheduledMaintenanceTest {
                 """)
             .trim()
             .getFirst();
-    var trim = new TrimRun(new RealHand(place.ledger(), place.time), place.time, () -> false);
+    var trim = new TrimRun(place.changes(), place.time, () -> false);
     system.setHealth("thin", new Health(Health.State.DEGRADED, "thin has lost one of its copies"));
     assertThat(trim.run(host(), weekly, List.of(home)).detail()).contains("lost one of its copies");
-    assertThat(place.results("trim")).containsExactly(AuditResult.REFUSED);
+    assertThat(place.results("volume.trim")).containsExactly(AuditResult.REFUSED);
     system.setHealth("thin", Health.ok());
     assertThat(trim.run(host(), weekly, List.of(home)).report().result())
         .isEqualTo(RunRecord.Result.DONE);

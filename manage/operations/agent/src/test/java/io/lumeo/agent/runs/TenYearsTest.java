@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.ClockWatch;
-import io.lumeo.agent.DryHand;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.RealHand;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.Workplace;
@@ -105,7 +103,7 @@ class TenYearsTest {
     private Protection protection() {
       return new Protection(
           host,
-          new RealHand(place.ledger(), place.time),
+          place.changes(),
           place.ledger(),
           place.runs(),
           place.troubles(),
@@ -235,7 +233,7 @@ class TenYearsTest {
   private static Set<String> foretold(History history) throws Exception {
     var now = history.place.time.instant();
     var due = history.terms.timetable().newestDue(now);
-    var dry = new DryHand(history.place.ledger());
+    var dry = history.place.changes().dryRun(true);
     var made =
         history.place.runs().isBegun(Task.snapshot("p"), "host", due)
             ? new RunReport(List.of())

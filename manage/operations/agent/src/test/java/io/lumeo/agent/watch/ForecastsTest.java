@@ -168,7 +168,7 @@ class ForecastsTest {
     var host = Fleet.host("db1").with(Fleet.thin("data"));
     month(host, 15, 20);
     audit.add(
-        record(NOW.minus(Duration.ofDays(10)), "snapshot.restore", AuditResult.DONE, "data-uuid"));
+        record(NOW.minus(Duration.ofDays(10)), "volume.rollback", AuditResult.DONE, "data-uuid"));
     monitors.look(host.seen(NOW));
     round.perform(NOW);
     var outlook =
@@ -229,9 +229,9 @@ class ForecastsTest {
     var records =
         List.of(
             record(NOW, "grow.pool-data", AuditResult.DONE, Fleet.POOL),
-            record(NOW, "begin.trim", AuditResult.DONE, "data-uuid"),
-            record(NOW, "trim", AuditResult.PARTIAL, "data-uuid"),
-            record(NOW, "trim", AuditResult.FAILED, "data-uuid"),
+            record(NOW, "begin.volume.trim", AuditResult.DONE, "data-uuid"),
+            record(NOW, "volume.trim", AuditResult.PARTIAL, "data-uuid"),
+            record(NOW, "volume.trim", AuditResult.FAILED, "data-uuid"),
             record(NOW, "snapshot.create", AuditResult.DONE, "data-uuid"),
             record(NOW, "trash.purge", AuditResult.DONE, "gone-uuid"),
             record(NOW, "configuration.apply", AuditResult.DONE, ""));
@@ -244,25 +244,25 @@ class ForecastsTest {
     assertThat(events).doesNotContainKey(Fleet.GROUP);
   }
 
-  /// The record of it names the group that it changed.
   @Test
   void whatWasDoneByHandIsKnown() {
     var inventory = Fleet.host("db1").with(Fleet.thin("data")).inventory(NOW);
     var records =
         List.of(
-            record(NOW, "begin.lvm.extend-pool-data", AuditResult.DONE, Fleet.GROUP),
-            record(NOW, "lvm.extend-pool-data", AuditResult.DONE, Fleet.GROUP),
-            record(NOW, "lvm.trim", AuditResult.DONE, Fleet.GROUP),
-            record(NOW, "lvm.purge", AuditResult.FAILED, Fleet.GROUP),
-            record(NOW, "lvm.roll-back", AuditResult.DONE, Fleet.GROUP),
-            record(NOW, "lvm.rename", AuditResult.DONE, Fleet.GROUP),
-            record(NOW, "lvm.trim", AuditResult.DONE, "another-group"),
+            record(NOW, "begin.pool.extend", AuditResult.DONE, Fleet.POOL),
+            record(NOW, "pool.extend", AuditResult.DONE, Fleet.POOL),
+            record(NOW, "volume.trim", AuditResult.DONE, "data-uuid"),
+            record(NOW, "trash.purge", AuditResult.FAILED, "data-uuid"),
+            record(NOW, "volume.rollback", AuditResult.DONE, "data-uuid"),
+            record(NOW, "volume.rename", AuditResult.DONE, "data-uuid"),
             record(NOW, "grow.delegate", AuditResult.DONE, Fleet.POOL));
     var events = AuditEvents.of(records, inventory);
     assertThat(events.get(Fleet.POOL))
         .extracting(Event::kind)
         .containsExactly(Event.Kind.EXTENSION, Event.Kind.TRIM, Event.Kind.RESTORE);
-    assertThat(events.get("data-uuid")).isEqualTo(events.get(Fleet.POOL));
+    assertThat(events.get("data-uuid"))
+        .extracting(Event::kind)
+        .containsExactly(Event.Kind.TRIM, Event.Kind.RESTORE);
   }
 
   /// A burst that no forecast sees: half of the pool is free, and full within the hour.

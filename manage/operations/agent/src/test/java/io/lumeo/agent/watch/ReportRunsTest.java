@@ -325,7 +325,12 @@ class ReportRunsTest {
 
   private static void trimmed(Station station, String host, long bytes) throws IOException {
     station.audit.append(
-        AuditEntry.of("trim:weekly", "schedule", "trim", AuditResult.DONE, host + ": as configured")
+        AuditEntry.of(
+                "trim:weekly",
+                "schedule",
+                "volume.trim",
+                AuditResult.DONE,
+                host + ": as configured")
             .changed(
                 new TreeMap<>(), new TreeMap<>(Map.of("reclaimedBytes", String.valueOf(bytes)))));
   }

@@ -1,6 +1,7 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.agent.AgentState;
+import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.Ledger;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.RunHistory;
@@ -85,12 +86,14 @@ final class Station implements AutoCloseable {
             Redaction.none());
     runs = RunHistory.open(database);
     troubles = Troubles.open(database);
+    var ledger = Ledger.open(audit, database);
     watch =
         Watch.open(
             new AgentState(
                 database,
                 audit,
-                Ledger.open(audit, database),
+                ledger,
+                new ChangeService(new Clock()).recordedIn(ledger),
                 runs,
                 troubles,
                 new Secrets(name -> Optional.empty()),

@@ -635,7 +635,8 @@ class WatchTest {
           .as("a counter that was never seen at 0 does not rise")
           .contains("lumeo_trim_reclaimed_bytes_total{host=\"db1\"} 0.0");
       station.audit.append(
-          AuditEntry.of("trim:weekly", "schedule", "trim", AuditResult.DONE, "db1: as configured")
+          AuditEntry.of(
+                  "trim:weekly", "schedule", "volume.trim", AuditResult.DONE, "db1: as configured")
               .changed(new TreeMap<>(), new TreeMap<>(Map.of("reclaimedBytes", "1048576"))));
       station.poll();
       var page = get(port, "GET", "/metrics");

@@ -4,6 +4,7 @@ import static io.lumeo.agent.Workplace.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.commands.Command;
@@ -21,18 +22,24 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class HandTest {
+class ChangeServiceTest {
+  private static final Author ANNA = Author.byHand("uid:0", "anna", "local");
+
   @TempDir Path folder;
   private Workplace place;
   private MemorySystem system;
@@ -51,19 +58,24 @@ class HandTest {
     place.close();
   }
 
-  private Decision.Act snapshot(String name) {
-    return new Decision.Act(
-        Intent.scheduled("policy:daily", "snapshot.create", "host", home),
-        new Change.CreateSnapshot(home, name, null, false, true, new TreeSet<>()),
-        "as scheduled");
+  private Intent intent() {
+    return Intent.scheduled("policy:daily", "snapshot.create", "host", home);
   }
 
-  private ActionResult carryOut(Decision decision) throws IOException {
-    return new RealHand(place.ledger(), place.time).carryOut(system, decision, Progress.none());
+  private Change snapshot(String name) {
+    return new Change.CreateSnapshot(home, name, null, false, true, new TreeSet<>());
+  }
+
+  private ActionResult attempt(Change change) throws IOException {
+    return attempt(system, change);
+  }
+
+  private ActionResult attempt(StorageSystem on, Change change) throws IOException {
+    return place.changes().attempt(on, intent(), change, "as scheduled");
   }
 
   private List<String> lines() {
-    return place.records().stream().map(HandTest::line).toList();
+    return place.records().stream().map(ChangeServiceTest::line).toList();
   }
 
   private static String line(AuditRecord one) {
@@ -72,7 +84,7 @@ class HandTest {
 
   @Test
   void aChangeHasALineBeforeItAndOneAfterItWithTheSameHash() throws IOException {
-    assertThat(carryOut(snapshot("one")).isGood()).isTrue();
+    assertThat(attempt(snapshot("one")).isGood()).isTrue();
 
     assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create done");
     var hashes = place.records().stream().map(one -> one.entry().decision()).distinct().toList();
@@ -86,8 +98,7 @@ class HandTest {
 
   @Test
   void aRefusalByARuleIsRecordedAndNothingIsAskedOfTheSystem() throws IOException {
-    var refused =
-        carryOut(new Decision.Refuse(snapshot("one").intent(), "the pool is too full for it"));
+    var refused = place.changes().refuse(intent(), "the pool is too full for it");
 
     assertThat(refused).isEqualTo(new ActionResult.Refused("the pool is too full for it"));
     assertThat(lines()).containsExactly("snapshot.create refused");
@@ -96,19 +107,16 @@ class HandTest {
 
   @Test
   void aGuardOfTheSystemIsARefusalAndNotAFailure() throws IOException {
-    carryOut(snapshot("one"));
+    attempt(snapshot("one"));
 
-    assertThat(carryOut(snapshot("one"))).isInstanceOf(ActionResult.Refused.class);
+    assertThat(attempt(snapshot("one"))).isInstanceOf(ActionResult.Refused.class);
     assertThat(lines()).last().isEqualTo("snapshot.create refused");
   }
 
   @Test
   void whatIsSoAlreadyIsDoneWithoutAChange() throws IOException {
-    var decision =
-        new Decision.Act(
-            snapshot("one").intent(), new Change.GrowFileSystem(home), "it may be smaller");
 
-    assertThat(carryOut(decision))
+    assertThat(attempt(new Change.GrowFileSystem(home)))
         .isInstanceOfSatisfying(
             ActionResult.Done.class,
             done -> assertThat(done.outcome().result()).isEqualTo(Outcome.Result.UNCHANGED));
@@ -117,18 +125,12 @@ class HandTest {
   }
 
   @Test
-  void aDryHandSaysWhatWouldBeDoneAndChangesNothing() throws IOException {
-    var dry = new DryHand(place.ledger());
+  void aDryRunSaysWhatWouldBeDoneAndChangesNothing() throws IOException {
+    var dry = place.changes().dryRun(true);
 
-    var would = dry.carryOut(system, snapshot("one"), Progress.none());
-    var refused =
-        dry.carryOut(system, new Decision.Refuse(snapshot("x").intent(), "no"), Progress.none());
-    var impossible =
-        dry.carryOut(
-            system,
-            new Decision.Act(
-                snapshot("x").intent(), new Change.Trash(home, java.time.Duration.ZERO), "try"),
-            Progress.none());
+    var would = dry.attempt(system, intent(), snapshot("one"), "as scheduled");
+    var refused = dry.refuse(intent(), "no");
+    var impossible = dry.attempt(system, intent(), new Change.Trash(home, Duration.ZERO), "try");
 
     assertThat(dry.isDry()).isTrue();
     assertThat(would.words()).isEqualTo("would take the thin snapshot one");
@@ -140,8 +142,92 @@ class HandTest {
   }
 
   @Test
+  void aPersonsChangeIsRecordedUnderItsOwnVerbWithTheVolumesItTouched() throws Exception {
+    var made = place.changes().change(system, ANNA, snapshot("one")).volumes().getFirst();
+    place.changes().change(new ChangeRequest(system, ANNA, _ -> new Change.Rename(made, "two")));
+
+    assertThat(lines())
+        .containsExactly(
+            "begin.snapshot.create done",
+            "snapshot.create done",
+            "begin.snapshot.rename done",
+            "snapshot.rename done");
+    var entry = place.records("snapshot.create").getFirst().entry();
+    assertThat(entry.targets()).containsExactly(home, made);
+    assertThat(entry.reason()).startsWith("host: by hand, by anna: take the thin snapshot one");
+  }
+
+  @Test
+  void deletingAndExtendingMayUseTheReserveOfAFullDisk() {
+    Predicate<Change> mayUseReserve =
+        change ->
+            AuditLog.mayUseReserve(
+                ChangeVerbs.intent(ANNA, "host", change, Optional.empty()).verb());
+
+    assertThat(
+            List.<Change>of(
+                new Change.Trash(home, Duration.ZERO),
+                new Change.Purge(home),
+                new Change.Trim(home),
+                new Change.ExtendVolume(home, GIB, Change.WithFileSystem.GROW),
+                new Change.GrowFileSystem(home),
+                new Change.ExtendSnapshotStore(home, GIB),
+                new Change.ExtendPoolData("pool", GIB),
+                new Change.ExtendPoolMetadata("pool", GIB),
+                new Change.AddDevices("pool", List.of("/dev/spare"))))
+        .allMatch(mayUseReserve);
+    assertThat(List.of(snapshot("one"), new Change.RestoreFromTrash(home)))
+        .noneMatch(mayUseReserve);
+  }
+
+  @Test
+  void everyAppliedPlanIsAnnouncedAlsoWithoutARecord() throws Exception {
+    var changes = new ChangeService(place.time);
+    var heard = new ArrayList<Change>();
+    changes.subscribe((plan, _) -> heard.add(plan.change()));
+
+    changes.change(system, ANNA, snapshot("one"));
+    changes.recordedIn(place.ledger()).attempt(system, intent(), snapshot("two"), "as scheduled");
+    changes.change(system, ANNA, new Change.GrowFileSystem(home));
+    changes.dryRun(true).change(new ChangeRequest(system, ANNA, snapshot("three")));
+
+    assertThat(heard).containsExactly(snapshot("one"), snapshot("two"));
+    assertThat(lines()).hasSize(2);
+  }
+
+  @Test
+  void aDryRunAndWhatTheSystemRefusesDoNotOpenTheRecord() throws Exception {
+    ChangeService.LedgerSource never =
+        () -> {
+          throw new AssertionError("the record was opened");
+        };
+    var changes = new ChangeService(place.time).recordedIn(never);
+
+    var would = changes.dryRun(true).change(new ChangeRequest(system, ANNA, snapshot("one")));
+
+    assertThat(would.outcome()).isEmpty();
+    assertThat(would.view().steps()).hasSize(1);
+    assertThatThrownBy(() -> changes.change(system, ANNA, new Change.Trash(home, Duration.ZERO)))
+        .isInstanceOf(StorageFailure.Refused.class);
+  }
+
+  @Test
+  void aPlanThatSomebodyHasSeenIsNotReplacedByAnother() throws Exception {
+    var sequence = system.plan(snapshot("one")).sequence();
+    for (var request :
+        List.of(
+            new ChangeRequest(moving(1), ANNA, snapshot("one")).atSequence(sequence),
+            new ChangeRequest(system, ANNA, snapshot("one")).atSequence(sequence),
+            new ChangeRequest(moving(1), ANNA, snapshot("one")).confirmedBy(_ -> true))) {
+      assertThatThrownBy(() -> place.changes().change(request))
+          .isInstanceOf(StorageFailure.Moved.class);
+    }
+    assertThat(system.applied()).isEmpty();
+  }
+
+  @Test
   void aPoolThatMovesInBetweenIsPlannedForAgain() throws IOException {
-    assertThat(carryOutWhile(1).isGood()).isTrue();
+    assertThat(attempt(moving(1), snapshot("one")).isGood()).isTrue();
 
     assertThat(lines())
         .containsExactly(
@@ -153,40 +239,36 @@ class HandTest {
 
   @Test
   void aPoolThatAlwaysMovesIsGivenUp() throws IOException {
-    assertThat(carryOutWhile(100))
+    assertThat(attempt(moving(100), snapshot("one")))
         .isInstanceOfSatisfying(
             ActionResult.Failed.class, failed -> assertThat(failed.uncertain()).isFalse());
     assertThat(place.results("snapshot.create")).containsOnly(AuditResult.FAILED).hasSize(3);
   }
 
-  /// Carries out while somebody else changes the group right before the first `times` plans are
-  /// applied.
-  private ActionResult carryOutWhile(int times) throws IOException {
+  /// The system, in which somebody changes the group right before the first `times` plans apply.
+  private StorageSystem moving(int times) {
     var left = new int[] {times};
-    var meddled =
-        (StorageSystem)
-            Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {StorageSystem.class},
-                (_, method, arguments) -> {
-                  if (method.getName().equals("apply") && left[0]-- > 0) {
-                    system.touch("vg0");
-                  }
-                  try {
-                    return method.invoke(system, arguments);
-                  } catch (java.lang.reflect.InvocationTargetException e) {
-                    throw e.getCause();
-                  }
-                });
-    return new RealHand(place.ledger(), place.time)
-        .carryOut(meddled, snapshot("one"), Progress.none());
+    return (StorageSystem)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {StorageSystem.class},
+            (_, method, arguments) -> {
+              if (method.getName().equals("apply") && left[0]-- > 0) {
+                system.touch("vg0");
+              }
+              try {
+                return method.invoke(system, arguments);
+              } catch (java.lang.reflect.InvocationTargetException e) {
+                throw e.getCause();
+              }
+            });
   }
 
   @Test
   void whateverADriverThrowsIsRecorded() throws IOException {
     for (var mishap : EnumSet.complementOf(EnumSet.of(Mishap.CRASHES, Mishap.CRASHES_AFTERWARDS))) {
       system.unreliable(new Random(1), 1, EnumSet.of(mishap));
-      assertThat(carryOut(snapshot("s-" + mishap)).isGood()).isFalse();
+      assertThat(attempt(snapshot("s-" + mishap)).isGood()).isFalse();
       system.reliable();
     }
     assertThat(lines()).noneMatch(line -> line.startsWith("begin"));
@@ -197,11 +279,11 @@ class HandTest {
   void aChangeThatFailsAfterItWasBegunHasBothLinesAndIsInDoubt() throws IOException {
     for (var mishap :
         List.of(Mishap.HANGS, Mishap.HANGS_AFTERWARDS, Mishap.ANSWERS_GARBAGE, Mishap.IS_UNDONE)) {
-      var hand = new RealHand(place.ledger(), place.time);
-      hand.inDoubt(false);
-      var upshot = hand.carryOut(failingToApply(mishap), snapshot("s-" + mishap), Progress.none());
+      var doubts = new ArrayList<Boolean>();
+      place.changes().subscribe((_, isInDoubt) -> doubts.add(isInDoubt));
+      var upshot = attempt(failingToApply(mishap), snapshot("s-" + mishap));
       assertThat(upshot.isGood()).isFalse();
-      assertThat(hand.isInDoubt()).as(mishap.name()).isEqualTo(mishap != Mishap.IS_UNDONE);
+      assertThat(doubts).as(mishap.name()).containsExactly(mishap != Mishap.IS_UNDONE);
     }
     assertThat(lines()).filteredOn(line -> line.startsWith("begin")).hasSize(4);
     assertThat(place.results("snapshot.create"))
@@ -234,7 +316,7 @@ class HandTest {
   void nothingIsDoneThatCannotBeRecorded() throws IOException {
     place.close();
 
-    assertThatThrownBy(() -> carryOut(snapshot("one"))).isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> attempt(snapshot("one"))).isInstanceOf(IOException.class);
     assertThat(system.applied()).isEmpty();
     place = new Workplace(folder);
     assertThat(place.ledger().open("host")).isEmpty();
@@ -243,9 +325,7 @@ class HandTest {
   @Test
   void aCrashInBetweenLeavesALineThatIsClosedAtTheNextStart() throws Exception {
     var crashing = failingToApply(Mishap.CRASHES_AFTERWARDS);
-    assertThatThrownBy(() ->
-            new RealHand(place.ledger(), place.time)
-                .carryOut(crashing, snapshot("one"), Progress.none()))
+    assertThatThrownBy(() -> attempt(crashing, snapshot("one")))
         .isInstanceOf(MemorySystem.Crash.class);
     assertThat(lines()).containsExactly("begin.snapshot.create done");
 
@@ -274,9 +354,7 @@ class HandTest {
   @Test
   void aCrashBeforeAnythingWasDoneIsClosedAsThat() throws Exception {
     var crashing = failingToApply(Mishap.CRASHES);
-    assertThatThrownBy(() ->
-            new RealHand(place.ledger(), place.time)
-                .carryOut(crashing, snapshot("one"), Progress.none()))
+    assertThatThrownBy(() -> attempt(crashing, snapshot("one")))
         .isInstanceOf(MemorySystem.Crash.class);
 
     place.restart();
@@ -309,7 +387,7 @@ class HandTest {
   @Test
   void aPlanThatCannotBeFinishedIsTroubleUntilItIs() throws Exception {
     var crashing = failingToApply(Mishap.HANGS);
-    new RealHand(place.ledger(), place.time).carryOut(crashing, snapshot("one"), Progress.none());
+    attempt(crashing, snapshot("one"));
 
     var unwilling = failingTo("finish", system);
     assertThat(settlement(unwilling).settle()).isFalse();
@@ -328,9 +406,8 @@ class HandTest {
   /// Somebody changes something by hand beside the agent: that is theirs to end while they live.
   @Test
   void whatAnotherProcessHasOpenIsLeftToItUntilItHasEnded() throws Exception {
-    var act = snapshot("one");
-    var plan = system.plan(act.change());
-    place.ledger().begin(act.intent(), plan, "by hand");
+    var plan = system.plan(snapshot("one"));
+    place.ledger().begin(intent(), plan, "by hand");
     holds(ProcessIdentity.of(ProcessHandle.current().parent().orElseThrow().pid()));
     assertThat(settlement(system).isNeeded()).isFalse();
     assertThat(settle()).isTrue();
@@ -358,7 +435,7 @@ class HandTest {
   /// The look shows it as begun, and by the time that is answered it has ended.
   @Test
   void aPlanThatEndsWhileTheHostIsLookedAtIsNotAbandoned() throws Exception {
-    var hand = new RealHand(place.ledger(), place.time);
+
     var begun = new ArrayBlockingQueue<Plan>(1);
     var seen = new CountDownLatch(1);
     var slow =
@@ -373,7 +450,7 @@ class HandTest {
         Thread.ofVirtual()
             .start(() -> {
               try {
-                hand.carryOut(slow, snapshot("one"), Progress.none());
+                attempt(slow, snapshot("one"));
               } catch (IOException e) {
                 throw new AssertionError(e);
               }
@@ -388,7 +465,8 @@ class HandTest {
               return List.of(new UnfinishedPlan(plan, place.time.instant(), 0));
             });
     var settlement =
-        new PlanRecovery(Workplace.host(looking), place.ledger(), place.troubles(), place.time);
+        new PlanRecovery(
+            Workplace.host(looking), place.changes(), place.ledger(), place.troubles(), place.time);
 
     assertThat(settlement.settle()).isTrue();
     assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create done");
@@ -401,7 +479,7 @@ class HandTest {
   private StorageSystem instead(String method, Answer answer) {
     return (StorageSystem)
         Proxy.newProxyInstance(
-            HandTest.class.getClassLoader(),
+            ChangeServiceTest.class.getClassLoader(),
             new Class<?>[] {StorageSystem.class},
             (_, called, arguments) ->
                 called.getName().equals(method)
@@ -423,7 +501,7 @@ class HandTest {
   private static StorageSystem failingTo(String method, StorageSystem system) {
     return (StorageSystem)
         Proxy.newProxyInstance(
-            HandTest.class.getClassLoader(),
+            ChangeServiceTest.class.getClassLoader(),
             new Class<?>[] {StorageSystem.class},
             (_, called, arguments) -> {
               if (called.getName().equals(method)) {
@@ -442,7 +520,8 @@ class HandTest {
   }
 
   private PlanRecovery settlement(StorageSystem with) {
-    return new PlanRecovery(Workplace.host(with), place.ledger(), place.troubles(), place.time);
+    return new PlanRecovery(
+        Workplace.host(with), place.changes(), place.ledger(), place.troubles(), place.time);
   }
 
   @Test
@@ -467,7 +546,7 @@ class HandTest {
                   return method.invoke(system, arguments);
                 });
     commands.run(Command.of("memory", "nobody listens"));
-    new RealHand(place.ledger(), place.time).carryOut(running, snapshot("one"), Progress.none());
+    attempt(running, snapshot("one"));
 
     assertThat(place.records("snapshot.create").getFirst().entry().executed())
         .singleElement()

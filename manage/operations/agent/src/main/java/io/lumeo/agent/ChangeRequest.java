@@ -1,0 +1,73 @@
+package io.lumeo.agent;
+
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.PlanView;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/// A request to [ChangeService]: which system, who asks, what for, and on what terms. For one
+/// thread.
+public final class ChangeRequest {
+  final StorageSystem system;
+  final Author author;
+  final @Nullable Change change;
+  final @Nullable Wish wish;
+  Progress progress = Progress.none();
+  @Nullable Long sequence;
+  @Nullable Confirmation confirmation;
+
+  /// Builds the change from the system's [outline][StorageSystem#outline], as by resolving names.
+  @FunctionalInterface
+  public interface Wish {
+    Change of(Inventory inventory) throws StorageFailure, IOException;
+  }
+
+  /// Sees each plan right before it is applied, and throws to stop it. Not called in a dry run.
+  @FunctionalInterface
+  public interface Confirmation {
+    /// Confirms a plan.
+    ///
+    /// @return whether a person has agreed to this very plan: no other is then made in its place
+    boolean confirm(PlanView plan) throws StorageFailure, IOException;
+  }
+
+  /// A change that is known already. The first plan is made from the system's last look.
+  public ChangeRequest(StorageSystem system, Author author, Change change) {
+    this(system, author, change, null);
+  }
+
+  /// A change that depends on what the system holds. The wish is asked again for every plan.
+  public ChangeRequest(StorageSystem system, Author author, Wish wish) {
+    this(system, author, null, wish);
+  }
+
+  private ChangeRequest(
+      StorageSystem system, Author author, @Nullable Change change, @Nullable Wish wish) {
+    this.system = system;
+    this.author = author;
+    this.change = change;
+    this.wish = wish;
+  }
+
+  /// Reports progress to `listener`, which may also cancel.
+  public ChangeRequest reportingTo(Progress listener) {
+    progress = listener;
+    return this;
+  }
+
+  /// Fails with [StorageFailure.Moved] unless the pool is at the sequence that a dry run showed.
+  public ChangeRequest atSequence(long expected) {
+    sequence = expected;
+    return this;
+  }
+
+  /// Shows each plan to `hook` before it is applied.
+  public ChangeRequest confirmedBy(Confirmation hook) {
+    confirmation = hook;
+    return this;
+  }
+}
