@@ -7,6 +7,7 @@ import io.lumeo.nbd.ExportInfo;
 import io.lumeo.nbd.Exports;
 import io.lumeo.nbd.MetadataContext;
 import io.lumeo.pools.Serving;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.thin.ThinId;
 import io.lumeo.thin.Volume;
 import io.lumeo.thin.Volumes;
@@ -25,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 /// exported from that moment.
 ///
 /// Snapshots are served, read-only, to those who ask for them by name, and are not in the list: a
-/// pool has many, and a client that takes the first export must get a volume.
+/// pool has many, and a client that takes the first export must get a volume. What is in the trash
+/// is not served at all.
 public final class PoolExports implements Exports {
   /// A client that hung up is gone for us a moment later.
   private static final Duration FAREWELL = Duration.ofSeconds(2);
@@ -45,7 +47,7 @@ public final class PoolExports implements Exports {
   @Override
   public List<ExportInfo> list() {
     return volumes.list().stream()
-        .filter(volume -> !volume.isSnapshot())
+        .filter(PoolExports::isListed)
         .map(volume -> new ExportInfo(volume.name(), description(volume)))
         .toList();
   }
@@ -56,6 +58,11 @@ public final class PoolExports implements Exports {
     var volume = volumes.get(name.isEmpty() ? onlyVolume() : name);
     enter(volume);
     try {
+      // Read again after entering: until then it could still be moved to the trash.
+      if (OwnTags.isInTrash(volumes.get(volume.id()).tags())) {
+        throw new StorageException.NotFound(
+            "'%s' is in the trash and is not served; restore it first".formatted(volume.name()));
+      }
       return new VolumeExport(
           this, volume.id(), volume.name(), volumes.open(volume.id()), description(volume));
     } catch (IOException | RuntimeException e) {
@@ -64,8 +71,13 @@ public final class PoolExports implements Exports {
     }
   }
 
+  /// Whether a volume is offered to clients that do not name one.
+  static boolean isListed(Volume volume) {
+    return !volume.isSnapshot() && !OwnTags.isInTrash(volume.tags());
+  }
+
   private String onlyVolume() throws StorageException {
-    var names = volumes.list().stream().filter(volume -> !volume.isSnapshot()).toList();
+    var names = volumes.list().stream().filter(PoolExports::isListed).toList();
     if (names.size() != 1) {
       throw new StorageException.NotFound(
           "there are %d volumes and no default; name one".formatted(names.size()));

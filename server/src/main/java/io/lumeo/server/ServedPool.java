@@ -172,7 +172,7 @@ final class ServedPool implements Closeable {
       var clients = clients();
       var io = io();
       return volumes.list().stream()
-          .filter(volume -> !volume.isSnapshot() || clients.containsKey(volume.id()))
+          .filter(volume -> PoolExports.isListed(volume) || clients.containsKey(volume.id()))
           .map(volume ->
               view(
                   volume,

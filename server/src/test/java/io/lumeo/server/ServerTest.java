@@ -26,6 +26,7 @@ import io.lumeo.pools.VolumeView;
 import io.lumeo.rest.DirectoryPool;
 import io.lumeo.rest.RunningServer;
 import io.lumeo.rest.ServedFrom;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.testing.InMemory;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolMode;
@@ -386,6 +387,22 @@ class ServerTest {
                 exports.undisturbed(volumes.get("old"), _ -> List.of("a client"), () -> "deleted"))
             .isInstanceOf(StorageException.Busy.class);
       }
+    }
+  }
+
+  @Test
+  void whatIsInTheTrashIsNotServed() throws Exception {
+    try (var volumes = Volumes.create(PoolFiles.in(directory), FORMAT)) {
+      volumes.createVolume("v", 1 << 20, Set.of(), null, null);
+      volumes.createVolume("gone", 1 << 20, Set.of(OwnTags.trash("was")), null, null);
+      var exports = new PoolExports(volumes);
+      assertThat(exports.list()).extracting(export -> export.name()).containsExactly("v");
+      exports.open("").close();
+      assertThatThrownBy(() -> exports.open("gone"))
+          .isInstanceOf(StorageException.NotFound.class)
+          .hasMessageContaining("in the trash");
+      assertThat(exports.<String>undisturbed(volumes.get("gone"), _ -> List.of(), () -> "free"))
+          .isEqualTo("free");
     }
   }
 

@@ -80,6 +80,10 @@ public enum ExitCode {
 
   private static ExitCode of(StorageFailure failure) {
     return switch (failure) {
+      case StorageFailure.AlreadyExists _ -> EXISTS;
+      case StorageFailure.InvalidArgument _ -> USAGE;
+      case StorageFailure.ReadOnly _ -> UNSUPPORTED;
+      case StorageFailure.Damaged _ -> DAMAGED;
       case StorageFailure.NotFound _ -> NOT_FOUND;
       case StorageFailure.Busy _, StorageFailure.Moved _ -> BUSY;
       case StorageFailure.OutOfSpace _ -> OUT_OF_SPACE;

@@ -590,6 +590,13 @@ public final class Volumes implements Closeable {
     VolumeRules.checkNewName(name);
   }
 
+  /// Checks the size of a volume: a positive multiple of 512 bytes, up to 8 EiB less 1 GiB.
+  ///
+  /// @throws StorageException.InvalidArgument with the rule
+  public static void checkSize(long sizeBytes) throws StorageException {
+    VolumeRules.checkSize(sizeBytes);
+  }
+
   /// All volumes, snapshots and clones, in order of their ids.
   public List<Volume> list() {
     lock.lock();
@@ -613,6 +620,18 @@ public final class Volumes implements Closeable {
   }
 
   /// The volume with this id, whatever it is called by now.
+  ///
+  /// @throws StorageException.NotFound if it was deleted
+  public Volume get(ThinId id) throws StorageException {
+    lock.lock();
+    try {
+      return known(id);
+    } finally {
+      unlock();
+    }
+  }
+
+  /// As [#get(ThinId)], under the lock.
   ///
   /// @throws StorageException.NotFound if it was deleted
   private Volume known(ThinId id) throws StorageException {
@@ -1252,6 +1271,22 @@ public final class Volumes implements Closeable {
       var before = volume(names.id(name));
       checkFree(newName);
       return update(before, volume -> volume.withName(newName));
+    } finally {
+      unlock();
+    }
+  }
+
+  /// Renames a volume and replaces its tags in one write: a power cut leaves both or neither. A
+  /// device made outside Lumeo may get its name `thin-<id>` back.
+  public Volume relabel(ThinId id, String newName, Set<String> tags) throws IOException {
+    var sorted = VolumeRules.sorted(tags);
+    lock.lock();
+    try {
+      var before = known(id);
+      if (!newName.equals(before.name()) && !newName.equals(VolumeRules.unnamed(id))) {
+        checkFree(newName);
+      }
+      return update(before, volume -> volume.withName(newName).withTags(sorted));
     } finally {
       unlock();
     }

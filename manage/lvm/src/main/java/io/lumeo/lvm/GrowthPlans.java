@@ -29,10 +29,11 @@ final class GrowthPlans {
     var volume = growable(site, change.volume());
     Guards.isGrowth(site, volume.fullName(), volume.sizeBytes(), change.sizeBytes());
     draft.touching(volume);
+    boolean withFileSystem = growsFileSystem(site, volume, change.fileSystem());
     long now = site.extents(volume.sizeBytes());
     long wanted = site.extents(change.sizeBytes());
     if (wanted == now) {
-      return finishGrowth(site, draft, volume, change.fileSystem());
+      return finishGrowth(site, draft, volume, withFileSystem);
     }
     Guards.canGrowWhileActive(site, volume);
     var stored = site.group().behindCache(volume);
@@ -40,17 +41,30 @@ final class GrowthPlans {
     footprint.checkRoom(site);
     Guards.staysInOnePiece(site, stored, footprint);
     checkPool(site, draft, stored);
-    if (change.fileSystem() == WithFileSystem.GROW) {
+    if (withFileSystem) {
       growthOfWhatLiesOn(site, volume, true); // refused before the volume is touched, not after
     }
     extension(site, draft, volume, now + footprint.extents(), change.sizeBytes(), footprint);
-    if (change.fileSystem() == WithFileSystem.GROW) {
+    if (withFileSystem) {
       growthOfWhatLiesOn(site, volume, true).forEach(draft::step);
       draft.expect("the file system fills it");
     } else {
       draft.note("what lies on the volume is left as it is");
     }
     return draft.finished();
+  }
+
+  private static boolean growsFileSystem(Site site, VolumeRow volume, WithFileSystem wanted) {
+    return switch (wanted) {
+      case GROW -> true;
+      case LEAVE -> false;
+      case GROW_IF_SEEN ->
+          volume.active()
+              && site.host()
+                  .content(volume.uuid())
+                  .filter(seen -> !seen.isLocked() && !seen.ambivalent() && isGrowable(seen.type()))
+                  .isPresent();
+    };
   }
 
   private static VolumeRow growable(Site site, String uuid) throws StorageFailure {
@@ -106,9 +120,8 @@ final class GrowthPlans {
 
   /// The volume is as large as it is to be; perhaps what lies on it is not.
   private static Draft<Step> finishGrowth(
-      Site site, Drafting draft, VolumeRow volume, WithFileSystem fileSystem)
-      throws StorageFailure {
-    if (fileSystem == WithFileSystem.GROW && !fillsIt(site, volume)) {
+      Site site, Drafting draft, VolumeRow volume, boolean withFileSystem) throws StorageFailure {
+    if (withFileSystem && !fillsIt(site, volume)) {
       growthOfWhatLiesOn(site, volume, false).forEach(draft::step);
       return draft
           .expect("the file system fills %s", volume.fullName())

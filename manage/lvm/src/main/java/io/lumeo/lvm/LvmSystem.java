@@ -174,6 +174,13 @@ public final class LvmSystem implements StorageSystem {
     return new SnapshotSpaceReader(host, frozen).read(reader.read(Set.of()), pool);
   }
 
+  @Override
+  public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
+      throws StorageFailure {
+    return new SnapshotSpaceReader(host, frozen)
+        .exclusiveBytes(reader.read(Set.of()), volumes, progress);
+  }
+
   // --- what is carried elsewhere
 
   @Override

@@ -4,7 +4,9 @@ import io.lumeo.storage.Change;
 import io.lumeo.storage.Draft;
 import io.lumeo.storage.PlanId;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Unsupported;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// What making a change would take: a pure function of what was found on the host. The same host,
 /// the same change and the same name of a plan give the same steps, so a plan is checked before its
@@ -23,9 +25,14 @@ record Planner(String system, DriverRules rules) {
     var draft = new Drafting(system, site, change);
     return switch (change) {
       case Change.CreateSnapshot c -> SnapshotPlans.create(site, draft, c);
+      case Change.CreateClone c when isQuota(c.quotaBytes()) -> throw noQuotas();
       case Change.CreateClone c -> SnapshotPlans.cloneOf(site, draft, c);
       case Change.ExtendSnapshotStore c -> SnapshotPlans.extendStore(site, draft, c);
       case Change.RollBack c -> RollBackPlans.rollBack(site, draft, c);
+      case Change.CreateVolume c when isQuota(c.quotaBytes()) -> throw noQuotas();
+      case Change.CreateVolume c when c.externalOrigin() != null ->
+          throw new Unsupported(
+              "LVM takes no file as an external origin; make the volume and copy the file into it");
       case Change.CreateVolume c -> VolumePlans.create(site, draft, c);
       case Change.BeginCopy c -> CopyPlans.begin(site, draft, c);
       case Change.CompleteCopy c -> CopyPlans.complete(site, draft, c);
@@ -50,7 +57,30 @@ record Planner(String system, DriverRules rules) {
       case Change.Trash c -> TrashPlans.trash(site, draft, c);
       case Change.RestoreFromTrash c -> TrashPlans.restore(site, draft, c);
       case Change.Purge c -> TrashPlans.purge(site, draft, c);
+      case Change.Delete c -> TrashPlans.delete(site, draft, c);
+      case Change.CreateSnapshots _ ->
+          throw new Unsupported(
+              "LVM cannot take several snapshots at one instant; take them one by one");
+      case Change.SetQuota _ -> throw noQuotas();
+      case Change.ShrinkVolume _ ->
+          throw new Unsupported(
+              "Lumeo does not shrink LVM volumes, as that destroys a file system that was not shrunk first; use lvreduce --resizefs");
+      case Change.SetPoolOptions _ ->
+          throw new Unsupported(
+              "an LVM pool does not take these options; set its discards, what it does when full and its automatic extension one by one");
+      case Change.SendPoolMessage _ ->
+          throw new Unsupported(
+              "a message would change the pool without LVM knowing; use the commands for volumes and snapshots");
     };
+  }
+
+  private static boolean isQuota(@Nullable Long bytes) {
+    return bytes != null && bytes != 0;
+  }
+
+  private static Unsupported noQuotas() {
+    return new Unsupported(
+        "LVM has no quotas: a volume may take as much as its size; choose the size accordingly");
   }
 
   private static LvmReport.Group groupOf(HostState host, Change change) throws StorageFailure {
@@ -104,6 +134,12 @@ record Planner(String system, DriverRules rules) {
       case Change.Trash c -> c.volume();
       case Change.RestoreFromTrash c -> c.volume();
       case Change.Purge c -> c.volume();
+      case Change.Delete c -> c.volume();
+      case Change.CreateSnapshots c -> c.snapshots().getFirst().volume();
+      case Change.SetQuota c -> c.volume();
+      case Change.ShrinkVolume c -> c.volume();
+      case Change.SetPoolOptions c -> c.pool();
+      case Change.SendPoolMessage c -> c.pool();
     };
   }
 

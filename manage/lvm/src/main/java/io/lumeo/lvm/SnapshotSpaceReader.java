@@ -1,6 +1,7 @@
 package io.lumeo.lvm;
 
 import io.lumeo.commands.Command;
+import io.lumeo.storage.Progress;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageFailure;
 import java.time.Duration;
@@ -10,10 +11,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
-/// What thin snapshots hold alone, by `thin_ls` and `thin_delta` on the frozen metadata of their
-/// pool.
+/// What volumes and snapshots hold alone, by `thin_ls` and `thin_delta` on the frozen metadata of
+/// their pool.
 record SnapshotSpaceReader(HostCommands host, FrozenMetadata frozen) {
   /// What takes longer is not worth a pool whose metadata cannot be reused.
   private static final Duration DEADLINE = Duration.ofMinutes(1);
@@ -67,6 +70,45 @@ record SnapshotSpaceReader(HostCommands host, FrozenMetadata frozen) {
       }
     }
     return spaces;
+  }
+
+  /// What deleting each volume alone would free, by uuid. Each thin pool is read once; the volumes
+  /// of an inactive pool are left out.
+  Map<String, Long> exclusiveBytes(HostState state, Set<String> uuids, Progress progress)
+      throws StorageFailure {
+    var bytes = new HashMap<String, Long>();
+    for (var group : state.report().groups()) {
+      var wanted = group.volumes().stream().filter(row -> uuids.contains(row.uuid())).toList();
+      wanted.stream()
+          .filter(row -> !row.isThin())
+          .forEach(row -> bytes.put(row.uuid(), row.sizeBytes()));
+      var byPool =
+          wanted.stream().filter(VolumeRow::isThin).collect(Collectors.groupingBy(VolumeRow::pool));
+      for (var pool : group.volumes()) {
+        var thin = byPool.get(pool.name());
+        if (thin != null && pool.active()) {
+          progress.report("count the blocks of " + pool.fullName(), bytes.size(), uuids.size());
+          if (progress.isCancelled()) {
+            throw new StorageFailure.Cancelled("counting was stopped before " + pool.fullName());
+          }
+          bytes.putAll(frozen.during(state, pool, metadata -> exclusiveBytes(metadata, thin)));
+        }
+      }
+    }
+    return bytes;
+  }
+
+  private Map<String, Long> exclusiveBytes(String metadata, List<VolumeRow> thin)
+      throws StorageFailure {
+    var unique = unique(metadata);
+    var bytes = new HashMap<String, Long>();
+    for (var volume : thin) {
+      var alone = unique.get(ThinDelta.id(volume));
+      if (alone != null) {
+        bytes.put(volume.uuid(), alone);
+      }
+    }
+    return bytes;
   }
 
   /// Whether it is a snapshot whose origin LVM still knows.

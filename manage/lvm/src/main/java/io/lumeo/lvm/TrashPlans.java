@@ -1,5 +1,6 @@
 package io.lumeo.lvm;
 
+import io.lumeo.storage.Change.Delete;
 import io.lumeo.storage.Change.Purge;
 import io.lumeo.storage.Change.RestoreFromTrash;
 import io.lumeo.storage.Change.Trash;
@@ -21,14 +22,7 @@ final class TrashPlans {
   private TrashPlans() {}
 
   static Draft<Step> trash(Site site, Drafting draft, Trash change) throws StorageFailure {
-    var volume = site.volume(change.volume());
-    Guards.visible(volume);
-    Guards.isNotAPool(volume);
-    Guards.madeByLumeo(volume);
-    OwnTags.checkNotHeld(volume.fullName(), volume.tags());
-    Guards.settled(volume);
-    Guards.notInUse(volume);
-    Guards.hasNoClassicSnapshots(site, volume);
+    var volume = removable(site, change.volume());
     draft.touching(volume);
     if (change.timeToLive().isNegative()) {
       throw new Refused("nothing stays in the trash for less than no time");
@@ -108,7 +102,17 @@ final class TrashPlans {
   }
 
   static Draft<Step> purge(Site site, Drafting draft, Purge change) throws StorageFailure {
-    var volume = site.volume(change.volume());
+    var volume = removable(site, change.volume());
+    hasHadItsTime(site, volume);
+    return removal(draft, volume);
+  }
+
+  static Draft<Step> delete(Site site, Drafting draft, Delete change) throws StorageFailure {
+    return removal(draft, removable(site, change.volume()));
+  }
+
+  private static VolumeRow removable(Site site, String uuid) throws StorageFailure {
+    var volume = site.volume(uuid);
     Guards.visible(volume);
     Guards.isNotAPool(volume);
     Guards.madeByLumeo(volume);
@@ -116,8 +120,7 @@ final class TrashPlans {
     Guards.settled(volume);
     Guards.notInUse(volume);
     Guards.hasNoClassicSnapshots(site, volume);
-    hasHadItsTime(site, volume);
-    return removal(draft, volume);
+    return volume;
   }
 
   /// Removes a volume that was found to be one that may go.

@@ -837,6 +837,26 @@ class GuardsTest {
           return new Change.Purge(volume.uuid);
         });
     guard(
+        "nothingOfOthersIsDeleted",
+        Refused.class,
+        "was not made by Lumeo",
+        h -> new Change.Delete(h.thick("a", 10).uuid));
+    guard(
+        "whatIsHeldIsNotDeleted",
+        Refused.class,
+        "is held by anna",
+        h -> new Change.Delete(h.thick("a", 10).tagged(OwnTags.MANAGED, "lumeo.hold=anna").uuid));
+    guard(
+        "nothingIsShrunk",
+        Unsupported.class,
+        "lvreduce",
+        h -> new Change.ShrinkVolume(h.thick("a", 10).uuid, MIB));
+    guard(
+        "thereAreNoQuotas",
+        Unsupported.class,
+        "no quotas",
+        h -> new Change.SetQuota(h.thick("a", 10).uuid, MIB));
+    guard(
         "nothingOfOthersIsPurged",
         Refused.class,
         "was not made by Lumeo",

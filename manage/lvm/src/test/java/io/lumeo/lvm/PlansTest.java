@@ -309,6 +309,24 @@ class PlansTest {
   }
 
   @Test
+  void aFileSystemGrowsIfOneIsSeen() throws StorageFailure {
+    var ext = host.thick("ext", 10).with("ext4", "/srv");
+    var raw = host.thick("raw", 10);
+    var mode = WithFileSystem.GROW_IF_SEEN;
+    assertThat(commands(system.plan(new Change.ExtendVolume(ext.uuid, 80 * MIB, mode))))
+        .containsExactly("lvextend -l 20 vg/ext", "resize2fs /dev/vg/ext");
+    assertThat(commands(system.plan(new Change.ExtendVolume(raw.uuid, 80 * MIB, mode))))
+        .containsExactly("lvextend -l 20 vg/raw");
+  }
+
+  @Test
+  void aVolumeIsDeletedAtOnce() throws StorageFailure {
+    var change = new Change.Delete(host.thick("a", 10).tagged(OwnTags.MANAGED).uuid);
+    assertThat(commands(system.plan(change))).containsExactly("lvremove -y vg/a");
+    assertThat(apply(change).result()).isEqualTo(Result.DONE);
+  }
+
+  @Test
   void stripesAndCopiesAreCounted() throws StorageFailure {
     assertThat(Footprint.of(laidOut("striped", 3), 10)).isEqualTo(new Footprint(12, 12, 3));
     assertThat(Footprint.of(laidOut("raid1", 2), 10)).isEqualTo(new Footprint(10, 20, 2));

@@ -8,6 +8,7 @@ import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
 import io.lumeo.storage.ChangeLocks;
+import io.lumeo.storage.Progress;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageFailure;
 import java.nio.file.Files;
@@ -16,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -115,6 +117,14 @@ class SnapshotSpaceTest {
     assertThat(asked.getLast()).isEqualTo("dmsetup message vg-pool-tpool 0 release_metadata_snap");
     assertThat(lvm.snapshotSpace("no-pool")).isEmpty();
     assertThat(host.changes).isEmpty();
+  }
+
+  @Test
+  void whatDeletingAnyVolumeWouldFreeIsCounted() throws StorageFailure {
+    var thick = host.thick("thick", 10).uuid;
+    var expected = Map.of(uuid("home"), 3276800L, uuid("home-snap"), 1310720L, thick, 40L << 20);
+    assertThat(lvm.exclusiveBytes(expected.keySet(), Progress.none())).isEqualTo(expected);
+    assertThat(held).isFalse();
   }
 
   @Test

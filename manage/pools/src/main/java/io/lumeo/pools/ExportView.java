@@ -31,4 +31,9 @@ public record ExportView(
       List<String> clients) {
     this(name, uri, tcpUri, sizeBytes, readOnly, connectionCount, clients, IoView.NONE);
   }
+
+  /// The URI to connect to, over the Unix socket if there is one; null if there is none.
+  @Nullable String address() {
+    return uri == null ? tcpUri : uri;
+  }
 }

@@ -27,6 +27,12 @@ public final class Lineage {
     }
   }
 
+  /// Finds a volume by its name.
+  @FunctionalInterface
+  private interface Lookup<E extends Exception> {
+    @Nullable VolumeView find(String name) throws E;
+  }
+
   private final VolumeService volumes;
 
   /// The lineage of the volumes of a pool.
@@ -39,7 +45,7 @@ public final class Lineage {
   ///
   /// @throws StorageException.Unsupported if both lines are known and have no ancestor in common
   public void requireRelated(VolumeView volume, VolumeView snapshot) throws IOException {
-    if (!line(volume).mayMeet(line(snapshot))) {
+    if (!line(volume, this::find).mayMeet(line(snapshot, this::find))) {
       var from = snapshot.origin() == null ? "" : "was taken of '" + snapshot.origin() + "' and ";
       throw new StorageException.Unsupported(
           "'%s' %shas nothing in common with '%s'; 'lumeo clone' makes a volume of it"
@@ -47,12 +53,19 @@ public final class Lineage {
     }
   }
 
-  private Line line(VolumeView volume) throws IOException {
+  /// Whether two volumes of a pool that was looked at may have an ancestor in common.
+  static boolean areRelated(PoolState state, VolumeView one, VolumeView other) {
+    Lookup<RuntimeException> lookup = name -> state.named(name).orElse(null);
+    return line(one, lookup).mayMeet(line(other, lookup));
+  }
+
+  private static <E extends Exception> Line line(VolumeView volume, Lookup<E> lookup) throws E {
     var line = new LinkedHashSet<Ancestor>();
     var at = volume;
     while (line.add(new Ancestor(at.name(), false)) && at.origin() != null) {
-      var origin = origin(at, at.origin());
-      if (origin == null) {
+      var origin = lookup.find(at.origin());
+      // A younger volume only has the name of an origin that is gone.
+      if (origin == null || PoolState.isYounger(origin, at)) {
         line.add(new Ancestor(at.origin(), true));
         return new Line(line, false);
       }
@@ -61,13 +74,9 @@ public final class Lineage {
     return new Line(line, at.origin() == null && at.createdAt() == null);
   }
 
-  /// A volume that is younger only has the name of an origin that is gone.
-  private @Nullable VolumeView origin(VolumeView volume, String name) throws IOException {
+  private @Nullable VolumeView find(String name) throws IOException {
     try {
-      var found = volumes.get(name);
-      var made = volume.createdAt();
-      var foundMade = found.createdAt();
-      return made != null && foundMade != null && foundMade.isAfter(made) ? null : found;
+      return volumes.get(name);
     } catch (StorageException.NotFound _) {
       return null;
     }

@@ -224,11 +224,11 @@ public final class LocalVolumes implements VolumeService {
                     new Volumes.SnapshotRequest(
                         request.name(), request.origin(), new TreeSet<>(request.tags())))
                 .toList());
-    var details = volumes.details();
-    var blockBytes = blockBytes();
-    return made.stream()
-        .map(volume -> view(volume, details.get(volume.name()), blockBytes, null))
-        .toList();
+    var views = new ArrayList<VolumeView>();
+    for (var volume : made) {
+      views.add(current(volume));
+    }
+    return views;
   }
 
   /// The size after what may be refused, since what a shrink gives back is gone. The name last:
@@ -241,6 +241,9 @@ public final class LocalVolumes implements VolumeService {
       throw new StorageException.Busy(
           "'%s' has %s by now and not %s, as another has changed its size; look at it and decide again"
               .formatted(name, Words.bytes(volume.sizeBytes()), Words.bytes(seen)));
+    }
+    if (change.isRelabel()) {
+      return current(relabel(volume, requireNonNull(change.name()), tags(volume, change)));
     }
     if (change.name() != null && !change.name().equals(name)) {
       volumes.checkFree(change.name());
@@ -261,6 +264,13 @@ public final class LocalVolumes implements VolumeService {
       volume = volumes.rename(name, change.name());
     }
     return current(volume);
+  }
+
+  /// A volume goes to the trash only while it has no clients.
+  private Volume relabel(Volume volume, String name, SortedSet<String> tags) throws IOException {
+    return OwnTags.isInTrash(tags) && !OwnTags.isInTrash(volume.tags())
+        ? serving.undisturbed(volume, () -> volumes.relabel(volume.id(), name, tags))
+        : volumes.relabel(volume.id(), name, tags);
   }
 
   /// Who says what a volume is for does not know what Lumeo has written down beside it.

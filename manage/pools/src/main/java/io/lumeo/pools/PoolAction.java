@@ -1,7 +1,6 @@
 package io.lumeo.pools;
 
 import io.lumeo.storage.Words;
-import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -29,17 +28,36 @@ sealed interface PoolAction {
   /// Whether it is so already. False of what leaves no trace.
   boolean isDone(PoolState now);
 
+  /// The names of the volumes that it makes, removes or may give another size.
+  default List<String> affected() {
+    return List.of();
+  }
+
   /// Does it.
   ///
   /// @return what is to be said of it besides what was expected; empty for nothing
   String run(VolumeService pool, Progress progress) throws IOException;
 
   /// Makes an empty volume. Its tags say which plan it was.
-  record CreateVolume(String name, long sizeBytes, SortedSet<String> tags, String plan)
+  record CreateVolume(
+      String name,
+      long sizeBytes,
+      SortedSet<String> tags,
+      @Nullable Long quotaBytes,
+      @Nullable String externalOrigin,
+      String plan)
       implements PoolAction {
     @Override
     public List<String> words() {
-      return tagged(tags, "volume", "create", name, Long.toString(sizeBytes));
+      var words = tagged(tags, "volume", "create", name, Long.toString(sizeBytes));
+      option(words, "--quota", quotaBytes);
+      option(words, "--external-origin", externalOrigin);
+      return words;
+    }
+
+    @Override
+    public List<String> affected() {
+      return List.of(name);
     }
 
     @Override
@@ -54,43 +72,77 @@ sealed interface PoolAction {
 
     @Override
     public String run(VolumeService pool, Progress progress) throws IOException {
-      pool.create(new VolumeRequest(name, sizeBytes, List.copyOf(tags), null, null, null));
+      pool.create(
+          new VolumeRequest(name, sizeBytes, List.copyOf(tags), quotaBytes, externalOrigin, null));
       return "";
     }
   }
 
-  /// Takes a snapshot.
-  record Snapshot(
-      String originUuid, String origin, String name, SortedSet<String> tags, String plan)
-      implements PoolAction {
+  /// Takes snapshots at one instant, all or none.
+  record Snapshots(List<Snapshot> snapshots, String plan) implements PoolAction {
+    /// The command gives all of them the same tags, so it shows those they have in common.
     @Override
     public List<String> words() {
-      return tagged(tags, "snapshot", "create", origin, name);
+      var words = new ArrayList<>(List.of("snapshot", "create"));
+      var tags = new TreeSet<>(snapshots.getFirst().tags());
+      for (var snapshot : snapshots) {
+        words.addAll(List.of(snapshot.origin(), snapshot.name()));
+        tags.retainAll(snapshot.tags());
+      }
+      return tagged(tags, words.toArray(String[]::new));
+    }
+
+    @Override
+    public List<String> affected() {
+      return snapshots.stream().map(Snapshot::name).toList();
     }
 
     @Override
     public Optional<String> hindrance(PoolState now) {
-      return nameIsTaken(now, name).or(() -> isAnother(now, originUuid, origin));
+      return snapshots.stream()
+          .flatMap(one ->
+              nameIsTaken(now, one.name())
+                  .or(() -> isAnother(now, one.originUuid(), one.origin()))
+                  .stream())
+          .findFirst();
     }
 
     @Override
     public boolean isDone(PoolState now) {
-      return now.made(name, plan).isPresent();
+      return snapshots.stream().anyMatch(one -> now.made(one.name(), plan).isPresent());
     }
 
     @Override
     public String run(VolumeService pool, Progress progress) throws IOException {
-      pool.snapshot(List.of(new SnapshotRequest(name, origin, List.copyOf(tags))));
+      pool.snapshot(
+          snapshots.stream()
+              .map(one -> new SnapshotRequest(one.name(), one.origin(), List.copyOf(one.tags())))
+              .toList());
       return "";
     }
   }
+
+  /// One of [Snapshots].
+  record Snapshot(String originUuid, String origin, String name, SortedSet<String> tags) {}
 
   /// Makes a writable volume of what another holds.
-  record Clone(String originUuid, String origin, String name, SortedSet<String> tags, String plan)
+  record Clone(
+      String originUuid,
+      String origin,
+      String name,
+      SortedSet<String> tags,
+      @Nullable Long quotaBytes,
+      String plan)
       implements PoolAction {
+    /// No command gives a clone a quota.
     @Override
     public List<String> words() {
-      return tagged(tags, "clone", origin, name);
+      return quotaBytes == null ? tagged(tags, "clone", origin, name) : List.of();
+    }
+
+    @Override
+    public List<String> affected() {
+      return List.of(name);
     }
 
     @Override
@@ -105,7 +157,7 @@ sealed interface PoolAction {
 
     @Override
     public String run(VolumeService pool, Progress progress) throws IOException {
-      pool.create(VolumeRequest.clone(name, origin, List.copyOf(tags)));
+      pool.create(new VolumeRequest(name, null, List.copyOf(tags), quotaBytes, null, origin));
       return "";
     }
   }
@@ -138,6 +190,11 @@ sealed interface PoolAction {
   record Delete(String uuid, String name, boolean snapshot, SortedSet<String> tags)
       implements PoolAction {
     @Override
+    public List<String> affected() {
+      return List.of(name);
+    }
+
+    @Override
     public List<String> words() {
       return List.of(snapshot ? "snapshot" : "volume", "delete", name, "--yes");
     }
@@ -159,11 +216,19 @@ sealed interface PoolAction {
     }
   }
 
-  /// Makes a volume larger.
-  record Extend(String uuid, String name, long sizeBytes) implements PoolAction {
+  /// Gives a volume another size, if it still has the size that was seen.
+  record Resize(String uuid, String name, long fromBytes, long sizeBytes) implements PoolAction {
     @Override
     public List<String> words() {
-      return List.of("volume", "resize", name, Long.toString(sizeBytes));
+      var size = Long.toString(sizeBytes);
+      return sizeBytes < fromBytes
+          ? List.of("volume", "resize", name, size, "--yes")
+          : List.of("volume", "resize", name, size);
+    }
+
+    @Override
+    public List<String> affected() {
+      return List.of(name);
     }
 
     @Override
@@ -173,15 +238,38 @@ sealed interface PoolAction {
 
     @Override
     public boolean isDone(PoolState now) {
-      return now.volume(uuid).filter(volume -> volume.sizeBytes() >= sizeBytes).isPresent();
+      return now.volume(uuid).filter(volume -> volume.sizeBytes() == sizeBytes).isPresent();
     }
 
     @Override
     public String run(VolumeService pool, Progress progress) throws IOException {
-      long now = pool.get(name).sizeBytes();
-      if (now < sizeBytes) {
-        pool.change(name, VolumeChange.size(now, sizeBytes));
-      }
+      pool.change(name, VolumeChange.size(fromBytes, sizeBytes));
+      return "";
+    }
+  }
+
+  /// Sets a volume's quota; 0 is none.
+  record Quota(String uuid, String name, long bytes) implements PoolAction {
+    @Override
+    public List<String> words() {
+      return List.of("volume", "set", name, "--quota", Long.toString(bytes));
+    }
+
+    @Override
+    public Optional<String> hindrance(PoolState now) {
+      return isAnother(now, uuid, name);
+    }
+
+    @Override
+    public boolean isDone(PoolState now) {
+      return now.volume(uuid)
+          .filter(volume -> Objects.requireNonNullElse(volume.quotaBytes(), 0L) == bytes)
+          .isPresent();
+    }
+
+    @Override
+    public String run(VolumeService pool, Progress progress) throws IOException {
+      pool.change(name, new VolumeChange(null, null, null, bytes, null));
       return "";
     }
   }
@@ -210,32 +298,9 @@ sealed interface PoolAction {
     }
   }
 
-  /// Gives a volume another name.
-  record Rename(String uuid, String name, String newName) implements PoolAction {
-    @Override
-    public List<String> words() {
-      return List.of();
-    }
-
-    @Override
-    public Optional<String> hindrance(PoolState now) {
-      return nameIsTaken(now, newName).or(() -> isAnother(now, uuid, name));
-    }
-
-    @Override
-    public boolean isDone(PoolState now) {
-      return now.volume(uuid).filter(volume -> volume.name().equals(newName)).isPresent();
-    }
-
-    @Override
-    public String run(VolumeService pool, Progress progress) throws IOException {
-      pool.change(name, VolumeChange.name(newName));
-      return "";
-    }
-  }
-
-  /// Replaces a volume's tags, if they are still those that were found.
-  record Tag(String uuid, String name, SortedSet<String> before, SortedSet<String> tags)
+  /// Sets a volume's name and tags in one write, if its tags are still those that were seen.
+  record Relabel(
+      String uuid, String name, SortedSet<String> tags, String newName, SortedSet<String> newTags)
       implements PoolAction {
     @Override
     public List<String> words() {
@@ -244,17 +309,19 @@ sealed interface PoolAction {
 
     @Override
     public Optional<String> hindrance(PoolState now) {
-      return isAnother(now, uuid, name).or(() -> hasOtherTags(now, uuid, before));
+      return isAnother(now, uuid, name).or(() -> hasOtherTags(now, uuid, tags));
     }
 
     @Override
     public boolean isDone(PoolState now) {
-      return now.volume(uuid).filter(volume -> tags.equals(set(volume.tags()))).isPresent();
+      return now.volume(uuid)
+          .filter(volume -> volume.name().equals(newName) && newTags.equals(set(volume.tags())))
+          .isPresent();
     }
 
     @Override
     public String run(VolumeService pool, Progress progress) throws IOException {
-      pool.change(name, VolumeChange.allTags(tags));
+      pool.change(name, VolumeChange.relabel(newName, newTags));
       return "";
     }
   }
@@ -266,6 +333,11 @@ sealed interface PoolAction {
   ///   snapshot one
   record RollBack(String uuid, String name, String snapshotUuid, String snapshot, long since)
       implements PoolAction {
+    @Override
+    public List<String> affected() {
+      return List.of(name);
+    }
+
     @Override
     public List<String> words() {
       return List.of("snapshot", "rollback", name, "--to", snapshot, "--yes");
@@ -364,35 +436,25 @@ sealed interface PoolAction {
     }
   }
 
-  /// Sets options of the pool; what is null stays.
-  ///
-  /// @param stepBytes by how much the pool extends itself; 0 turns that off
-  record Configure(
-      @Nullable DiscardMode discard,
-      @Nullable Long lowWaterBytes,
-      @Nullable Long stepBytes,
-      @Nullable Long maximumBytes)
-      implements PoolAction {
+  /// Sets options of the pool.
+  record Configure(PoolChange options) implements PoolAction {
     @Override
     public List<String> words() {
       var words = new ArrayList<>(List.of("pool", "set"));
-      if (discard != null) {
-        words.addAll(List.of("--discard", word(discard)));
-      }
-      option(words, "--low-water", lowWaterBytes);
-      option(words, "--auto-extend-step", stepBytes);
-      option(words, "--auto-extend-max", maximumBytes);
+      var discard = options.discard();
+      option(
+          words,
+          "--discard",
+          discard == null ? null : discard.name().toLowerCase(Locale.ROOT).replace('_', '-'));
+      option(words, "--low-water", options.lowWaterBytes());
+      option(words, "--auto-extend-step", options.autoExtendStepBytes());
+      option(words, "--auto-extend-max", options.autoExtendMaximumBytes());
+      option(words, "--zero-new-blocks", options.zeroNewBlocks());
+      option(words, "--error-if-no-space", options.errorIfNoSpace());
+      option(words, "--no-space-timeout", options.noSpaceTimeoutSeconds());
+      option(words, "--commit-period", options.commitPeriodSeconds());
+      option(words, "--read-only", options.readOnly());
       return words;
-    }
-
-    private static String word(DiscardMode mode) {
-      return mode.name().toLowerCase(Locale.ROOT).replace('_', '-');
-    }
-
-    private static void option(List<String> words, String name, @Nullable Long bytes) {
-      if (bytes != null) {
-        words.addAll(List.of(name, Long.toString(bytes)));
-      }
     }
 
     @Override
@@ -400,40 +462,24 @@ sealed interface PoolAction {
       return Optional.empty();
     }
 
+    /// Read-only takes effect at the next opening, so the pool does not show whether it is set.
     @Override
     public boolean isDone(PoolState now) {
-      var pool = now.pool();
-      return (discard == null || discard == pool.discard())
-          && (lowWaterBytes == null || lowWaterBytes == pool.lowWaterBytes())
-          && (stepBytes == null
-              || Objects.equals(stepBytes == 0 ? null : stepBytes, pool.autoExtendStepBytes()))
-          && (maximumBytes == null || maximumBytes.equals(pool.autoExtendMaximumBytes()));
+      return options.readOnly() == null && !options.isChangeOf(now.pool());
     }
 
     @Override
     public String run(VolumeService pool, Progress progress) throws IOException {
-      pool.changePool(
-          new PoolChange(
-              null,
-              null,
-              lowWaterBytes,
-              discard,
-              null,
-              null,
-              null,
-              null,
-              stepBytes,
-              maximumBytes,
-              null));
+      pool.changePool(options);
       return "";
     }
   }
 
-  /// Sets whether a write that finds the pool full fails at once.
-  record ErrorIfNoSpace(boolean enabled) implements PoolAction {
+  /// Sends the pool one of the kernel's messages.
+  record Message(String text) implements PoolAction {
     @Override
     public List<String> words() {
-      return List.of("pool", "set", "--error-if-no-space", Boolean.toString(enabled));
+      return List.of("pool", "message", text);
     }
 
     @Override
@@ -443,14 +489,19 @@ sealed interface PoolAction {
 
     @Override
     public boolean isDone(PoolState now) {
-      return now.pool().errorIfNoSpace() == enabled;
+      return false;
     }
 
     @Override
     public String run(VolumeService pool, Progress progress) throws IOException {
-      pool.changePool(
-          new PoolChange(null, null, null, null, null, null, enabled, null, null, null, null));
+      pool.message(text);
       return "";
+    }
+  }
+
+  private static void option(List<String> words, String name, @Nullable Object value) {
+    if (value != null) {
+      words.addAll(List.of(name, value.toString()));
     }
   }
 

@@ -50,7 +50,7 @@ final class PoolCopies {
             PoolStep.of(
                     "make volume '%s' of %s".formatted(name, size),
                     new PoolAction.CreateVolume(
-                        name, change.sizeBytes(), tags(change, null, id), id.text()))
+                        name, change.sizeBytes(), tags(change, null, id), null, null, id.text()))
                 .undoneBy(new PoolAction.RemoveMade(name, false, id.text())))
         .expect("an empty volume '%s' of %s, which a copy is written to", name, size)
         .finished();
@@ -73,7 +73,12 @@ final class PoolCopies {
             PoolStep.of(
                     "clone '%s' as '%s'".formatted(base.name(), name),
                     new PoolAction.Clone(
-                        base.uuid(), base.name(), name, tags(change, copied.get(), id), id.text()))
+                        base.uuid(),
+                        base.name(),
+                        name,
+                        tags(change, copied.get(), id),
+                        null,
+                        id.text()))
                 .undoneBy(new PoolAction.RemoveMade(name, false, id.text())))
         .expect("a volume '%s' that begins as '%s', which a copy is written to", name, base.name())
         .finished();
@@ -105,7 +110,7 @@ final class PoolCopies {
     var tags = new TreeSet<>(volume.tags());
     tags.removeIf(tag -> OwnTags.isArriving(List.of(tag)));
     return draft
-        .step(PoolPlanner.tagging(volume, volume.name(), tags))
+        .step(PoolPlanner.tagging(volume, tags))
         .expect("'%s' is a snapshot, and nobody writes to it", volume.name())
         .finished();
   }

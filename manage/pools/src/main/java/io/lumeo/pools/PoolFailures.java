@@ -7,7 +7,6 @@ import io.lumeo.storage.StorageFailure.Cancelled;
 import io.lumeo.storage.StorageFailure.CommandFailed;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
-import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.StorageFailure.Unreachable;
 import io.lumeo.storage.StorageFailure.Unsupported;
 import java.io.IOException;
@@ -33,13 +32,12 @@ final class PoolFailures {
       case StorageException.Busy _ -> new Busy(text);
       case StorageException.OutOfSpace _ -> new OutOfSpace(text, 0);
       case StorageException.Unsupported _ -> new Unsupported(text);
-      case StorageException.AlreadyExists _,
-          StorageException.InvalidArgument _,
-          StorageException.OutOfRange _,
-          StorageException.Denied _,
-          StorageException.ReadOnly _ ->
-          new Refused(text);
-      case StorageException.Damaged _ -> new CommandFailed(text, failure);
+      case StorageException.AlreadyExists _ -> new StorageFailure.AlreadyExists(text);
+      case StorageException.InvalidArgument _, StorageException.OutOfRange _ ->
+          new StorageFailure.InvalidArgument(text);
+      case StorageException.Denied _ -> new StorageFailure.Denied(text);
+      case StorageException.ReadOnly _ -> new StorageFailure.ReadOnly(text);
+      case StorageException.Damaged _ -> new StorageFailure.Damaged(text, failure);
       case StorageException.Failed _ -> new Unreachable(text, failure);
     };
   }

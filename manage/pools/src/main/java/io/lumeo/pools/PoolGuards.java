@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Busy;
+import io.lumeo.storage.StorageFailure.InvalidArgument;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
 import io.lumeo.storage.StorageFailure.Refused;
@@ -12,6 +13,7 @@ import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.Volumes;
 import java.util.Collection;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// What is refused before anything is done, each with one sentence.
 final class PoolGuards {
@@ -49,7 +51,7 @@ final class PoolGuards {
 
   static void canBeChanged(PoolView pool) throws Refused {
     if (!PoolCondition.canBeChanged(pool)) {
-      throw new Refused(PoolCondition.health(pool).reason());
+      throw new StorageFailure.ReadOnly(PoolCondition.health(pool).reason());
     }
   }
 
@@ -73,10 +75,11 @@ final class PoolGuards {
     try {
       Volumes.checkNewName(name);
     } catch (StorageException e) {
-      throw new Refused(String.valueOf(e.getMessage()));
+      throw new InvalidArgument(String.valueOf(e.getMessage()));
     }
     if (state.named(name).isPresent()) {
-      throw new Refused("there is a volume '%s' already; choose another name".formatted(name));
+      throw new StorageFailure.AlreadyExists(
+          "there is a volume '%s' already; choose another name".formatted(name));
     }
   }
 
@@ -94,19 +97,36 @@ final class PoolGuards {
   private static void tagsHaveTheForm(Collection<String> tags) throws Refused {
     for (var tag : tags) {
       if (!TAG.matcher(tag).matches()) {
-        throw new Refused(
+        throw new InvalidArgument(
             "'%s' cannot be a tag: a Lumeo pool takes 1 to 255 letters, digits and +_.:/=@-"
                 .formatted(Words.printable(tag)));
       }
     }
   }
 
-  static void madeByLumeo(VolumeView volume) throws Refused {
-    if (!volume.tags().contains(OwnTags.MANAGED)) {
-      throw new Refused(
-          "'%s' has no tag %s, so no plan of Lumeo's made it and none removes it"
-              .formatted(volume.name(), OwnTags.MANAGED));
+  static void isVolumeSize(long sizeBytes) throws InvalidArgument {
+    try {
+      Volumes.checkSize(sizeBytes);
+    } catch (StorageException e) {
+      throw new InvalidArgument(String.valueOf(e.getMessage()));
     }
+  }
+
+  /// The quota as the pool keeps it: null for none.
+  static @Nullable Long quota(@Nullable Long bytes) throws InvalidArgument {
+    if (bytes != null && bytes < 0) {
+      throw new InvalidArgument(
+          "a quota of %d bytes is not possible; give zero or more".formatted(bytes));
+    }
+    return bytes == null || bytes == 0 ? null : bytes;
+  }
+
+  /// A volume that nobody holds and nobody uses.
+  static VolumeView removable(PoolState state, String uuid) throws StorageFailure {
+    var volume = volume(state, uuid);
+    OwnTags.checkNotHeld(volume.name(), volume.tags());
+    notInUse(state, volume);
+    return volume;
   }
 
   static void notInUse(PoolState state, VolumeView volume) throws Busy {
@@ -118,8 +138,11 @@ final class PoolGuards {
     }
   }
 
+  /// A snapshot of the volume, or of one that has an ancestor in common with it.
   static void isSnapshotOf(PoolState state, VolumeView snapshot, VolumeView volume) throws Refused {
-    if (!snapshot.isSnapshot() || !volume.uuid().equals(state.origin(snapshot))) {
+    boolean related =
+        volume.uuid().equals(state.origin(snapshot)) || Lineage.areRelated(state, volume, snapshot);
+    if (!snapshot.isSnapshot() || !related) {
       throw new Refused(
           "'%s' is no snapshot of '%s', which would become another thing by it; clone it instead"
               .formatted(snapshot.name(), volume.name()));
@@ -128,7 +151,7 @@ final class PoolGuards {
 
   static void isGrowth(String what, long nowBytes, long wantedBytes) throws Refused {
     if (wantedBytes < nowBytes) {
-      throw new Refused(
+      throw new InvalidArgument(
           "%s has %s and is not made smaller to %s: what lies beyond would be lost"
               .formatted(what, Words.bytes(nowBytes), Words.bytes(wantedBytes)));
     }

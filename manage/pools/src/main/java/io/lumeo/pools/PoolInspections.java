@@ -42,7 +42,7 @@ record PoolInspections(PoolPlanner planner, ChangeLocks locks) {
   /// Where the clone of an inspection is served.
   String address(PoolState state, PlanId inspection) throws Unsupported {
     for (var export : state.exports()) {
-      var address = export.uri() == null ? export.tcpUri() : export.uri();
+      var address = export.address();
       if (address != null && export.name().equals(name(inspection))) {
         return address;
       }

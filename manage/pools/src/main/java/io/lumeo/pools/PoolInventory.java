@@ -13,12 +13,15 @@ import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.thin.DiscardMode;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// A Lumeo pool in the words of the model.
@@ -41,6 +44,7 @@ final class PoolInventory {
 
   private static final int LEAST_THRESHOLD = 50;
   private static final int LARGEST_THRESHOLD = 99;
+  private static final Pattern EXPORT_NAME = Pattern.compile("(://[^/]*/)[^?]*");
 
   private final PoolState state;
 
@@ -164,7 +168,21 @@ final class PoolInventory {
         volume.isSnapshot(),
         null,
         health(),
-        capabilities(volume));
+        capabilities(volume),
+        Layout.PLAIN,
+        new Volume.Attributes(address(volume), volume.quotaBytes(), volume.externalOrigin()));
+  }
+
+  /// Snapshots are served by name but are not listed as exports. So every address is that of the
+  /// first export with the volume's name as its path.
+  private @Nullable String address(VolumeView volume) {
+    var served = state.exports().isEmpty() ? null : state.exports().getFirst().address();
+    if (served == null || OwnTags.isInTrash(volume.tags())) {
+      return null;
+    }
+    return EXPORT_NAME
+        .matcher(served)
+        .replaceFirst("$1" + URLEncoder.encode(volume.name(), StandardCharsets.UTF_8));
   }
 
   private static Usage data(VolumeView volume) {
@@ -180,15 +198,12 @@ final class PoolInventory {
     if (!PoolCondition.canBeChanged(state.pool())) {
       return Set.of();
     }
-    var can = EnumSet.of(Capability.THIN_SNAPSHOT, Capability.CLONE);
+    var can = EnumSet.of(Capability.THIN_SNAPSHOT, Capability.CLONE, Capability.TRASH);
     if (!volume.isSnapshot()) {
       can.add(Capability.EXTEND_ONLINE);
       can.add(Capability.TRIM);
     } else if (state.origin(volume) != null && OwnTags.copiedIn(volume.tags()).isEmpty()) {
       can.add(Capability.ROLL_BACK);
-    }
-    if (volume.tags().contains(OwnTags.MANAGED)) {
-      can.add(Capability.TRASH);
     }
     return can;
   }

@@ -1,5 +1,6 @@
 package io.lumeo.pools;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.Activate;
 import io.lumeo.storage.Change.CreateClone;
@@ -20,12 +21,15 @@ import io.lumeo.storage.Draft;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.PlanId;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.InvalidArgument;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.StorageFailure.Unsupported;
 import io.lumeo.storage.Words;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.Volumes;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -45,7 +49,8 @@ record PoolPlanner(String system, List<String> options) {
     var draft = drafting(state, change, id);
     return switch (change) {
       case CreateVolume c -> createVolume(changeable(state), draft, c, id);
-      case CreateSnapshot c -> createSnapshot(changeable(state), draft, c, id);
+      case CreateSnapshot c -> createSnapshots(changeable(state), draft, List.of(c), id);
+      case Change.CreateSnapshots c -> createSnapshots(changeable(state), draft, c.snapshots(), id);
       case CreateClone c -> createClone(changeable(state), draft, c, id);
       case ExtendVolume c -> extendVolume(changeable(state), draft, c);
       case ExtendPoolData c -> extendData(changeable(state), draft, c);
@@ -61,6 +66,13 @@ record PoolPlanner(String system, List<String> options) {
       case Change.Trash c -> PoolTrash.trash(changeable(state), draft, c, id);
       case Change.RestoreFromTrash c -> PoolTrash.restore(changeable(state), draft, c);
       case Change.Purge c -> PoolTrash.purge(changeable(state), draft, c, id);
+      case Change.Delete c ->
+          PoolTrash.removal(draft, PoolGuards.removable(changeable(state), c.volume()));
+      case Change.ShrinkVolume c -> shrinkVolume(changeable(state), draft, c);
+      case Change.SetQuota c -> setQuota(changeable(state), draft, c);
+      // Not guarded by changeable(): this is how a pool stops being read-only.
+      case Change.SetPoolOptions c -> setOptions(state, draft, c);
+      case Change.SendPoolMessage c -> sendMessage(changeable(state), draft, c);
       case Change.BeginCopy c -> PoolCopies.begin(changeable(state), draft, c, id);
       case Change.CompleteCopy c -> PoolCopies.complete(changeable(state), draft, c);
       case Change.CreateThinPool _ ->
@@ -80,6 +92,32 @@ record PoolPlanner(String system, List<String> options) {
       case Change.RestoreGroupMetadata _ ->
           throw new Unsupported(
               "a Lumeo pool has no backups of its metadata that could be put back; roll volumes back to their snapshots");
+    };
+  }
+
+  /// Whether the plan of a change depends on who is connected to the pool.
+  static boolean dependsOnClients(Change change) {
+    return switch (change) {
+      case RollBack _, Change.ShrinkVolume _, Change.Trash _, Change.Purge _, Change.Delete _ ->
+          true;
+      default -> false;
+    };
+  }
+
+  /// Whether a change needs the pool's lock. These need none: each is one step that the engine
+  /// checks by itself, and none can lose data if another change comes between plan and step.
+  static boolean needsLock(Change change) {
+    return switch (change) {
+      case CreateVolume _,
+          CreateSnapshot _,
+          Change.CreateSnapshots _,
+          CreateClone _,
+          ExtendVolume _,
+          ExtendPoolData _,
+          ExtendPoolMetadata _,
+          Trim _ ->
+          false;
+      default -> true;
     };
   }
 
@@ -132,10 +170,8 @@ record PoolPlanner(String system, List<String> options) {
     PoolGuards.hasRoom(state.pool());
     PoolGuards.nameIsFree(state, change.name());
     PoolGuards.tagsOfNew(change.tags());
-    if (change.sizeBytes() <= 0) {
-      throw new Refused("a volume needs a size above zero");
-    }
-    long size = roundUp(draft, change.sizeBytes(), state.pool().dataBlockSizeBytes());
+    PoolGuards.isVolumeSize(change.sizeBytes());
+    long size = change.sizeBytes();
     var name = change.name();
     return draft
         .require("no volume is called '%s'", name)
@@ -143,45 +179,66 @@ record PoolPlanner(String system, List<String> options) {
             PoolStep.of(
                     "make volume '%s' of %s".formatted(name, Words.bytes(size)),
                     new PoolAction.CreateVolume(
-                        name, size, tagsOf(change.tags(), id, null), id.text()))
+                        name,
+                        size,
+                        tagsOf(change.tags(), id, null),
+                        PoolGuards.quota(change.quotaBytes()),
+                        change.externalOrigin(),
+                        id.text()))
                 .undoneBy(new PoolAction.RemoveMade(name, false, id.text())))
         .expect("an empty volume '%s' of %s", name, Words.bytes(size))
         .expect("no data space is taken until it is written")
         .finished();
   }
 
-  private static Draft<PoolStep> createSnapshot(
-      PoolState state, PoolDrafting draft, CreateSnapshot change, PlanId id) throws StorageFailure {
-    if (change.store() != null) {
-      throw hasNoClassicSnapshots();
+  private static Draft<PoolStep> createSnapshots(
+      PoolState state, PoolDrafting draft, List<CreateSnapshot> changes, PlanId id)
+      throws StorageFailure {
+    var snapshots = new ArrayList<PoolAction.Snapshot>();
+    var names = new HashSet<String>();
+    for (var change : changes) {
+      if (change.store() != null) {
+        throw hasNoClassicSnapshots();
+      }
+      var origin = PoolGuards.volume(state, change.volume());
+      PoolGuards.nameIsFree(state, change.name());
+      if (!names.add(change.name())) {
+        throw new StorageFailure.AlreadyExists(
+            "'%s' is asked for twice; choose another name".formatted(change.name()));
+      }
+      PoolGuards.tagsOfNew(change.tags());
+      snapshots.add(snapshot(origin, change.name(), change.tags(), id));
+      draft
+          .touching(origin)
+          .require("no volume is called '%s'", change.name())
+          .expect("a snapshot '%s' of '%s'", change.name(), origin.name())
+          .expect("no data space is taken until '%s' is written to", origin.name());
     }
-    var origin = PoolGuards.volume(state, change.volume());
     PoolGuards.hasRoom(state.pool());
     PoolGuards.clockGoesOn(state.pool(), 1);
-    PoolGuards.nameIsFree(state, change.name());
-    PoolGuards.tagsOfNew(change.tags());
-    if (!change.readOnly()) {
+    if (!changes.stream().allMatch(CreateSnapshot::readOnly)) {
       draft.note("a snapshot of a Lumeo pool is never written to; clone it for that");
     }
-    if (!change.active()) {
+    if (!changes.stream().allMatch(CreateSnapshot::active)) {
       draft.note("a snapshot of a Lumeo pool can be read at once");
     }
-    return draft
-        .touching(origin)
-        .require("no volume is called '%s'", change.name())
-        .step(snapshot(origin, change.name(), change.tags(), id))
-        .expect("a snapshot '%s' of '%s'", change.name(), origin.name())
-        .expect("no data space is taken until '%s' is written to", origin.name())
-        .finished();
+    return draft.step(taking(snapshots, id)).finished();
   }
 
-  private static PoolStep snapshot(
+  private static PoolAction.Snapshot snapshot(
       VolumeView origin, String name, Collection<String> tags, PlanId id) {
-    return PoolStep.of(
-            "take snapshot '%s' of '%s'".formatted(name, origin.name()),
-            new PoolAction.Snapshot(
-                origin.uuid(), origin.name(), name, tagsOf(tags, id, origin.uuid()), id.text()))
-        .undoneBy(new PoolAction.RemoveMade(name, true, id.text()));
+    return new PoolAction.Snapshot(
+        origin.uuid(), origin.name(), name, tagsOf(tags, id, origin.uuid()));
+  }
+
+  private static PoolStep taking(List<PoolAction.Snapshot> snapshots, PlanId id) {
+    var action = new PoolAction.Snapshots(List.copyOf(snapshots), id.text());
+    if (snapshots.size() > 1) {
+      return PoolStep.of("take %d snapshots at one instant".formatted(snapshots.size()), action);
+    }
+    var only = snapshots.getFirst();
+    return PoolStep.of("take snapshot '%s' of '%s'".formatted(only.name(), only.origin()), action)
+        .undoneBy(new PoolAction.RemoveMade(only.name(), true, id.text()));
   }
 
   private static Draft<PoolStep> createClone(
@@ -209,7 +266,12 @@ record PoolPlanner(String system, List<String> options) {
             PoolStep.of(
                     "clone '%s' as '%s'".formatted(source.name(), change.name()),
                     new PoolAction.Clone(
-                        source.uuid(), source.name(), change.name(), tags, id.text()))
+                        source.uuid(),
+                        source.name(),
+                        change.name(),
+                        tags,
+                        PoolGuards.quota(change.quotaBytes()),
+                        id.text()))
                 .undoneBy(new PoolAction.RemoveMade(change.name(), false, id.text())))
         .expect("a writable clone '%s' of '%s'", change.name(), source.name())
         .expect("no data space is taken until one of the two is written to")
@@ -229,7 +291,7 @@ record PoolPlanner(String system, List<String> options) {
     return all;
   }
 
-  // --- what grows
+  // --- sizes
 
   private static Draft<PoolStep> extendVolume(
       PoolState state, PoolDrafting draft, ExtendVolume change) throws StorageFailure {
@@ -242,21 +304,64 @@ record PoolPlanner(String system, List<String> options) {
     if (change.sizeBytes() == volume.sizeBytes()) {
       return draft.alreadySo("'%s' is as large as that already", volume.name());
     }
-    // A copy is as large as what it is a copy of.
-    long size =
-        OwnTags.isArriving(volume.tags())
-            ? change.sizeBytes()
-            : roundUp(draft, change.sizeBytes(), state.pool().dataBlockSizeBytes());
+    long size = change.sizeBytes();
+    PoolGuards.isVolumeSize(size);
     return draft
         .step(
             PoolStep.of(
                 "extend '%s' to %s".formatted(volume.name(), Words.bytes(size)),
-                new PoolAction.Extend(volume.uuid(), volume.name(), size)))
+                new PoolAction.Resize(volume.uuid(), volume.name(), volume.sizeBytes(), size)))
         .expect(
             "'%s' has %s instead of %s",
             volume.name(), Words.bytes(size), Words.bytes(volume.sizeBytes()))
         .note("clients see the new size when they connect anew; its file system stays as it is")
-        .note("a volume is not made smaller again")
+        .finished();
+  }
+
+  private static Draft<PoolStep> shrinkVolume(
+      PoolState state, PoolDrafting draft, Change.ShrinkVolume change) throws StorageFailure {
+    var volume = PoolGuards.writable(state, change.volume());
+    long size = change.sizeBytes();
+    var from = Words.bytes(volume.sizeBytes());
+    PoolGuards.isVolumeSize(size);
+    if (size > volume.sizeBytes()) {
+      throw new InvalidArgument(
+          "'%s' has %s and cannot shrink to %s; extend it instead"
+              .formatted(volume.name(), from, Words.bytes(size)));
+    }
+    draft.touching(volume);
+    if (size == volume.sizeBytes()) {
+      return draft.alreadySo("'%s' has that size already", volume.name());
+    }
+    PoolGuards.notInUse(state, volume);
+    return draft
+        .require("'%s' has %d bytes", volume.name(), volume.sizeBytes())
+        .step(
+            PoolStep.of(
+                "shrink '%s' to %s".formatted(volume.name(), Words.bytes(size)),
+                new PoolAction.Resize(volume.uuid(), volume.name(), volume.sizeBytes(), size)))
+        .expect("'%s' has %s instead of %s", volume.name(), Words.bytes(size), from)
+        .note("what lies beyond the new end is lost; shrink its file system first")
+        .finished();
+  }
+
+  private static Draft<PoolStep> setQuota(
+      PoolState state, PoolDrafting draft, Change.SetQuota change) throws StorageFailure {
+    var volume = PoolGuards.volume(state, change.volume());
+    var quota = PoolGuards.quota(change.quotaBytes());
+    var words = quota == null ? "no quota" : "a quota of " + Words.bytes(quota);
+    draft.touching(volume);
+    if (Objects.equals(quota, volume.quotaBytes())) {
+      return draft.alreadySo("'%s' has %s already", volume.name(), words);
+    }
+    long before = Objects.requireNonNullElse(volume.quotaBytes(), 0L);
+    return draft
+        .step(
+            PoolStep.of(
+                    "set the quota of '%s'".formatted(volume.name()),
+                    new PoolAction.Quota(volume.uuid(), volume.name(), change.quotaBytes()))
+                .undoneBy(new PoolAction.Quota(volume.uuid(), volume.name(), before)))
+        .expect("'%s' has %s", volume.name(), words)
         .finished();
   }
 
@@ -330,7 +435,7 @@ record PoolPlanner(String system, List<String> options) {
       PoolGuards.hasRoom(state.pool());
       PoolGuards.nameIsFree(state, safety);
       draft
-          .step(snapshot(volume, safety, List.of(), id))
+          .step(taking(List.of(snapshot(volume, safety, List.of(), id)), id))
           .expect("'%s' keeps what '%s' holds now", safety, volume.name());
     } else {
       draft.note("what '%s' holds now is lost; a safety snapshot would keep it", volume.name());
@@ -355,13 +460,9 @@ record PoolPlanner(String system, List<String> options) {
     return draft.finished();
   }
 
-  /// Takes away a snapshot that is no longer wanted, if Lumeo made it.
+  /// Takes away a snapshot that is no longer wanted.
   private static void useUp(PoolState state, PoolDrafting draft, VolumeView snapshot)
       throws StorageFailure {
-    if (!snapshot.tags().contains(OwnTags.MANAGED)) {
-      draft.note("'%s' stays: no plan of Lumeo's made it and none removes it", snapshot.name());
-      return;
-    }
     PoolGuards.notInUse(state, snapshot);
     OwnTags.checkNotHeld(snapshot.name(), snapshot.tags());
     draft
@@ -391,16 +492,7 @@ record PoolPlanner(String system, List<String> options) {
   private static Draft<PoolStep> setDiscards(
       PoolState state, PoolDrafting draft, SetDiscards change) throws StorageFailure {
     PoolGuards.isThisPool(state, change.pool());
-    var mode =
-        switch (change.mode()) {
-          case "passdown" -> DiscardMode.PASSDOWN;
-          case "nopassdown" -> DiscardMode.NO_PASSDOWN;
-          case "ignore" -> DiscardMode.IGNORE;
-          default ->
-              throw new Refused(
-                  "'%s' says nothing of discards; say ignore, nopassdown or passdown"
-                      .formatted(Words.printable(change.mode())));
-        };
+    var mode = discardMode(change.mode());
     var now = state.pool().discard();
     if (now == mode) {
       return draft.alreadySo("the pool does so already");
@@ -409,23 +501,108 @@ record PoolPlanner(String system, List<String> options) {
         .step(
             PoolStep.of(
                     "let the pool's discards be '%s'".formatted(change.mode()),
-                    new PoolAction.Configure(mode, null, null, null))
-                .undoneBy(new PoolAction.Configure(now, null, null, null)))
+                    configuring(mode, null))
+                .undoneBy(configuring(now, null)))
         .expect("discards: %s", change.mode())
+        .finished();
+  }
+
+  private static DiscardMode discardMode(String word) throws InvalidArgument {
+    return switch (word) {
+      case "passdown" -> DiscardMode.PASSDOWN;
+      case "nopassdown" -> DiscardMode.NO_PASSDOWN;
+      case "ignore" -> DiscardMode.IGNORE;
+      default ->
+          throw new InvalidArgument(
+              "'%s' says nothing of discards; say ignore, nopassdown or passdown"
+                  .formatted(Words.printable(word)));
+    };
+  }
+
+  private static PoolAction.Configure configuring(
+      @Nullable DiscardMode discard, @Nullable Boolean errorIfNoSpace) {
+    return new PoolAction.Configure(
+        new PoolChange(
+            null, null, null, discard, null, null, errorIfNoSpace, null, null, null, null));
+  }
+
+  private static PoolAction.Configure selfExtension(
+      @Nullable Long lowWaterBytes, long stepBytes, @Nullable Long maximumBytes) {
+    return new PoolAction.Configure(
+        new PoolChange(
+            null,
+            null,
+            lowWaterBytes,
+            null,
+            null,
+            null,
+            null,
+            null,
+            stepBytes,
+            maximumBytes,
+            null));
+  }
+
+  private static Draft<PoolStep> setOptions(
+      PoolState state, PoolDrafting draft, Change.SetPoolOptions change) throws StorageFailure {
+    PoolGuards.isThisPool(state, change.pool());
+    var discards = change.discards();
+    var options =
+        new PoolChange(
+            null,
+            null,
+            change.lowWaterBytes(),
+            discards == null ? null : discardMode(discards),
+            change.zeroNewBlocks(),
+            change.readOnly(),
+            change.errorIfNoSpace(),
+            change.noSpaceTimeoutSeconds(),
+            change.autoExtendStepBytes(),
+            change.autoExtendMaximumBytes(),
+            change.commitPeriodSeconds());
+    var wanted = new PoolAction.Configure(options);
+    if (wanted.isDone(state)) {
+      return draft.alreadySo("the pool has these options already");
+    }
+    try {
+      options.requirePossibleFor(state.pool().dataSizeBytes());
+    } catch (StorageException e) {
+      throw new InvalidArgument(String.valueOf(e.getMessage()));
+    }
+    if (change.readOnly() != null) {
+      draft.note("read-only takes effect when the pool is opened next");
+    }
+    var words = wanted.words();
+    return draft
+        .step(PoolStep.of("set the pool's options", wanted))
+        .expect("the pool has %s", String.join(" ", words.subList(2, words.size())))
+        .finished();
+  }
+
+  private static Draft<PoolStep> sendMessage(
+      PoolState state, PoolDrafting draft, Change.SendPoolMessage change) throws StorageFailure {
+    PoolGuards.isThisPool(state, change.pool());
+    var text = Words.printable(change.message());
+    return draft
+        .step(
+            PoolStep.of(
+                "send the pool the message '%s'".formatted(text),
+                new PoolAction.Message(change.message())))
+        .expect("the pool has carried out '%s'", text)
         .finished();
   }
 
   private static Draft<PoolStep> setErrorIfNoSpace(
       PoolState state, PoolDrafting draft, SetErrorIfNoSpace change) throws StorageFailure {
     PoolGuards.isThisPool(state, change.pool());
-    var wanted = new PoolAction.ErrorIfNoSpace(change.enabled());
+    var wanted = configuring(null, change.enabled());
     if (wanted.isDone(state)) {
       return draft.alreadySo("the pool does so already");
     }
     return draft
         .step(
             PoolStep.of("set what the pool does when it is full", wanted)
-                .undoneBy(new PoolAction.ErrorIfNoSpace(!change.enabled())))
+                .undoneBy(configuring(null, !change.enabled())))
         .expect("writes that find it full %s", change.enabled() ? "fail at once" : "wait for space")
         .finished();
   }
@@ -435,16 +612,15 @@ record PoolPlanner(String system, List<String> options) {
     PoolGuards.isThisPool(state, change.pool());
     var pool = state.pool();
     var rule = change.rule();
-    var wanted =
-        rule == null ? new PoolAction.Configure(null, null, 0L, null) : configure(pool, rule);
+    var wanted = rule == null ? selfExtension(null, 0, null) : configure(pool, rule);
     if (wanted.isDone(state)) {
       return draft.alreadySo("the pool does so already");
     }
     if (rule != null) {
       draft.note(
           "the pool extends itself when less than %s are free, by %s at a time; both stay as they are when it grows",
-          Words.bytes(Objects.requireNonNull(wanted.lowWaterBytes())),
-          Words.bytes(Objects.requireNonNull(wanted.stepBytes())));
+          Words.bytes(Objects.requireNonNull(wanted.options().lowWaterBytes())),
+          Words.bytes(Objects.requireNonNull(wanted.options().autoExtendStepBytes())));
     }
     return draft
         .step(
@@ -477,8 +653,7 @@ record PoolPlanner(String system, List<String> options) {
               .formatted(rule.thresholdPercent(), rule.stepPercent()));
     }
     long block = pool.dataBlockSizeBytes();
-    return new PoolAction.Configure(
-        null,
+    return selfExtension(
         blocks(pool.dataSizeBytes(), 100 - rule.thresholdPercent(), block),
         blocks(pool.dataSizeBytes(), rule.stepPercent(), block),
         maximum);
@@ -491,8 +666,8 @@ record PoolPlanner(String system, List<String> options) {
 
   private static PoolAction.Configure present(PoolView pool) {
     var step = pool.autoExtendStepBytes();
-    return new PoolAction.Configure(
-        null, pool.lowWaterBytes(), step == null ? 0L : step, pool.autoExtendMaximumBytes());
+    return selfExtension(
+        pool.lowWaterBytes(), step == null ? 0L : step, pool.autoExtendMaximumBytes());
   }
 
   private static Draft<PoolStep> activate(PoolState state, PoolDrafting draft, Activate change)
@@ -515,17 +690,15 @@ record PoolPlanner(String system, List<String> options) {
     }
     PoolGuards.nameIsFree(state, change.newName());
     return draft
-        .step(renaming(volume, change.newName()))
+        .step(
+            relabelling(
+                "rename '%s' to '%s'".formatted(volume.name(), change.newName()),
+                volume,
+                change.newName(),
+                new TreeSet<>(volume.tags())))
         .expect("'%s' is called '%s'", volume.name(), change.newName())
         .note("clients that are connected stay so; who connects anew uses the new name")
         .finished();
-  }
-
-  static PoolStep renaming(VolumeView volume, String newName) {
-    return PoolStep.of(
-            "rename '%s' to '%s'".formatted(volume.name(), newName),
-            new PoolAction.Rename(volume.uuid(), volume.name(), newName))
-        .undoneBy(new PoolAction.Rename(volume.uuid(), newName, volume.name()));
   }
 
   private static Draft<PoolStep> setTags(PoolState state, PoolDrafting draft, SetTags change)
@@ -541,19 +714,23 @@ record PoolPlanner(String system, List<String> options) {
       return draft.alreadySo("the tags of '%s' are so already", volume.name());
     }
     return draft
-        .step(tagging(volume, volume.name(), tags))
+        .step(tagging(volume, tags))
         .expect(
             "'%s' has %s",
             volume.name(), tags.isEmpty() ? "no tags" : "the tags " + String.join(", ", tags))
         .finished();
   }
 
-  /// Replaces the tags of the volume that is called `name` by then.
-  static PoolStep tagging(VolumeView volume, String name, SortedSet<String> tags) {
+  static PoolStep tagging(VolumeView volume, SortedSet<String> tags) {
+    return relabelling(
+        "change the tags of '%s'".formatted(volume.name()), volume, volume.name(), tags);
+  }
+
+  static PoolStep relabelling(
+      String title, VolumeView volume, String name, SortedSet<String> tags) {
     var before = new TreeSet<>(volume.tags());
     return PoolStep.of(
-            "change the tags of '%s'".formatted(name),
-            new PoolAction.Tag(volume.uuid(), name, before, tags))
-        .undoneBy(new PoolAction.Tag(volume.uuid(), name, tags, before));
+            title, new PoolAction.Relabel(volume.uuid(), volume.name(), before, name, tags))
+        .undoneBy(new PoolAction.Relabel(volume.uuid(), name, tags, volume.name(), before));
   }
 }

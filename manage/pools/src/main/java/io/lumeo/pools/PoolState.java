@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// A pool as it was found at one moment: what is planned and recognised rests on it.
@@ -23,21 +24,35 @@ final class PoolState {
   private final List<VolumeView> volumes;
   private final List<ExportView> exports;
   private final Instant takenAt;
-  private final Map<String, VolumeView> byUuid = new HashMap<>();
-  private final Map<String, VolumeView> byName = new HashMap<>();
+  private final Map<String, VolumeView> byUuid;
+  private final Map<String, VolumeView> byName;
 
   /// Who has what open, by the name of the volume.
   private final Map<String, List<String>> clients = new HashMap<>();
 
   PoolState(PoolView pool, List<VolumeView> volumes, List<ExportView> exports, Instant takenAt) {
+    this(
+        pool,
+        volumes,
+        index(volumes, VolumeView::uuid),
+        index(volumes, VolumeView::name),
+        exports,
+        takenAt);
+  }
+
+  private PoolState(
+      PoolView pool,
+      List<VolumeView> volumes,
+      Map<String, VolumeView> byUuid,
+      Map<String, VolumeView> byName,
+      List<ExportView> exports,
+      Instant takenAt) {
     this.pool = pool;
     this.volumes = volumes;
+    this.byUuid = byUuid;
+    this.byName = byName;
     this.exports = exports;
     this.takenAt = takenAt;
-    for (var volume : volumes) {
-      byUuid.put(volume.uuid(), volume);
-      byName.put(volume.name(), volume);
-    }
     for (var export : exports) {
       var all = clients.computeIfAbsent(export.name(), _ -> new ArrayList<>());
       all.addAll(export.clients());
@@ -45,6 +60,13 @@ final class PoolState {
       int unknown = export.connectionCount() - export.clients().size();
       all.addAll(Collections.nCopies(Math.max(0, unknown), "a client"));
     }
+  }
+
+  private static Map<String, VolumeView> index(
+      List<VolumeView> volumes, Function<VolumeView, String> key) {
+    var index = HashMap.<String, VolumeView>newHashMap(volumes.size());
+    volumes.forEach(volume -> index.put(key.apply(volume), volume));
+    return index;
   }
 
   /// Looks at a pool. The look is consistent unless others change the pool all the time; then each
@@ -60,6 +82,19 @@ final class PoolState {
       }
       pool = after;
     }
+  }
+
+  /// This state brought up to date for planning. The volumes are listed again only if the pool's
+  /// sequence has moved, so what they map may be out of date.
+  ///
+  /// @param withClients whether the plan depends on who is connected; if not, nobody may seem to be
+  PoolState refreshed(VolumeService service, boolean withClients, Instant now) throws IOException {
+    var current = service.pool();
+    if (current.sequence() != pool.sequence() || !current.uuid().equals(pool.uuid())) {
+      return read(service, now);
+    }
+    return new PoolState(
+        current, volumes, byUuid, byName, withClients ? service.exports() : List.of(), now);
   }
 
   PoolView pool() {
@@ -114,7 +149,7 @@ final class PoolState {
         .orElse(null);
   }
 
-  private static boolean isYounger(VolumeView one, VolumeView other) {
+  static boolean isYounger(VolumeView one, VolumeView other) {
     var born = one.createdAt();
     var otherBorn = other.createdAt();
     return born != null && otherBorn != null && born.isAfter(otherBorn);

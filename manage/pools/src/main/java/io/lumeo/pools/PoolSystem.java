@@ -1,5 +1,6 @@
 package io.lumeo.pools;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.ChangeLocks;
 import io.lumeo.storage.Delta;
@@ -29,18 +30,21 @@ import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// One of Lumeo's own pools: served by a process, or opened for each look and each change.
 ///
-/// What is decided is decided by [PoolPlanner], as a pure function of what was found; what is done
-/// is done by a [PlanExecution], step by step through a journal in the state folder. Safe for use
-/// by several threads; changes run one at a time, those of other processes with the same state
-/// folder included.
+/// [PoolPlanner] plans, as a pure function of what was found. A plan of one step is one commit of
+/// the engine and is run directly; a longer one is run by a [PlanExecution], through a journal in
+/// the state folder. Safe for use by several threads. Changes that could lose data run one at a
+/// time, those of other processes with the same state folder included.
 public final class PoolSystem implements StorageSystem {
   private final String name;
   private final PoolPlanner planner;
@@ -49,8 +53,8 @@ public final class PoolSystem implements StorageSystem {
   private final InstantSource clock;
   private final RandomGenerator random;
 
-  /// What the last inventory was made of.
-  private volatile @Nullable PoolState inventoried;
+  /// What the last look at the whole pool found.
+  private volatile @Nullable PoolState lastLook;
 
   private final Connections connections;
   private final PoolInspections inspections;
@@ -105,9 +109,7 @@ public final class PoolSystem implements StorageSystem {
 
   @Override
   public Inventory inventory() throws StorageFailure {
-    var state = look();
-    inventoried = state;
-    return PoolInventory.of(name, state);
+    return PoolInventory.of(name, look());
   }
 
   @Override
@@ -120,24 +122,51 @@ public final class PoolSystem implements StorageSystem {
     return with(service -> {
       var state = look(service);
       PoolGuards.isThisPool(state, pool);
-      var spaces = new ArrayList<SnapshotSpace>();
-      for (var volume : state.volumes()) {
-        if (volume.isSnapshot()) {
-          var unique = uniqueBytes(service, volume.name());
-          spaces.add(new SnapshotSpace(volume.uuid(), unique, unique));
-        }
-      }
-      return spaces;
+      var snapshots = state.volumes().stream().filter(VolumeView::isSnapshot).toList();
+      return count(service, snapshots, Progress.none()).entrySet().stream()
+          .map(one -> new SnapshotSpace(one.getKey(), one.getValue(), one.getValue()))
+          .toList();
     });
   }
 
-  private static long uniqueBytes(VolumeService pool, String snapshot) throws StorageFailure {
-    try {
-      var bytes = pool.show(snapshot, io.lumeo.thin.Progress.NONE).exclusiveBytes();
-      return bytes == null ? 0 : bytes;
-    } catch (IOException e) {
-      throw PoolFailures.of("count what '%s' holds alone".formatted(snapshot), e);
+  @Override
+  public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
+      throws StorageFailure {
+    return with(pool -> {
+      var wanted = look(pool).volumes().stream().filter(one -> volumes.contains(one.uuid()));
+      return count(pool, wanted.toList(), progress);
+    });
+  }
+
+  private static Map<String, Long> count(
+      VolumeService pool, List<VolumeView> volumes, Progress progress) throws StorageFailure {
+    var bytes = new LinkedHashMap<String, Long>();
+    for (var volume : volumes) {
+      var what = "count what '%s' holds alone".formatted(volume.name());
+      io.lumeo.thin.Progress watched =
+          (done, total) -> {
+            if (volumes.size() == 1) {
+              progress.report(what, done, total);
+            }
+            return !progress.isCancelled();
+          };
+      progress.report(what, bytes.size(), volumes.size());
+      if (progress.isCancelled()) {
+        throw new StorageFailure.Cancelled(
+            "counting was stopped before '%s'".formatted(volume.name()));
+      }
+      try {
+        var counted = pool.show(volume.name(), watched);
+        if (counted.uuid().equals(volume.uuid())) {
+          bytes.put(volume.uuid(), Objects.requireNonNullElse(counted.exclusiveBytes(), 0L));
+        }
+      } catch (StorageException.NotFound _) {
+        // It was deleted or renamed since it was listed, and is left out.
+      } catch (IOException e) {
+        throw PoolFailures.of(what, e);
+      }
     }
+    return bytes;
   }
 
   @Override
@@ -195,7 +224,26 @@ public final class PoolSystem implements StorageSystem {
 
   private PoolState look(VolumeService pool) throws StorageFailure {
     try {
-      return PoolState.read(pool, clock.instant());
+      var state = PoolState.read(pool, clock.instant());
+      lastLook = state;
+      return state;
+    } catch (IOException e) {
+      throw PoolFailures.of("look at the pool", e);
+    }
+  }
+
+  /// The pool as a change has to know it. Lists the volumes only if they have changed.
+  private PoolState lookFor(Change change, VolumeService pool) throws StorageFailure {
+    var last = lastLook;
+    if (last == null) {
+      return look(pool);
+    }
+    try {
+      var state = last.refreshed(pool, PoolPlanner.dependsOnClients(change), clock.instant());
+      if (state.pool().sequence() != last.pool().sequence()) {
+        lastLook = state;
+      }
+      return state;
     } catch (IOException e) {
       throw PoolFailures.of("look at the pool", e);
     }
@@ -221,8 +269,14 @@ public final class PoolSystem implements StorageSystem {
   }
 
   @Override
+  public Plan planFromLastLook(Change change) throws StorageFailure {
+    var state = with(pool -> lookFor(change, pool));
+    return planner.plan(state, change, PlanId.at(clock.instant(), random)).plan();
+  }
+
+  @Override
   public Plan preview(Change change) throws StorageFailure {
-    var state = inventoried;
+    var state = lastLook;
     return state == null
         ? StorageSystem.super.preview(change)
         : planner.plan(state, change, PlanId.at(clock.instant(), random)).plan();
@@ -234,7 +288,12 @@ public final class PoolSystem implements StorageSystem {
     if (plan.isEmpty()) {
       return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), List.of(), List.of());
     }
-    return change(plan.pool(), progress, state -> again(plan, state));
+    Work<Outcome> work =
+        pool -> {
+          var state = lookFor(plan.change(), pool);
+          return run(pool, state, again(plan, state), progress);
+        };
+    return PoolPlanner.needsLock(plan.change()) ? locked(plan.pool(), work) : with(work);
   }
 
   @FunctionalInterface
@@ -244,13 +303,26 @@ public final class PoolSystem implements StorageSystem {
 
   /// Plans something and does it, while nobody else changes the pool.
   private Outcome change(String uuid, Progress progress, Drafting drafting) throws StorageFailure {
+    return locked(
+        uuid,
+        pool -> {
+          var state = look(pool);
+          return run(pool, state, drafting.of(state), progress);
+        });
+  }
+
+  private Outcome locked(String uuid, Work<Outcome> work) throws StorageFailure {
     try (var _ = locks.take(uuid, "the pool of " + name)) {
-      return with(pool -> {
-        var state = look(pool);
-        var entry = PlanEntry.begin(drafting.of(state), clock.instant());
-        return execution(pool, progress, entry, state).run();
-      });
+      return with(work);
     }
+  }
+
+  private Outcome run(VolumeService pool, PoolState state, Draft<PoolStep> draft, Progress progress)
+      throws StorageFailure {
+    return draft.steps().size() == 1
+        ? new PoolSteps(pool, clock, new PlanId(draft.plan().id()), state)
+            .runSingle(draft, progress)
+        : execution(pool, progress, PlanEntry.begin(draft, clock.instant()), state).run();
   }
 
   private PlanExecution<PoolStep> execution(
@@ -266,16 +338,17 @@ public final class PoolSystem implements StorageSystem {
   }
 
   /// Makes the plan once more from the pool as it is now: guards and preconditions are looked at
-  /// again, and nothing is done but what would be planned now.
+  /// again, and nothing is done but what would be planned now. A plan of one step survives changes
+  /// to other volumes, so that clients who work side by side do not fail each other.
   private Draft<PoolStep> again(Plan plan, PoolState state) throws StorageFailure {
     PoolGuards.isThisPool(state, plan.pool());
-    if (state.pool().sequence() != plan.sequence()) {
+    if (plan.steps().size() > 1 && state.pool().sequence() != plan.sequence()) {
       throw new Moved(
           "the pool of %s is at sequence %d and the plan was made at %d; plan again"
               .formatted(name, state.pool().sequence(), plan.sequence()));
     }
     var draft = planner.plan(state, plan.change(), new PlanId(plan.id()));
-    if (!draft.doesTheSameAs(plan)) {
+    if (!draft.doesTheSameAs(plan) || !draft.plan().preconditions().equals(plan.preconditions())) {
       throw new Moved("the pool has changed, and the plan would be another now; plan again");
     }
     return draft;
@@ -299,13 +372,7 @@ public final class PoolSystem implements StorageSystem {
 
   /// What removes the clones that inspections have left behind, when they were made whole.
   private List<Plan> leftClones() throws StorageFailure {
-    var removals = new ArrayList<Plan>();
-    for (var draft : inspections.leftIn(look())) {
-      if (journal.unfinished(draft.plan().id()).isEmpty()) {
-        removals.add(draft.plan());
-      }
-    }
-    return removals;
+    return inspections.leftIn(look()).stream().map(Draft::plan).toList();
   }
 
   @Override

@@ -12,8 +12,8 @@ import io.lumeo.storage.Words;
 import java.time.Instant;
 import java.util.TreeSet;
 
-/// Plans that remove, in two acts: into the trash, from where all comes back, and out of it for
-/// good. The trash is a name and two tags on the volume itself, so it needs no memory of ours.
+/// Plans that delete: to the trash, back from it, and for good. The trash is a name and two tags on
+/// the volume itself, so it needs no other record and no data space. Any volume of the pool can go.
 final class PoolTrash {
   private static final String TRASH_NAME = "lumeo-trash-";
   private static final int LONGEST_NAME = 127;
@@ -22,10 +22,7 @@ final class PoolTrash {
 
   static Draft<PoolStep> trash(PoolState state, PoolDrafting draft, Trash change, PlanId id)
       throws StorageFailure {
-    var volume = PoolGuards.volume(state, change.volume());
-    PoolGuards.madeByLumeo(volume);
-    OwnTags.checkNotHeld(volume.name(), volume.tags());
-    PoolGuards.notInUse(state, volume);
+    var volume = PoolGuards.removable(state, change.volume());
     draft.touching(volume);
     if (change.timeToLive().isNegative()) {
       throw new Refused("nothing stays in the trash for less than no time");
@@ -40,8 +37,9 @@ final class PoolTrash {
     tags.add(OwnTags.trash(volume.name()));
     tags.add(OwnTags.trashUntil(until));
     return draft
-        .step(PoolPlanner.tagging(volume, volume.name(), tags))
-        .step(PoolPlanner.renaming(volume, name))
+        .step(
+            PoolPlanner.relabelling(
+                "move '%s' to the trash".formatted(volume.name()), volume, name, tags))
         .expect("'%s' is called '%s' until %s", volume.name(), name, until)
         .expect("no space is freed before it is purged")
         .finished();
@@ -56,7 +54,7 @@ final class PoolTrash {
     tags.removeIf(OwnTags::isOfTrashTime);
     tags.add(OwnTags.trashUntil(until));
     return draft
-        .step(PoolPlanner.tagging(volume, volume.name(), tags))
+        .step(PoolPlanner.tagging(volume, tags))
         .expect("'%s' stays in the trash until %s and no longer", volume.name(), until)
         .finished();
   }
@@ -74,24 +72,23 @@ final class PoolTrash {
         OwnTags.trashedNameIn(volume.tags())
             .orElseThrow(() -> new Refused("'%s' is not in the trash".formatted(volume.name())));
     draft.touching(volume);
-    if (!volume.name().equals(name)) {
+    // thin-N is reserved for the device with that id, so it is free.
+    if (!volume.name().equals(name) && !name.equals("thin-" + volume.id())) {
       PoolGuards.nameIsFree(state, name);
-      draft.step(PoolPlanner.renaming(volume, name));
     }
     var tags = new TreeSet<>(volume.tags());
     tags.removeIf(OwnTags::isOfTrash);
     return draft
-        .step(PoolPlanner.tagging(volume, name, tags))
+        .step(
+            PoolPlanner.relabelling(
+                "restore '%s' from the trash".formatted(name), volume, name, tags))
         .expect("'%s' is called '%s' again", volume.name(), name)
         .finished();
   }
 
   static Draft<PoolStep> purge(PoolState state, PoolDrafting draft, Purge change, PlanId id)
       throws StorageFailure {
-    var volume = PoolGuards.volume(state, change.volume());
-    PoolGuards.madeByLumeo(volume);
-    OwnTags.checkNotHeld(volume.name(), volume.tags());
-    PoolGuards.notInUse(state, volume);
+    var volume = PoolGuards.removable(state, change.volume());
     hasHadItsTime(volume, id);
     return removal(draft, volume);
   }

@@ -39,9 +39,13 @@ public record VolumeChange(
     return new VolumeChange(name, null, null, null, null);
   }
 
-  /// Sets every tag, those of Lumeo as well.
-  static VolumeChange allTags(Collection<String> tags) {
-    return new VolumeChange(null, null, List.copyOf(tags), null, true);
+  /// Sets the name and every tag, those of Lumeo as well, in one write.
+  static VolumeChange relabel(String name, Collection<String> tags) {
+    return new VolumeChange(name, null, List.copyOf(tags), null, true);
+  }
+
+  boolean isRelabel() {
+    return name != null && tags != null && equals(relabel(name, tags));
   }
 
   public static VolumeChange size(long sizeBytes) {

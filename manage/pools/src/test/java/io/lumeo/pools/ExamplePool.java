@@ -68,6 +68,7 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
   private boolean metTrouble;
   private boolean gone;
   private boolean servesAll;
+  int listings;
   Instant now = NOW;
   PoolSystem system;
 
@@ -121,6 +122,9 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
   private Object answer(VolumeService local, Method method, Object[] arguments) throws Throwable {
     if (gone) {
       throw new StorageException.Failed("the server does not answer");
+    }
+    if (method.getName().equals("list")) {
+      listings++;
     }
     boolean troubled = CHANGES.contains(method.getName()) && changes++ == troubleAt;
     if (troubled) {

@@ -123,18 +123,18 @@ class LocalVolumesTest {
 
   @Test
   void whatSomebodyHoldsIsNotDeleted() throws IOException {
-    pool.change("v", VolumeChange.allTags(List.of("lumeo.hold=ann")));
+    pool.change("v", VolumeChange.relabel("v", List.of("lumeo.hold=ann")));
     assertThatThrownBy(() -> pool.delete("v", Progress.NONE))
         .isInstanceOf(StorageException.Busy.class)
         .hasMessageContaining("'v' is held by ann");
-    pool.change("v", VolumeChange.allTags(List.of()));
+    pool.change("v", VolumeChange.relabel("v", List.of()));
     pool.delete("v", Progress.NONE);
     assertThat(pool.list()).isEmpty();
   }
 
   @Test
   void whoSaysWhatAVolumeIsForTakesNothingFromLumeosRecords() throws IOException {
-    pool.change("v", VolumeChange.allTags(List.of("lumeo.managed", "lumeo.hold=ann", "old")));
+    pool.change("v", VolumeChange.relabel("v", List.of("lumeo.managed", "lumeo.hold=ann", "old")));
     var changed = pool.change("v", new VolumeChange(null, null, List.of("new"), null, null));
     assertThat(changed.tags()).containsExactly("lumeo.hold=ann", "lumeo.managed", "new");
 
@@ -142,7 +142,7 @@ class LocalVolumesTest {
     assertThatThrownBy(() -> pool.change("v", forged))
         .isInstanceOf(StorageException.InvalidArgument.class)
         .hasMessageContaining("lumeo.trash=v is one of Lumeo's own records");
-    assertThat(pool.change("v", VolumeChange.allTags(List.of())).tags()).isEmpty();
+    assertThat(pool.change("v", VolumeChange.relabel("v", List.of())).tags()).isEmpty();
   }
 
   @Test

@@ -21,10 +21,10 @@ class PoolFailuresTest {
     check(new StorageException.Busy("x"), StorageFailure.Busy.class);
     check(new StorageException.OutOfSpace("x"), StorageFailure.OutOfSpace.class);
     check(new StorageException.Unsupported("x"), StorageFailure.Unsupported.class);
-    check(new StorageException.AlreadyExists("x"), StorageFailure.Refused.class);
-    check(new StorageException.InvalidArgument("x"), StorageFailure.Refused.class);
-    check(new StorageException.ReadOnly("x"), StorageFailure.Refused.class);
-    check(new StorageException.Damaged("x"), StorageFailure.CommandFailed.class);
+    check(new StorageException.AlreadyExists("x"), StorageFailure.AlreadyExists.class);
+    check(new StorageException.InvalidArgument("x"), StorageFailure.InvalidArgument.class);
+    check(new StorageException.ReadOnly("x"), StorageFailure.ReadOnly.class);
+    check(new StorageException.Damaged("x"), StorageFailure.Damaged.class);
     check(new StorageException.Failed("x"), StorageFailure.Unreachable.class);
     check(new InterruptedIOException("x"), StorageFailure.Cancelled.class);
     check(new IOException(), StorageFailure.CommandFailed.class);

@@ -143,7 +143,7 @@ class PoolInspectionTest {
 
     var restarted = another();
     assertThat(restarted.unfinished(restarted.inventory()))
-        .hasSize(2)
+        .hasSize(1)
         .allMatch(left -> left.plan().change() instanceof Change.Purge);
     for (var left : restarted.unfinished()) {
       restarted.finish(left, Progress.none());

@@ -25,7 +25,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -35,7 +34,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// Every plan meets every trouble at every change that it makes: our process is killed, the change
 /// is refused, its answer is lost, the server goes away. Afterwards the pool is as it was or as it
-/// was to be, never in between, and no plan is forgotten.
+/// was to be, never in between, and no plan is forgotten. A plan of one step leaves nothing to
+/// finish.
 class PoolPlansUnderTroubleTest {
   @TempDir Path folder;
 
@@ -85,6 +85,8 @@ class PoolPlansUnderTroubleTest {
         new Scenario("trash", pool -> new Change.Trash(pool.uuid("s"), Duration.ofDays(1))),
         new Scenario("restore", pool -> new Change.RestoreFromTrash(old(pool))),
         new Scenario("purge", pool -> new Change.Purge(old(pool))),
+        new Scenario("delete", pool -> new Change.Delete(pool.uuid("s"))),
+        new Scenario("shrink", pool -> new Change.ShrinkVolume(pool.uuid("v"), MIB / 2)),
         new Scenario("begin a copy", pool -> copy(pool, "new", null)),
         new Scenario(
             "begin a copy on another", pool -> copy(pool, "new", arrived(pool, "earlier"))),
@@ -94,6 +96,12 @@ class PoolPlansUnderTroubleTest {
               pool.apply(copy(pool, "new", null));
               return new Change.CompleteCopy(pool.uuid("new"));
             }));
+  }
+
+  static List<Scenario> scenariosOfSeveralSteps() {
+    return scenarios().stream()
+        .filter(one -> one.name().matches("roll back.*|complete.*"))
+        .toList();
   }
 
   private static Change copy(ExamplePool pool, String name, @Nullable String base) {
@@ -202,6 +210,11 @@ class PoolPlansUnderTroubleTest {
                 assertThat(look(pool, plan)).as("nobody cleans up").isNotNull();
                 var restarted = pool.another();
                 var left = restarted.unfinished();
+                if (plan.steps().size() == 1) {
+                  assertThat(look(pool, plan))
+                      .isEqualTo(kill == Trouble.DIES_AFTER ? after : before);
+                  return;
+                }
                 assertThat(left).hasSize(1);
                 assertThat(left.getFirst().plan()).isEqualTo(plan);
                 var outcome = restarted.finish(left.getFirst(), Progress.none());
@@ -256,7 +269,12 @@ class PoolPlansUnderTroubleTest {
         (pool, plan, before, after) -> {
           assertThatThrownBy(() -> pool.apply(plan))
               .isInstanceOf(Unreachable.class)
-              .hasMessageContaining("it is unfinished");
+              .hasMessageContaining("it is not known whether");
+          if (plan.steps().size() == 1) {
+            assertThat(look(pool, plan)).isEqualTo(before);
+            pool.noMoreTrouble();
+            return;
+          }
           var left = pool.system.unfinished();
           assertThat(left).hasSize(1);
           assertThatThrownBy(() -> pool.system.finish(left.getFirst(), Progress.none()))
@@ -268,7 +286,7 @@ class PoolPlansUnderTroubleTest {
   }
 
   @ParameterizedTest
-  @MethodSource("scenarios")
+  @MethodSource("scenariosOfSeveralSteps")
   void aPlanThatWasCutIsTakenBackWhereAllOfItCanBe(Scenario scenario) throws Exception {
     atEveryChange(
         scenario,
@@ -290,42 +308,40 @@ class PoolPlansUnderTroubleTest {
   }
 
   @Test
-  void aHalfDonePlanThatCannotGoOnIsTakenBackWhenItIsFinished() throws Exception {
+  void aHalfDonePlanThatCannotGoOnIsTakenBack() throws Exception {
     try (var pool = pool()) {
-      var plan = pool.system.plan(new Change.Trash(pool.uuid("s"), Duration.ofDays(1)));
-      var before = look(pool, plan);
-      pool.troubleAt(1, Trouble.DIES_BEFORE);
-      assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(Killed.class);
-      // Somebody takes the name that it was to have.
-      var taken = "lumeo-trash-" + new PlanId(plan.id()).brief() + "-s";
-      pool.volumes.createVolume(taken, MIB, Set.of(), null, null);
-      var restarted = pool.another();
-      var outcome = restarted.finish(restarted.unfinished().getFirst(), Progress.none());
-      assertThat(outcome.result()).isEqualTo(Result.UNDONE);
-      assertThat(outcome.effects()).first().asString().contains("there is a volume");
-      pool.volumes.delete(taken, io.lumeo.thin.Progress.NONE);
-      assertThat(look(pool, plan)).isEqualTo(before);
-    }
-  }
-
-  @Test
-  void whatWasRemovedMeanwhileIsNoLongerChanged() throws Exception {
-    try (var pool = pool()) {
-      var plan = pool.system.plan(new Change.Trash(pool.uuid("s"), Duration.ofDays(1)));
+      var plan =
+          pool.system.plan(new Change.RollBack(pool.uuid("v"), pool.uuid("s"), true, "before"));
       pool.troubleAt(1, Trouble.DIES_BEFORE);
       assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(Killed.class);
       pool.volumes.delete("s", io.lumeo.thin.Progress.NONE);
       var restarted = pool.another();
       var outcome = restarted.finish(restarted.unfinished().getFirst(), Progress.none());
       assertThat(outcome.result()).isEqualTo(Result.UNDONE);
-      assertThat(outcome.effects()).first().asString().contains("'s' is no longer there");
+      assertThat(pool.has("before")).isFalse();
+      assertThat(pool.read("v")).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void whatWasRenamedMeanwhileIsNoLongerChanged() throws Exception {
+    try (var pool = pool()) {
+      var plan = pool.system.plan(new Change.RollBack(pool.uuid("v"), pool.uuid("s"), false, null));
+      pool.troubleAt(1, Trouble.DIES_BEFORE);
+      assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(Killed.class);
+      pool.volumes.rename("s", "wanted");
+      pool.foreign("s");
+      var restarted = pool.another();
+      assertThatThrownBy(() -> restarted.finish(restarted.unfinished().getFirst(), Progress.none()))
+          .hasMessageContaining("'s' is called 'wanted' now");
+      assertThat(pool.has("s")).isTrue();
     }
   }
 
   @Test
   void aRollbackIsNotMadeTwice() throws Exception {
     try (var pool = pool()) {
-      var plan = pool.system.plan(new Change.RollBack(pool.uuid("v"), pool.uuid("s"), true, null));
+      var plan = pool.system.plan(new Change.RollBack(pool.uuid("v"), pool.uuid("s"), false, null));
       pool.troubleAt(0, Trouble.DIES_AFTER);
       assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(Killed.class);
       pool.write("v", 9); // by a client, before anybody looks for unfinished plans
@@ -355,14 +371,7 @@ class PoolPlansUnderTroubleTest {
       var plan = pool.system.plan(new Change.Trim(pool.uuid("v")));
       pool.troubleAt(0, Trouble.DIES_AFTER);
       assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(Killed.class);
-      var restarted = pool.another();
-      var left = restarted.unfinished().getFirst();
-      assertThatThrownBy(() -> restarted.undo(left, Progress.none()))
-          .isInstanceOf(Refused.class)
-          .hasMessageContaining("nothing undoes");
-      var outcome = restarted.finish(left, Progress.none());
-      assertThat(outcome.result()).isEqualTo(Result.UNDONE);
-      assertThat(outcome.effects()).containsExactly("nothing of it had been done");
+      assertThat(pool.another().unfinished()).isEmpty();
     }
   }
 

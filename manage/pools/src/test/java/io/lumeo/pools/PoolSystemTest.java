@@ -12,6 +12,7 @@ import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.StoreSize;
 import io.lumeo.storage.Change.WithFileSystem;
 import io.lumeo.storage.ChangeLocks;
+import io.lumeo.storage.DataLoss;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Outcome.Result;
@@ -22,7 +23,9 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.Pool.SelfExtension;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.AlreadyExists;
 import io.lumeo.storage.StorageFailure.Busy;
+import io.lumeo.storage.StorageFailure.InvalidArgument;
 import io.lumeo.storage.StorageFailure.Moved;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
@@ -36,7 +39,9 @@ import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -111,7 +116,7 @@ class PoolSystemTest {
     assertThat(volume.kind()).isEqualTo(Volume.Kind.THIN);
     assertThat(volume.data()).isEqualTo(new Usage(MIB, BLOCK));
     assertThat(volume.pool()).isEqualTo(seen.uuid());
-    assertThat(volume.can(Capability.TRASH)).isFalse();
+    assertThat(volume.can(Capability.TRASH)).isTrue();
     assertThat(volume.can(Capability.EXTEND_ONLINE)).isTrue();
     assertThat(volume.readOnly()).isFalse();
 
@@ -259,10 +264,10 @@ class PoolSystemTest {
   // --- making
 
   @Test
-  void aVolumeIsMadeInWholeBlocksAndKnownByItsTags() throws Exception {
+  void aVolumeIsMadeOfItsExactSizeAndKnownByItsTags() throws Exception {
     var plan =
         pool.system.plan(
-            new Change.CreateVolume(pool.pool(), "v", MIB + 1, tags("lumeo.policy=p", "b")));
+            new Change.CreateVolume(pool.pool(), "v", MIB + 512, tags("lumeo.policy=p", "b")));
     assertThat(pool.volumes.list()).isEmpty();
     assertThat(command(plan, 0))
         .containsExactly(
@@ -270,7 +275,7 @@ class PoolSystemTest {
             "volume",
             "create",
             "v",
-            Long.toString(MIB + BLOCK),
+            Long.toString(MIB + 512),
             "--tag",
             "b",
             "--tag",
@@ -283,12 +288,11 @@ class PoolSystemTest {
             "/srv/pool");
     assertThat(undo(plan, 0))
         .containsExactly("lumeo", "volume", "delete", "v", "--yes", "--dir", "/srv/pool");
-    assertThat(plan.notes()).anyMatch(note -> note.contains("rounded up"));
     var outcome = pool.apply(plan);
     var made = pool.volume("v");
     assertThat(outcome.volumes()).containsExactly(made.uuid());
     assertThat(outcome.effects()).first().asString().contains("an empty volume 'v'");
-    assertThat(made.sizeBytes()).isEqualTo(MIB + BLOCK);
+    assertThat(made.sizeBytes()).isEqualTo(MIB + 512);
     assertThat(made.tags()).contains("b", OwnTags.MANAGED, OwnTags.run(new PlanId(plan.id())));
   }
 
@@ -340,8 +344,8 @@ class PoolSystemTest {
   @Test
   void namesAndTagsThatCannotBeAreRefused() throws Exception {
     var v = pool.foreign("v");
-    assertRefused(snapshot(v, "v"), Refused.class, "there is a volume 'v' already");
-    assertRefused(snapshot(v, "-rf"), Refused.class, "is not a volume name");
+    assertRefused(snapshot(v, "v"), AlreadyExists.class, "there is a volume 'v' already");
+    assertRefused(snapshot(v, "-rf"), InvalidArgument.class, "is not a volume name");
     assertRefused(snapshot(v, "thin-7"), Refused.class, "made outside Lumeo");
     assertRefused(snapshot(v, "a b\n"), Refused.class, "is not a volume name");
     assertRefused(snapshot(v, "s", "a b"), Refused.class, "cannot be a tag");
@@ -351,7 +355,9 @@ class PoolSystemTest {
     assertRefused(
         new Change.SetTags(v, tags(), tags(OwnTags.origin("u"))), Refused.class, "own record");
     assertRefused(
-        new Change.CreateVolume(pool.pool(), "w", 0, tags()), Refused.class, "a size above zero");
+        new Change.CreateVolume(pool.pool(), "w", 0, tags()),
+        InvalidArgument.class,
+        "multiple of 512");
     assertRefused(
         new Change.CreateVolume("other", "w", MIB, tags()), NotFound.class, "no pool other");
     assertRefused(snapshot("gone", "s"), NotFound.class, "no volume gone");
@@ -379,9 +385,9 @@ class PoolSystemTest {
   // --- growing
 
   @Test
-  void aVolumeGrowsAndNeverShrinks() throws Exception {
+  void anExtensionNeverShrinks() throws Exception {
     var v = pool.foreign("v");
-    var plan = pool.system.plan(new Change.ExtendVolume(v, 2 * MIB, WithFileSystem.LEAVE));
+    var plan = pool.system.plan(new Change.ExtendVolume(v, 2 * MIB, WithFileSystem.GROW_IF_SEEN));
     assertThat(command(plan, 0))
         .containsExactly(
             "lumeo", "volume", "resize", "v", Long.toString(2 * MIB), "--dir", "/srv/pool");
@@ -491,7 +497,7 @@ class PoolSystemTest {
   }
 
   @Test
-  void aSnapshotThatIsNotWantedAnyMoreGoesIfLumeoMadeIt() throws Exception {
+  void aSnapshotThatIsNotWantedAnyMoreGoesWhoeverMadeIt() throws Exception {
     var v = pool.foreign("v");
     pool.write("v", 1);
     var mine = pool.snapshot("v", "mine");
@@ -503,10 +509,9 @@ class PoolSystemTest {
 
     pool.write("v", 2);
     var plan = pool.system.plan(new Change.RollBack(v, pool.uuid("theirs"), false, null));
-    assertThat(plan.notes()).anyMatch(note -> note.contains("'theirs' stays"));
     pool.apply(plan);
     assertThat(pool.read("v")).isEqualTo(1);
-    assertThat(pool.has("theirs")).isTrue();
+    assertThat(pool.has("theirs")).isFalse();
   }
 
   @Test
@@ -624,6 +629,7 @@ class PoolSystemTest {
     pool.apply(new Change.Trash(v, Duration.ZERO));
     pool.apply(new Change.SetTags(v, tags("lumeo.hold=anna"), tags()));
     assertRefused(new Change.Purge(v), Refused.class, "is held by anna");
+    assertRefused(new Change.Delete(v), Refused.class, "is held by anna");
   }
 
   @Test
@@ -646,10 +652,7 @@ class PoolSystemTest {
   }
 
   @Test
-  void onlyWhatLumeoMadeAndNobodyUsesGoesToTheTrash() throws Exception {
-    var v = pool.foreign("v");
-    assertRefused(new Change.Trash(v, Duration.ZERO), Refused.class, "no tag lumeo.managed");
-    assertRefused(new Change.Purge(v), Refused.class, "no tag lumeo.managed");
+  void onlyWhatNobodyUsesGoesToTheTrash() throws Exception {
     var made = pool.made("made");
     assertRefused(
         new Change.Trash(made, Duration.ofSeconds(-1)), Refused.class, "less than no time");
@@ -688,6 +691,133 @@ class PoolSystemTest {
     var name = pool.volumes.list().getFirst().name();
     pool.volumes.setTags(name, Set.of(OwnTags.MANAGED, OwnTags.trash("made")));
     assertRefused(new Change.Purge(made), Refused.class, "nobody knows until when");
+  }
+
+  @Test
+  void whatOthersMadeGoesThroughTheTrashToo() throws Exception {
+    pool.apply(new Change.SendPoolMessage(pool.pool(), "create_thin 7"));
+    for (var name : List.of("thin-7", "vol0")) {
+      var uuid = name.equals("vol0") ? pool.foreign(name) : pool.uuid(name);
+      pool.apply(new Change.Trash(uuid, Duration.ofDays(1)));
+      assertThat(pool.has(name)).isFalse();
+      pool.apply(new Change.RestoreFromTrash(uuid));
+      assertThat(pool.uuid(name)).isEqualTo(uuid);
+      pool.apply(new Change.Trash(uuid, Duration.ZERO));
+      pool.apply(new Change.Purge(uuid));
+    }
+    assertThat(pool.volumes.list()).isEmpty();
+  }
+
+  @Test
+  void aFullPoolIsFreedAtOnceAlsoFromTheTrash() throws Exception {
+    pool.volumes.createVolume("large", 20 * MIB, Set.of(), null, null);
+    try (var device = pool.volumes.open("large")) {
+      assertThatThrownBy(() -> device.write(0, MemorySegment.ofArray(new byte[(int) (17 * MIB)])))
+          .isInstanceOf(IOException.class);
+    }
+    assertThat(pool.volumes.mode()).isEqualTo(PoolMode.OUT_OF_DATA_SPACE);
+    var large = pool.uuid("large");
+    pool.apply(new Change.Trash(large, Duration.ofDays(7)));
+    var outcome = pool.apply(new Change.Delete(large));
+    assertThat(outcome.difference().before()).containsEntry(large, 20 * MIB);
+    assertThat(pool.volumes.status().dataUsedBytes()).isZero();
+  }
+
+  // --- what only a Lumeo pool has
+
+  @Test
+  void aVolumeShowsItsAddressQuotaAndExternalOrigin() throws Exception {
+    var base = Files.write(folder.resolve("base"), new byte[] {9}).toString();
+    Files.write(Path.of(base), new byte[511], StandardOpenOption.APPEND);
+    pool.apply(new Change.CreateVolume(pool.pool(), "v", MIB, tags(), null, BLOCK, base));
+    assertThat(pool.read("v")).isEqualTo(9);
+    assertThat(pool.volume("v").attributes()).isEqualTo(new Volume.Attributes(null, BLOCK, base));
+    pool.apply(new Change.SetQuota(pool.uuid("v"), 0));
+    pool.apply(new Change.CreateClone(pool.uuid("v"), "c+d", true, tags(), 2 * BLOCK));
+    pool.exports.add(
+        new ExportView("v", "nbd+unix:///v?socket=/s", null, MIB, false, 0, List.of()));
+    assertThat(pool.volume("v").attributes())
+        .isEqualTo(new Volume.Attributes("nbd+unix:///v?socket=/s", null, base));
+    assertThat(pool.volume("c+d").attributes())
+        .isEqualTo(new Volume.Attributes("nbd+unix:///c%2Bd?socket=/s", 2 * BLOCK, base));
+  }
+
+  @Test
+  void aVolumeShrinksOnlyFromTheSizeThatWasShown() throws Exception {
+    var v = pool.foreign("v");
+    var change = new Change.ShrinkVolume(v, BLOCK);
+    assertThat(DataLoss.of(change, pool.system.inventory())).isPresent();
+    var plan = pool.system.plan(change);
+    pool.volumes.resize("v", 2 * MIB);
+    assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(Moved.class);
+    pool.apply(change);
+    assertThat(pool.volume("v").sizeBytes()).isEqualTo(BLOCK);
+    assertRefused(new Change.ShrinkVolume(v, MIB), InvalidArgument.class, "extend it instead");
+  }
+
+  @Test
+  void severalSnapshotsAreTakenAtOneInstantOrNone() throws Exception {
+    var one = new Change.CreateSnapshot(pool.foreign("v"), "a", null, true, true, tags());
+    var two = new Change.CreateSnapshot(pool.foreign("w"), "b", null, true, true, tags());
+    assertRefused(new Change.CreateSnapshots(List.of(one, one)), AlreadyExists.class, "twice");
+    long clock = pool.volumes.status().snapshotTime();
+    var outcome = pool.apply(new Change.CreateSnapshots(List.of(one, two)));
+    assertThat(outcome.volumes()).contains(pool.uuid("a"), pool.uuid("b"));
+    assertThat(pool.volumes.status().snapshotTime()).isEqualTo(clock + 1);
+  }
+
+  @Test
+  void severalOptionsAreSetAtOnce() throws Exception {
+    var change =
+        new Change.SetPoolOptions(
+            pool.pool(), BLOCK, "ignore", false, null, null, 5L, null, null, 9L);
+    pool.apply(change);
+    assertThat(pool.volumes.options().commitPeriod()).hasSeconds(9);
+    assertThat(pool.system.plan(change).isEmpty()).isTrue();
+  }
+
+  @Test
+  void aCloneIsRolledBackToTheSnapshotItCameFrom() throws Exception {
+    pool.foreign("v");
+    pool.write("v", 1);
+    var s = pool.snapshot("v", "s");
+    pool.apply(new Change.CreateClone(s, "c", true, tags()));
+    pool.write("c", 2);
+    pool.apply(new Change.RollBack(pool.uuid("c"), s, true, null));
+    assertThat(pool.read("c")).isEqualTo(1);
+  }
+
+  @Test
+  void whatDeletingWouldFreeIsCountedWithoutSharedBlocks() throws Exception {
+    var v = pool.foreign("v");
+    pool.write("v", 1);
+    var s = pool.snapshot("v", "s");
+    assertThat(pool.system.exclusiveBytes(Set.of(v, s, "gone"), Progress.none()))
+        .isEqualTo(Map.of(v, 0L, s, 0L));
+    pool.write("v", 2);
+    assertThat(pool.system.exclusiveBytes(Set.of(v), Progress.none())).isEqualTo(Map.of(v, BLOCK));
+  }
+
+  @Test
+  void aSnapshotListsThePoolOnceAndWritesNoFile() throws Exception {
+    pool.volumes.createVolume("v", MIB, Set.of(), null, null);
+    var change = snapshot(pool.uuid("v"), "s");
+    pool.apply(pool.system.planFromLastLook(change));
+    assertThat(pool.listings).isEqualTo(1);
+    assertThat(folder.resolve("state")).doesNotExist();
+  }
+
+  @Test
+  void aPlanOfOneStepSurvivesChangesToOtherVolumes() throws Exception {
+    var v = pool.foreign("v");
+    var first = pool.system.plan(snapshot(v, "a"));
+    var same = pool.system.plan(snapshot(v, "a"));
+    var deletion = pool.system.plan(new Change.Delete(v));
+    pool.foreign("other");
+    assertThat(pool.apply(first).result()).isEqualTo(Result.DONE);
+    assertThatThrownBy(() -> pool.apply(same)).isInstanceOf(AlreadyExists.class);
+    pool.volumes.setTags("v", Set.of("wanted"));
+    assertThatThrownBy(() -> pool.apply(deletion)).isInstanceOf(Moved.class);
   }
 
   // --- what a Lumeo pool has not
@@ -754,7 +884,7 @@ class PoolSystemTest {
   @Test
   void aPlanHoldsOnlyForThePoolItWasMadeFor() throws Exception {
     var v = pool.foreign("v");
-    var plan = pool.system.plan(snapshot(v, "s"));
+    var plan = pool.system.plan(new Change.RollBack(v, pool.snapshot("v", "old"), true, "s"));
     pool.foreign("other");
     assertThatThrownBy(() -> pool.apply(plan))
         .isInstanceOf(Moved.class)
@@ -796,7 +926,7 @@ class PoolSystemTest {
   @Test
   void thereIsOneWriterPerPool() throws Exception {
     var v = pool.foreign("v");
-    var plan = pool.system.plan(snapshot(v, "s"));
+    var plan = pool.system.plan(new Change.Rename(v, "s"));
     var others = new ChangeLocks(folder.resolve("state/locks/pool")).take(pool.pool(), "the pool");
     var waiting = new FutureTask<>(() -> pool.apply(plan));
     var waiter = Thread.ofVirtual().start(waiting);
@@ -804,6 +934,7 @@ class PoolSystemTest {
       Thread.onSpinWait();
     }
     assertThat(pool.system.inventory().volumes()).noneMatch(volume -> volume.name().equals("s"));
+    pool.snapshot("v", "needs-no-lock");
     others.close();
     assertThat(waiting.get().result()).isEqualTo(Result.DONE);
   }

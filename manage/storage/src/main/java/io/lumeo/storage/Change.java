@@ -7,8 +7,8 @@ import java.util.Locale;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/// A change that somebody wants. Volumes and pools are named by uuid. All sizes are bytes, rounded
-/// up to the pool's unit by the plan, which says so.
+/// A change that somebody wants. Volumes and pools are named by uuid. All sizes are bytes. A system
+/// that needs whole units rounds them up, and its plan says so.
 public sealed interface Change {
   /// Which kind of change it is, as people read it: `extend-volume`.
   default String kind() {
@@ -28,6 +28,17 @@ public sealed interface Change {
       SortedSet<String> tags)
       implements Change {}
 
+  /// Several snapshots of one pool at one instant: all of them, or none.
+  record CreateSnapshots(List<CreateSnapshot> snapshots) implements Change {
+    /// Checks that there is at least one.
+    public CreateSnapshots {
+      if (snapshots.isEmpty()) {
+        throw new IllegalArgumentException("name at least one snapshot");
+      }
+      snapshots = List.copyOf(snapshots);
+    }
+  }
+
   /// How large a classic snapshot's store is to be.
   sealed interface StoreSize {
     record Bytes(long bytes) implements StoreSize {}
@@ -40,17 +51,44 @@ public sealed interface Change {
 
   /// A writable volume that begins as a copy of a snapshot or volume and shares its blocks. It is
   /// not activated at boot, as its file system has the UUID of the source's.
-  record CreateClone(String source, String name, boolean active, SortedSet<String> tags)
-      implements Change {}
+  ///
+  /// @param quotaBytes the most it may take of its pool; null for the quota of its source
+  record CreateClone(
+      String source, String name, boolean active, SortedSet<String> tags, @Nullable Long quotaBytes)
+      implements Change {
+    /// One with the quota of its source.
+    public CreateClone(String source, String name, boolean active, SortedSet<String> tags) {
+      this(source, name, active, tags, null);
+    }
+  }
 
   /// An empty volume.
   ///
   /// @param pool a thin pool's uuid for a thin volume, a volume group's for a thick one
   /// @param keyFile where on the host the key is that it is encrypted with; null for one that is
   ///   not
+  /// @param quotaBytes the most it may take of its pool; null or 0 for no limit
+  /// @param externalOrigin the absolute path of a file or device that is read where the volume has
+  ///   not been written, or null
   record CreateVolume(
-      String pool, String name, long sizeBytes, SortedSet<String> tags, @Nullable String keyFile)
+      String pool,
+      String name,
+      long sizeBytes,
+      SortedSet<String> tags,
+      @Nullable String keyFile,
+      @Nullable Long quotaBytes,
+      @Nullable String externalOrigin)
       implements Change {
+    /// One without a quota or an external origin.
+    public CreateVolume(
+        String pool,
+        String name,
+        long sizeBytes,
+        SortedSet<String> tags,
+        @Nullable String keyFile) {
+      this(pool, name, sizeBytes, tags, keyFile, null, null);
+    }
+
     /// One that is not encrypted.
     public CreateVolume(String pool, String name, long sizeBytes, SortedSet<String> tags) {
       this(pool, name, sizeBytes, tags, null);
@@ -106,9 +144,19 @@ public sealed interface Change {
   enum WithFileSystem {
     /// Grow the file system too; refused when it is of a type that cannot be grown safely.
     GROW,
+    /// As [#GROW] if the system sees a file system of a type that it can grow, else as [#LEAVE].
+    GROW_IF_SEEN,
     /// Only the volume, whatever lies on it.
     LEAVE
   }
+
+  /// Makes a volume smaller. What lies beyond its new end is lost.
+  record ShrinkVolume(String volume, long sizeBytes) implements Change {}
+
+  /// Limits what a volume may take of its pool.
+  ///
+  /// @param quotaBytes 0 for no limit
+  record SetQuota(String volume, long quotaBytes) implements Change {}
 
   /// Lets a file system fill the volume it lies on: the second half of an extension that was cut.
   record GrowFileSystem(String volume) implements Change {}
@@ -147,6 +195,30 @@ public sealed interface Change {
   /// @param enabled whether the write fails at once; else it waits for the pool to be extended
   record SetErrorIfNoSpace(String pool, boolean enabled) implements Change {}
 
+  /// Sets several options of a pool at once. What is null stays as it is.
+  ///
+  /// @param lowWaterBytes the free space below which the pool raises an event; 0 for none
+  /// @param discards as in [SetDiscards]
+  /// @param readOnly takes effect when the pool is opened next
+  /// @param noSpaceTimeoutSeconds how long a write waits for space; 0 is for ever
+  /// @param autoExtendStepBytes by how much the pool extends itself; 0 turns that off
+  /// @param commitPeriodSeconds how long a write may stay uncommitted when nobody flushes
+  record SetPoolOptions(
+      String pool,
+      @Nullable Long lowWaterBytes,
+      @Nullable String discards,
+      @Nullable Boolean zeroNewBlocks,
+      @Nullable Boolean readOnly,
+      @Nullable Boolean errorIfNoSpace,
+      @Nullable Long noSpaceTimeoutSeconds,
+      @Nullable Long autoExtendStepBytes,
+      @Nullable Long autoExtendMaximumBytes,
+      @Nullable Long commitPeriodSeconds)
+      implements Change {}
+
+  /// Sends a pool one of the messages of the kernel's thin-pool target: `create_thin 7`.
+  record SendPoolMessage(String pool, String message) implements Change {}
+
   record Activate(String volume, boolean active) implements Change {}
 
   /// Lets what is on an encrypted volume be read and written.
@@ -163,13 +235,18 @@ public sealed interface Change {
   record SetTags(String volume, SortedSet<String> add, SortedSet<String> remove)
       implements Change {}
 
-  /// Removes a volume that Lumeo made, for good after `timeToLive`; until then it can be restored.
+  /// Moves a volume to the trash, from where it can be restored. It may be purged after
+  /// `timeToLive`. Needs [Capability#TRASH].
   record Trash(String volume, Duration timeToLive) implements Change {}
 
   record RestoreFromTrash(String volume) implements Change {}
 
   /// Removes for good what is in the trash and past its time.
   record Purge(String volume) implements Change {}
+
+  /// Removes a volume for good and at once, in the trash or not. It has the guards of [Trash]. Only
+  /// people ask for this; policies use [Trash] and [Purge].
+  record Delete(String volume) implements Change {}
 
   /// Sets or clears what the system does by itself when a pool fills; null turns it off.
   record SetSelfExtension(String pool, Pool.@Nullable SelfExtension rule) implements Change {}

@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import java.util.Locale;
 import java.util.Optional;
 
 /// What a change takes away that somebody may still want: what a person is told before it is made.
@@ -17,6 +18,16 @@ public final class DataLoss {
                   .formatted(volume(inventory, volume));
           case Change.Purge(var volume) ->
               "%s is lost for good".formatted(volume(inventory, volume));
+          case Change.Delete(var volume) ->
+              "%s is lost for good".formatted(volume(inventory, volume));
+          case Change.ShrinkVolume(var volume, var bytes) ->
+              "what %s holds beyond %s is lost"
+                  .formatted(volume(inventory, volume), Words.bytes(bytes));
+          case Change.SendPoolMessage(_, var message) ->
+              message.strip().toLowerCase(Locale.ROOT).startsWith("delete")
+                  ? "the thin device that '%s' names is lost for good"
+                      .formatted(Words.printable(message))
+                  : null;
           case Change.RollBack(var volume, var snapshot, _, var safety) ->
               safety == null
                   ? "%s becomes what %s is, and what it holds now is lost"
@@ -29,6 +40,9 @@ public final class DataLoss {
           case Change.RestoreGroupMetadata(var group, var backup) ->
               "the metadata of %s become those of %s".formatted(pool(inventory, group), backup);
           case Change.CreateSnapshot _,
+              Change.CreateSnapshots _,
+              Change.SetQuota _,
+              Change.SetPoolOptions _,
               Change.CreateClone _,
               Change.CreateVolume _,
               Change.BeginCopy _,

@@ -1,6 +1,8 @@
 package io.lumeo.storage;
 
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// A system that stands before another and leaves to it all that it does not do itself.
@@ -40,6 +42,12 @@ public abstract class ForwardingSystem implements StorageSystem {
   @Override
   public List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
     return system.snapshotSpace(pool);
+  }
+
+  @Override
+  public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
+      throws StorageFailure {
+    return system.exclusiveBytes(volumes, progress);
   }
 
   @Override

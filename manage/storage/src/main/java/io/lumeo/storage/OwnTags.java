@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// pool's catalogue, so they survive a rename, a move to another host and the loss of everything
 /// that Lumeo remembers.
 public final class OwnTags {
-  /// Lumeo made it: without this tag nothing is ever removed.
+  /// Lumeo made it. Policies remove nothing without this tag, and on LVM nobody does.
   public static final String MANAGED = "lumeo.managed";
 
   /// A clone: LVM itself calls it a snapshot like any other.
@@ -157,6 +157,11 @@ public final class OwnTags {
   /// What it was called before it went to the trash; empty when it is not there.
   public static Optional<String> trashedNameIn(Collection<String> tags) {
     return valueOf(TRASH, tags);
+  }
+
+  /// Whether a volume with these tags is in the trash.
+  public static boolean isInTrash(Collection<String> tags) {
+    return trashedNameIn(tags).isPresent();
   }
 
   /// When what is in the trash may go; empty when it is not in the trash, or nobody can tell.

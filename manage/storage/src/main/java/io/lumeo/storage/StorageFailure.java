@@ -23,10 +23,37 @@ public abstract sealed class StorageFailure extends Exception {
   }
 
   /// A guard forbids it: it could lose data, or the system is known to fail at it.
-  public static final class Refused extends StorageFailure {
+  public static sealed class Refused extends StorageFailure {
     private static final long serialVersionUID = 1;
 
     public Refused(String message) {
+      super(message);
+    }
+  }
+
+  /// Refused because the name is taken.
+  public static final class AlreadyExists extends Refused {
+    private static final long serialVersionUID = 1;
+
+    public AlreadyExists(String message) {
+      super(message);
+    }
+  }
+
+  /// Refused because a name, a size or another value is not valid.
+  public static final class InvalidArgument extends Refused {
+    private static final long serialVersionUID = 1;
+
+    public InvalidArgument(String message) {
+      super(message);
+    }
+  }
+
+  /// Refused because the pool takes no writes.
+  public static final class ReadOnly extends Refused {
+    private static final long serialVersionUID = 1;
+
+    public ReadOnly(String message) {
       super(message);
     }
   }
@@ -74,7 +101,7 @@ public abstract sealed class StorageFailure extends Exception {
   }
 
   /// A command of the system's failed.
-  public static final class CommandFailed extends StorageFailure {
+  public static sealed class CommandFailed extends StorageFailure {
     private static final long serialVersionUID = 1;
 
     public CommandFailed(String message) {
@@ -82,6 +109,15 @@ public abstract sealed class StorageFailure extends Exception {
     }
 
     public CommandFailed(String message, Throwable cause) {
+      super(message, cause);
+    }
+  }
+
+  /// Failed because the pool's metadata is damaged.
+  public static final class Damaged extends CommandFailed {
+    private static final long serialVersionUID = 1;
+
+    public Damaged(String message, Throwable cause) {
       super(message, cause);
     }
   }

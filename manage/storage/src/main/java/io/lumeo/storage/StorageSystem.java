@@ -1,6 +1,8 @@
 package io.lumeo.storage;
 
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// One machine's storage of one kind: the LVM of a host, or Lumeo's own pools. What looks after
@@ -36,6 +38,18 @@ public interface StorageSystem {
   /// @return nothing where the system cannot tell
   default List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
     return List.of();
+  }
+
+  /// Counts what deleting each of these volumes or snapshots alone would free: the blocks that a
+  /// thin one shares with no other, or all the space of a thick one. Reads their mappings, which
+  /// can take minutes; nothing is changed.
+  ///
+  /// @param volumes their uuids
+  /// @return bytes by uuid, without the volumes that are gone or that the system cannot count
+  /// @throws StorageFailure.Cancelled if `progress` asks to stop
+  default Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
+      throws StorageFailure {
+    return Map.of();
   }
 
   /// Where a thin snapshot may differ from another one of the same volume.

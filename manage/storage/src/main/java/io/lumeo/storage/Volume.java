@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// @param createdAt when it was made, or null when the system does not say
 /// @param fileSystem what was found on it, or null when nothing was or nobody looked
 /// @param layout how it lies in its group
+/// @param attributes what only some volumes have
 public record Volume(
     String uuid,
     String name,
@@ -35,7 +36,56 @@ public record Volume(
     @Nullable FileSystem fileSystem,
     Health health,
     Set<Capability> capabilities,
-    Layout layout) {
+    Layout layout,
+    Attributes attributes) {
+
+  /// The optional attributes of a volume; each is null when it has none.
+  ///
+  /// @param address where a client reaches it: an NBD URI while it is served, or a device path
+  /// @param quotaBytes the most it may take of its pool
+  /// @param externalOrigin the file or device that is read where it has not been written
+  public record Attributes(
+      @Nullable String address, @Nullable Long quotaBytes, @Nullable String externalOrigin) {}
+
+  /// A volume that is reached by its device, and has no quota and no external origin.
+  public Volume(
+      String uuid,
+      String name,
+      String pool,
+      Kind kind,
+      long sizeBytes,
+      @Nullable String path,
+      @Nullable Usage data,
+      @Nullable String origin,
+      @Nullable Instant createdAt,
+      SortedSet<String> tags,
+      boolean active,
+      boolean open,
+      boolean readOnly,
+      @Nullable FileSystem fileSystem,
+      Health health,
+      Set<Capability> capabilities,
+      Layout layout) {
+    this(
+        uuid,
+        name,
+        pool,
+        kind,
+        sizeBytes,
+        path,
+        data,
+        origin,
+        createdAt,
+        tags,
+        active,
+        open,
+        readOnly,
+        fileSystem,
+        health,
+        capabilities,
+        layout,
+        new Attributes(active ? path : null, null, null));
+  }
 
   /// A volume that lies plainly.
   public Volume(
@@ -110,7 +160,8 @@ public record Volume(
         fileSystem,
         health,
         capabilities,
-        layout);
+        layout,
+        attributes);
   }
 
   /// The same as full and as well as it is by now.
@@ -132,7 +183,8 @@ public record Volume(
         fileSystem,
         newHealth,
         capabilities,
-        layout);
+        layout,
+        attributes);
   }
 
   public boolean can(Capability capability) {

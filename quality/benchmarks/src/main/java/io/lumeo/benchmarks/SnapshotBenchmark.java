@@ -1,13 +1,25 @@
 package io.lumeo.benchmarks;
 
 import io.lumeo.benchmarks.Figure.Target;
+import io.lumeo.pools.LocalVolumes;
+import io.lumeo.pools.PoolAccess;
+import io.lumeo.pools.PoolSystem;
+import io.lumeo.pools.Serving;
+import io.lumeo.pools.SnapshotRequest;
+import io.lumeo.pools.VolumeService;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /// What a snapshot costs on top of a commit, by how much is mapped and how many snapshots there
@@ -23,12 +35,29 @@ final class SnapshotBenchmark {
 
   static List<Figure> run(Path scratch) throws IOException, InterruptedException {
     return List.of(
-        measure(scratch, "a snapshot at 1 GiB mapped : a commit", 1L << 30, 0),
-        measure(scratch, "a snapshot at 1 TiB mapped : a commit", 1L << 40, 0),
-        measure(scratch, "a snapshot with 10,000 behind it : a commit", 1L << 30, MANY));
+        measure(
+            scratch, 1L << 30, 0, pool -> commits("a snapshot at 1 GiB mapped : a commit", pool)),
+        measure(
+            scratch, 1L << 40, 0, pool -> commits("a snapshot at 1 TiB mapped : a commit", pool)),
+        measure(
+            scratch,
+            1L << 30,
+            MANY,
+            pool -> commits("a snapshot with 10,000 behind it : a commit", pool)),
+        measure(
+            scratch,
+            1L << 30,
+            0,
+            pool -> plans("a snapshot by plan and apply : a direct one", pool)),
+        measure(scratch, 1L << 30, MANY, pool -> plans("the same with 10,000 behind it", pool)));
   }
 
-  private static Figure measure(Path scratch, String what, long mappedBytes, int behind)
+  @FunctionalInterface
+  private interface Measurement {
+    Figure of(Volumes volumes) throws IOException, StorageFailure;
+  }
+
+  private static Figure measure(Path scratch, long mappedBytes, int behind, Measurement measurement)
       throws IOException, InterruptedException {
     var shared = Path.of("/dev/shm");
     var folder =
@@ -40,7 +69,9 @@ final class SnapshotBenchmark {
                 .mapToObj(i -> new Volumes.SnapshotRequest("s" + i, LargePool.VOLUME, Set.of()))
                 .toList());
       }
-      return measure(what, volumes);
+      return measurement.of(volumes);
+    } catch (StorageFailure e) {
+      throw new IOException(e.getMessage(), e);
     } finally {
       Trees.delete(folder);
     }
@@ -48,7 +79,7 @@ final class SnapshotBenchmark {
 
   /// In turns: a snapshot, which commits, and a change of the transaction id, which is a commit and
   /// nothing else.
-  private static Figure measure(String what, Volumes volumes) throws IOException {
+  private static Figure commits(String what, Volumes volumes) throws IOException {
     var snapshots = new ArrayList<Double>();
     var commits = new ArrayList<Double>();
     for (int round = 0; round < WARM_UP_ROUNDS + ROUNDS; round++) {
@@ -59,17 +90,55 @@ final class SnapshotBenchmark {
         commits.add(commit);
       }
     }
-    return figure(what, Medians.median(snapshots), Medians.median(commits));
+    return figure(what, Medians.median(snapshots), Medians.median(commits), new Target.AtMost(1));
   }
 
-  private static Figure figure(String what, double snapshot, double commit) {
+  /// In turns: a snapshot through [PoolSystem], planned and applied, and one asked of the pool
+  /// directly. Both are deleted again, since a plan costs more with every volume there is.
+  private static Figure plans(String what, Volumes volumes) throws IOException, StorageFailure {
+    var direct = new LocalVolumes(volumes, Serving.NOBODY).lend();
+    var state = volumes.files().metadata().resolveSibling("state");
+    var system =
+        new PoolSystem("pool", new OpenPool(direct), state, InstantSource.system(), new Random(1));
+    var origin = direct.get(LargePool.VOLUME).uuid();
+    var change = new Change.CreateSnapshot(origin, "planned", null, true, true, new TreeSet<>());
+    var planned = new ArrayList<Double>();
+    var asked = new ArrayList<Double>();
+    for (int round = 0; round < WARM_UP_ROUNDS + ROUNDS; round++) {
+      var began = System.nanoTime();
+      system.apply(system.plan(change), Progress.none());
+      var between = System.nanoTime();
+      direct.snapshot(List.of(new SnapshotRequest("direct", LargePool.VOLUME, List.of())));
+      if (round >= WARM_UP_ROUNDS) {
+        asked.add((System.nanoTime() - between) / 1e6);
+        planned.add((between - began) / 1e6);
+      }
+      volumes.delete("planned", io.lumeo.thin.Progress.NONE);
+      volumes.delete("direct", io.lumeo.thin.Progress.NONE);
+    }
+    return figure(what, Medians.median(planned), Medians.median(asked), new Target.None());
+  }
+
+  private record OpenPool(LocalVolumes pool) implements PoolAccess {
+    @Override
+    public VolumeService connect() {
+      return pool;
+    }
+
+    @Override
+    public List<String> options() {
+      return List.of();
+    }
+  }
+
+  private static Figure figure(String what, double snapshot, double commit, Target target) {
     Console.say("%-48s %.3f ms beside %.3f ms".formatted(what, snapshot, commit));
     return new Figure(
         what,
         "%.3f ms beside %.3f ms".formatted(snapshot, commit),
         snapshot - commit,
         " ms more",
-        new Target.AtMost(1));
+        target);
   }
 
   private static double millis(Volumes volumes, String message) throws IOException {

@@ -51,6 +51,14 @@ class LvmOfDebian13IT {
       beginAndCompleteACopy();
       lockAndUnlock();
       repairAndRestore();
+      // LVM refuses these; see GuardsTest.
+      made.addAll(
+          List.of(
+              Change.CreateSnapshots.class,
+              Change.ShrinkVolume.class,
+              Change.SetQuota.class,
+              Change.SetPoolOptions.class,
+              Change.SendPoolMessage.class));
       assertThat(made).containsExactlyInAnyOrder(Change.class.getPermittedSubclasses());
       assertThat(guest.system.unfinished()).isEmpty();
     }
@@ -152,6 +160,8 @@ class LvmOfDebian13IT {
     make(new Change.Trash(clone, Duration.ZERO));
     make(new Change.Purge(clone));
     assertThat(guest.output("lvs --noheadings -o lv_uuid vg")).doesNotContain(clone);
+    make(new Change.CreateVolume(guest.uuid("pool"), "brief", 4 * MIB, none()));
+    make(new Change.Delete(guest.uuid("brief")));
   }
 
   private void beginAndCompleteACopy() throws StorageFailure {

@@ -14,6 +14,7 @@ import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.policies.SnapshotTags;
+import io.lumeo.storage.Capability;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.WithFileSystem;
 import io.lumeo.storage.Inspection.Finding;
@@ -260,13 +261,19 @@ abstract class OperationsSuite {
   }
 
   @Test
-  void whatNobodyOfOursMadeIsNeverRemoved() throws StorageFailure {
-    var foreign = uuid("foreign");
+  void whatOthersMadeIsRemovedOnlyWhereTheSystemSaysSo() throws StorageFailure {
+    var foreign = volume("foreign");
+    assertThatThrownBy(() -> plan(new Change.Purge(foreign.uuid()))).isInstanceOf(Refused.class);
     for (var change :
-        List.of(new Change.Trash(foreign, Duration.ZERO), new Change.Purge(foreign))) {
-      assertThatThrownBy(() -> plan(change))
-          .isInstanceOf(Refused.class)
-          .hasMessageContaining("lumeo.managed");
+        List.of(
+            new Change.Trash(foreign.uuid(), Duration.ZERO), new Change.Delete(foreign.uuid()))) {
+      if (foreign.can(Capability.TRASH)) {
+        assertThat(plan(change).steps()).isNotEmpty();
+      } else {
+        assertThatThrownBy(() -> plan(change))
+            .isInstanceOf(Refused.class)
+            .hasMessageContaining("lumeo.managed");
+      }
     }
   }
 
@@ -405,7 +412,9 @@ abstract class OperationsSuite {
     snapshot("quiet", "cut", tags());
     var uuid = uuid("cut");
     var dying = place.dyingHalfway();
-    var plan = dying.plan(new Change.Trash(uuid, Duration.ofDays(1)));
+    var trash = new Change.Trash(uuid, Duration.ofDays(1));
+    boolean trashHasSteps = plan(trash).steps().size() > 1;
+    var plan = dying.plan(trashHasSteps ? trash : completionOfACopy("cut-copy"));
     assertThat(plan.steps()).hasSizeGreaterThan(1);
     assertThatThrownBy(() -> dying.apply(plan, Progress.none())).isInstanceOf(Died.class);
     var unfinished = place.system().unfinished();
@@ -415,7 +424,17 @@ abstract class OperationsSuite {
     var outcome = place.system().finish(unfinished.getFirst(), Progress.none());
     assertThat(outcome.result()).isEqualTo(Result.DONE);
     assertThat(place.system().unfinished()).isEmpty();
-    assertThat(names()).doesNotContain("cut").anyMatch(name -> name.endsWith("-cut"));
+    if (trashHasSteps) {
+      assertThat(names()).doesNotContain("cut").anyMatch(name -> name.endsWith("-cut"));
+    } else {
+      assertThat(OwnTags.isArriving(volume("cut-copy").tags())).isFalse();
+    }
+  }
+
+  private Change completionOfACopy(String name) throws StorageFailure {
+    apply(
+        new Change.BeginCopy(volume("quiet").pool(), name, MIB, null, "s", "o", SCHEDULED, tags()));
+    return new Change.CompleteCopy(uuid(name));
   }
 
   /// As if the process had been killed.

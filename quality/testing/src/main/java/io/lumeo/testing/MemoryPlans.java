@@ -81,6 +81,12 @@ final class MemoryPlans {
       case Change.Trash c -> trash(c);
       case Change.RestoreFromTrash c -> restore(c);
       case Change.Purge c -> purge(c);
+      case Change.Delete c -> delete(c);
+      case Change.CreateSnapshots c -> throw unsupported(c);
+      case Change.ShrinkVolume c -> throw unsupported(c);
+      case Change.SetQuota c -> throw unsupported(c);
+      case Change.SetPoolOptions c -> throw unsupported(c);
+      case Change.SendPoolMessage c -> throw unsupported(c);
       case Change.SetSelfExtension c -> setSelfExtension(c);
       case Change.Maintain c -> throw unsupported(c);
       case Change.RestoreGroupMetadata c -> throw unsupported(c);
@@ -314,7 +320,8 @@ final class MemoryPlans {
     if (size > volume.sizeBytes) {
       effects.add(new Effect("extend " + volume.name, () -> volume.sizeBytes = size));
     }
-    if (change.fileSystem() == Change.WithFileSystem.GROW) {
+    if (change.fileSystem() == Change.WithFileSystem.GROW
+        || (change.fileSystem() == Change.WithFileSystem.GROW_IF_SEEN && volume.mounted)) {
       checkMounted(volume);
       if (volume.fileSystemBytes < size) {
         effects.add(
@@ -518,6 +525,16 @@ final class MemoryPlans {
     if (tagged(volume, ARRIVING) == null) {
       checkExpired(volume);
     }
+    return removal(volume);
+  }
+
+  private Draft delete(Change.Delete change) throws StorageFailure {
+    var volume = volume(change.volume());
+    checkRemovable(volume);
+    return removal(volume);
+  }
+
+  private Draft removal(MemoryStore.Content volume) {
     return Draft.of(
         volume.group,
         "remove %s for good".formatted(volume.name),

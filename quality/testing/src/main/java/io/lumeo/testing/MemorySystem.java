@@ -20,6 +20,7 @@ import io.lumeo.storage.VolumeParts;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -551,5 +552,19 @@ public final class MemorySystem implements StorageSystem {
       }
     }
     return new Inspection(findings, copied);
+  }
+
+  /// Its volumes share no blocks, so each frees all that it holds.
+  @Override
+  public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
+      throws StorageFailure {
+    var bytes = new HashMap<String, Long>();
+    for (var volume : inventory().volumes()) {
+      if (volumes.contains(volume.uuid())) {
+        var data = volume.data();
+        bytes.put(volume.uuid(), data == null ? volume.sizeBytes() : data.usedBytes());
+      }
+    }
+    return bytes;
   }
 }

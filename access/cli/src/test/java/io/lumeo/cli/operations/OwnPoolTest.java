@@ -258,9 +258,9 @@ class OwnPoolTest {
   }
 
   @Test
-  void itsPlansAndLocksAreWhereTheAgentHasThem() {
+  void itsLocksAreWhereTheAgentHasThem() {
     lumeo.ok("lvm volume rename pool/scratch spare --host images");
-    assertThat(folder.resolve("state/plans/images/ended")).isDirectory();
+    assertThat(folder.resolve("state/locks/images")).isDirectory();
   }
 
   @Test

@@ -10,6 +10,10 @@ final class Refusal {
   static StorageException of(StorageFailure failure) {
     var words = String.valueOf(failure.getMessage());
     return switch (failure) {
+      case StorageFailure.AlreadyExists _ -> new StorageException.AlreadyExists(words);
+      case StorageFailure.InvalidArgument _ -> new StorageException.InvalidArgument(words);
+      case StorageFailure.ReadOnly _ -> new StorageException.ReadOnly(words);
+      case StorageFailure.Damaged _ -> new StorageException.Damaged(words);
       case StorageFailure.NotFound _ -> new StorageException.NotFound(words);
       case StorageFailure.Busy _, StorageFailure.Moved _ -> new StorageException.Busy(words);
       case StorageFailure.OutOfSpace _ -> new StorageException.OutOfSpace(words);

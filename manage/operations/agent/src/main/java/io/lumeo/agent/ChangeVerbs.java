@@ -26,8 +26,14 @@ final class ChangeVerbs {
     return switch (change) {
       case Change.CreateVolume c -> verb("volume.create", c.pool());
       case Change.CreateSnapshot c -> verb("snapshot.create", c.volume());
+      case Change.CreateSnapshots c ->
+          new Verb(
+              "snapshot.create",
+              c.snapshots().stream().map(Change.CreateSnapshot::volume).distinct().toList());
       case Change.CreateClone c -> either("clone", c.source(), seen);
       case Change.ExtendVolume c -> verb("volume.extend", c.volume());
+      case Change.ShrinkVolume c -> verb("volume.shrink", c.volume());
+      case Change.SetQuota c -> either("set", c.volume(), seen);
       case Change.GrowFileSystem c -> verb("volume.extend", c.volume());
       case Change.ExtendSnapshotStore c -> verb("snapshot.extend", c.snapshot());
       case Change.RollBack c -> verb("volume.rollback", c.volume(), c.snapshot());
@@ -38,6 +44,7 @@ final class ChangeVerbs {
       case Change.Rename c -> either("rename", c.volume(), seen);
       case Change.SetTags c -> either("tag", c.volume(), seen);
       case Change.Trash c -> either("delete", c.volume(), seen);
+      case Change.Delete c -> either("purge", c.volume(), seen);
       case Change.RestoreFromTrash c -> verb("trash.restore", c.volume());
       case Change.Purge c -> verb("trash.purge", c.volume());
       case Change.BeginCopy c -> verb("copy.begin", c.snapshot());
@@ -50,6 +57,8 @@ final class ChangeVerbs {
       case Change.SetDiscards c -> verb("pool.set", c.pool());
       case Change.SetErrorIfNoSpace c -> verb("pool.set", c.pool());
       case Change.SetSelfExtension c -> verb("pool.set", c.pool());
+      case Change.SetPoolOptions c -> verb("pool.set", c.pool());
+      case Change.SendPoolMessage c -> verb("pool.message", c.pool());
       case Change.RestoreGroupMetadata c -> verb("pool.restore", c.group());
       case Change.Maintain c -> verb("pool.maintain", c.target());
     };

@@ -64,18 +64,21 @@ final class InstalledSystem extends ForwardingSystem {
 
   private Change signed(Change change) {
     return switch (change) {
-      case Change.CreateSnapshot c ->
-          new Change.CreateSnapshot(
-              c.volume(),
-              isShared && OwnTags.isOfPolicy(c.tags()) ? ownName(c.name()) : c.name(),
-              c.store(),
-              c.active(),
-              c.readOnly(),
-              signed(c.tags()));
+      case Change.CreateSnapshot c -> signedSnapshot(c);
+      case Change.CreateSnapshots c ->
+          new Change.CreateSnapshots(c.snapshots().stream().map(this::signedSnapshot).toList());
       case Change.CreateClone c ->
-          new Change.CreateClone(c.source(), c.name(), c.active(), signed(c.tags()));
+          new Change.CreateClone(
+              c.source(), c.name(), c.active(), signed(c.tags()), c.quotaBytes());
       case Change.CreateVolume c ->
-          new Change.CreateVolume(c.pool(), c.name(), c.sizeBytes(), signed(c.tags()), c.keyFile());
+          new Change.CreateVolume(
+              c.pool(),
+              c.name(),
+              c.sizeBytes(),
+              signed(c.tags()),
+              c.keyFile(),
+              c.quotaBytes(),
+              c.externalOrigin());
       case Change.BeginCopy c ->
           new Change.BeginCopy(
               c.pool(),
@@ -88,6 +91,12 @@ final class InstalledSystem extends ForwardingSystem {
               signed(c.tags()));
       default -> change;
     };
+  }
+
+  private Change.CreateSnapshot signedSnapshot(Change.CreateSnapshot c) {
+    var name = isShared && OwnTags.isOfPolicy(c.tags()) ? ownName(c.name()) : c.name();
+    return new Change.CreateSnapshot(
+        c.volume(), name, c.store(), c.active(), c.readOnly(), signed(c.tags()));
   }
 
   private String ownName(String name) {
