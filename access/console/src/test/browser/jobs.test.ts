@@ -255,16 +255,16 @@ test('an alert is silenced for a while, with a reason, and told of again', async
   const visit = await Visit.signedIn(browser, 'operator');
   const { page } = visit;
   await visit.go('/alerts');
-  await page.getByText('Data of the pool on local is').first().waitFor();
+  await page.getByText(/he pool on local is/).first().waitFor();
   await page.getByText('lumeo pool extend --data-size').first().waitFor();
-  await page.getByRole('button', { name: /^Silence: Data/ }).click();
+  await page.getByRole('button', { name: /^Silence: .*he pool on local is/ }).click();
   await page.getByLabel('Why').fill('a larger disk comes tomorrow');
   await page.getByRole('dialog').getByRole('button', { name: 'Silence' }).click();
   await page.getByRole('dialog').waitFor({ state: 'detached' });
   await page.getByText('· silenced').waitFor();
   await page.getByRole('button', { name: 'End it now: a larger disk comes tomorrow' }).click();
   await page.getByText('Nothing is silenced.').waitFor();
-  await page.getByRole('button', { name: /^Silence: Data/ }).waitFor();
+  await page.getByRole('button', { name: /^Silence: .*he pool on local is/ }).waitFor();
   await visit.end();
 });
 

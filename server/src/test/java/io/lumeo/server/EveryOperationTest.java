@@ -122,6 +122,9 @@ class EveryOperationTest {
           askAboutNew("task", server::beginTask, operation, valid, names);
       case "DELETE /api/v1/systems/{system}/trash/{volume}" ->
           askAboutNew("removed", server::discard, operation, valid, names);
+      case "POST /api/v1/alerts/{alert}/remedies/{remedy}" ->
+          askAboutNew(
+              "remedy", () -> SmallServer.remedyOf(server.awaitAlert()), operation, valid, names);
       default -> server.own(operation.method(), path, valid.body(operation));
     };
   }
@@ -132,7 +135,7 @@ class EveryOperationTest {
     String make() throws IOException, InterruptedException;
   }
 
-  /// A task may have ended before it is stopped, and the agent empties the trash: then there is
+  /// A task may have ended, a remedy have changed, and the agent empties the trash: then there is
   /// another one.
   private Reply askAboutNew(
       String name, Maker maker, Operation operation, ValidRequests valid, Map<String, String> names)
@@ -141,7 +144,7 @@ class EveryOperationTest {
       names.put(name, maker.make());
       var path = valid.path(operation) + valid.query(operation);
       var reply = server.own(operation.method(), path, "");
-      if (reply.status() != 404 && reply.status() != 422) {
+      if (!Set.of(404, 409, 422).contains(reply.status())) {
         return reply;
       }
     }

@@ -259,7 +259,7 @@ final class SmallServer implements AutoCloseable {
                 + " \"comment\": \"it is new\"}");
     var report = make("POST", "/api/v1/reports", "{}");
     var text = object(make("GET", "/api/v1/configuration", "").body()).get("text");
-    awaitSome("/api/v1/alerts");
+    var alert = awaitAlert();
     awaitSome("/api/v1/forecasts");
     var names = new HashMap<String, String>();
     names.put("pool", pool);
@@ -277,10 +277,32 @@ final class SmallServer implements AutoCloseable {
     names.put("token", token("viewer", "").field("id"));
     names.put("silence", silence.field("id"));
     names.put("report", report.field("id"));
+    names.put("alert", String.valueOf(alert.get("id")));
+    names.put("remedy", remedyOf(alert));
     names.put("version", "1");
     names.put("configuration", Json.text(text));
     names.put("task", beginTask());
     return names;
+  }
+
+  /// The alert of the pool's metadata, with a remedy.
+  Map<?, ?> awaitAlert() {
+    return await()
+        .until(
+            () ->
+                ((List<?>) tree(make("GET", "/api/v1/alerts", "").body()))
+                    .stream()
+                        .<Map<?, ?>>map(alert -> (Map<?, ?>) alert)
+                        .filter(alert -> "PoolMetadataFull".equals(alert.get("rule")))
+                        .filter(alert -> !List.of().equals(alert.get("remedies")))
+                        .findFirst(),
+            Optional::isPresent)
+        .orElseThrow();
+  }
+
+  /// The id of an alert's first remedy.
+  static String remedyOf(Map<?, ?> alert) {
+    return String.valueOf(((Map<?, ?>) ((List<?>) alert.get("remedies")).getFirst()).get("id"));
   }
 
   /// What is only there once the agent has looked around.

@@ -2,9 +2,13 @@ package io.lumeo.storage;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +30,7 @@ public final class Advisor {
   private final Inventory inventory;
   private final Planning planning;
   private final List<String> options;
+  private final Map<String, SnapshotSpace> spaces;
 
   /// Plans a change, as [StorageSystem#preview] does.
   @FunctionalInterface
@@ -37,9 +42,25 @@ public final class Advisor {
   ///
   /// @param options the words by which a command finds the system: `--host`, `db1`
   public Advisor(Inventory inventory, Planning planning, List<String> options) {
+    this(inventory, planning, options, Map.of());
+  }
+
+  private Advisor(
+      Inventory inventory,
+      Planning planning,
+      List<String> options,
+      Map<String, SnapshotSpace> spaces) {
+    this.spaces = spaces;
     this.inventory = inventory;
     this.planning = planning;
     this.options = List.copyOf(options);
+  }
+
+  /// The same, which also recommends deleting the snapshot that frees most.
+  ///
+  /// @param counted what snapshots hold alone, by their uuids
+  public Advisor withSpaces(Map<String, SnapshotSpace> counted) {
+    return new Advisor(inventory, planning, options, counted);
   }
 
   /// What it advises on.
@@ -77,6 +98,59 @@ public final class Advisor {
     return List.copyOf(advice);
   }
 
+  /// All ways to more free data space in a pool: extend it, trim the file system that returns most,
+  /// delete at once what frees most.
+  public List<Advice> makeRoom(Pool pool) {
+    var advice = new ArrayList<>(extendData(pool));
+    best(pool, Advisor::trimmableBytes, volume -> new Change.Trim(volume.uuid()))
+        .ifPresent(advice::add);
+    best(pool, this::expendableBytes, volume -> new Change.Delete(volume.uuid()))
+        .ifPresent(advice::add);
+    return List.copyOf(advice);
+  }
+
+  /// The accepted change that gains most, if that is a hundredth of the pool or more.
+  private Optional<Advice> best(
+      Pool pool, ToLongFunction<Volume> gainBytes, Function<Volume, Change> change) {
+    return inventory.volumes().stream()
+        .filter(volume -> volume.pool().equals(pool.uuid()))
+        .filter(volume -> gainBytes.applyAsLong(volume) > pool.data().sizeBytes() / 100)
+        .sorted(Comparator.comparingLong(gainBytes).reversed())
+        .map(change)
+        .filter(this::isAccepted)
+        .findFirst()
+        .map(this::command);
+  }
+
+  /// What a volume has mapped and its file system does not use.
+  private static long trimmableBytes(Volume volume) {
+    var mapped = volume.data();
+    var used = volume.fileSystem() == null ? null : volume.fileSystem().usage();
+    return mapped == null || used == null || !volume.can(Capability.TRIM)
+        ? 0
+        : mapped.usedBytes() - used.usedBytes();
+  }
+
+  /// What deleting frees, of the trash and of snapshots. The newest snapshot of a volume is never
+  /// offered.
+  private long expendableBytes(Volume volume) {
+    var space = spaces.get(volume.uuid());
+    boolean isTrashed = OwnTags.trashedNameIn(volume.tags()).isPresent();
+    if (space != null) {
+      return isTrashed || (space.uniqueBytes() > 0 && hasNewer(volume)) ? space.uniqueBytes() : 0;
+    }
+    var mapped = volume.data();
+    return isTrashed && !volume.isSnapshot() && mapped != null ? mapped.usedBytes() : 0;
+  }
+
+  private boolean hasNewer(Volume snapshot) {
+    var made = snapshot.createdAt();
+    return made != null
+        && inventory.snapshotsOf(String.valueOf(snapshot.origin())).stream()
+            .filter(other -> OwnTags.trashedNameIn(other.tags()).isEmpty())
+            .anyMatch(other -> other.createdAt() != null && other.createdAt().isAfter(made));
+  }
+
   /// Twice the metadata space for a pool, or as much as fits: it is small, and worst when full.
   public List<Advice> extendMetadata(Pool pool) {
     long size = sizeBytes(pool.metadata());
@@ -89,7 +163,7 @@ public final class Advisor {
     var metadata = pool.metadata();
     if (pool.health().state() == Health.State.OUT_OF_SPACE
         && (metadata == null || pool.data().ratio() >= metadata.ratio())) {
-      return extendData(pool);
+      return makeRoom(pool);
     }
     boolean isFull =
         pool.health().state() == Health.State.OUT_OF_SPACE

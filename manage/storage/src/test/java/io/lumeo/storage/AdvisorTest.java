@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class AdvisorTest {
@@ -47,6 +48,50 @@ class AdvisorTest {
         withRoomFor(1003).extendData(THIN),
         "It cannot be mended now: no room.",
         "lumeo lvm group extend vg '/dev/a b' --sudo");
+  }
+
+  @Test
+  void aFullPoolIsAlsoTrimmedAndRidOfTheSnapshotThatFreesMost() {
+    var volumes =
+        List.of(
+            thin("web", null, 0),
+            thin("a", "web", 1),
+            thin("b", "web", 2),
+            thin("newest", "web", 3));
+    var inventory =
+        new Inventory("here", Instant.EPOCH, List.of(GROUP, THIN), volumes, List.of(), List.of());
+    var spaces =
+        Map.of(
+            "a", new SnapshotSpace("a", 20 * MIB, 0),
+            "b", new SnapshotSpace("b", 30 * MIB, 0),
+            "newest", new SnapshotSpace("newest", 90 * MIB, 0));
+    assertThat(
+            new Advisor(inventory, AdvisorTest::plan, List.of()).withSpaces(spaces).makeRoom(THIN))
+        .extracting(Advice::change)
+        .containsExactly(
+            new Change.ExtendPoolData("thin", 1200 * MIB),
+            new Change.Trim("web"),
+            new Change.Delete("b"));
+  }
+
+  private static Volume thin(String name, @Nullable String origin, int second) {
+    return new Volume(
+        name,
+        name,
+        "thin",
+        origin == null ? Volume.Kind.THIN : Volume.Kind.THIN_SNAPSHOT,
+        500 * MIB,
+        null,
+        new Usage(500 * MIB, 400 * MIB),
+        origin,
+        Instant.ofEpochSecond(second),
+        new TreeSet<>(),
+        true,
+        false,
+        false,
+        origin == null ? new FileSystem("ext4", null, "/srv", new Usage(500 * MIB, MIB)) : null,
+        Health.ok(),
+        Set.of(Capability.TRIM));
   }
 
   @Test

@@ -149,7 +149,7 @@ class AgentOnLvmIT {
     alerts:
       channels: [team]
       rules:
-        pool-full-soon: {for: 1m}
+        pool-full-soon: {for: 1s}
         pool-metadata-full: {warning: 45%%}
         latency-high: {enabled: false}
         iops-dropped: {enabled: false}
@@ -261,6 +261,9 @@ class AgentOnLvmIT {
 
   @Test
   void aBurstIsToldWithItsTimeAndThePoolIsExtendedInTime() throws InterruptedException {
+    // Before the burst, whose alert inhibits this one.
+    assertThat(alerts.await("PoolFullSoon", "vg/pool").toString())
+        .contains("may be full in 5 d", "That is at 20");
     guest.mount("thin");
     guest.mount("thinx");
     guest.startWriting("thin");
@@ -280,8 +283,7 @@ class AgentOnLvmIT {
           until sleep 0.4 && has_room; do :; done
         done
         """);
-    assertThat(alerts.await("PoolFullSoon", "vg/pool").toString())
-        .contains("may be full in 5 d", "That is at 20");
+
     assertThat(alerts.await("PoolFillingFast", "vg/pool").title())
         .containsPattern("is full in [0-9]+ (s|min)");
     assertThat(alerts.await("ExtensionFailed", "vg/pool data").meaning())
@@ -332,7 +334,7 @@ class AgentOnLvmIT {
           i=$((i + 1))
         done
         """);
-    alerts.await("SnapshotStoreFull", "vg/lost on");
+    alerts.await("SnapshotStore(Full|FillingFast)", "vg/lost on");
     await("! dmsetup status vg-kept | grep '/32768 '");
     assertThat(guest.output("dmsetup status vg-kept")).as("extended").doesNotContain("Invalid");
     run(

@@ -124,7 +124,9 @@ class PrometheusReadsOurMetricsIT {
     try (var metrics = serve();
         var prometheus = start(metrics.port())) {
       var ours = new TreeSet<String>();
-      Evaluator.evaluate(AlertState.empty(), trouble, AlertSettings.defaults(), Instant.now())
+      var evaluation =
+          Evaluator.evaluate(AlertState.empty(), trouble, AlertSettings.defaults(), Instant.now());
+      evaluation
           .standing()
           .forEach(notice -> ours.add(notice.alert().rule() + " " + notice.severity().word()));
       assertThat(ours).hasSizeGreaterThan(5);
@@ -133,9 +135,11 @@ class PrometheusReadsOurMetricsIT {
               + WebProgram.encoded(
                   "count by (alertname, severity) (ALERTS{alertstate=\"firing\"})");
       prometheus.await(query, body -> alerts(body).containsAll(ours));
-      // There, each step of a rule is an alert: the milder ones fire beside the gravest.
+      // There, nothing is inhibited and each step is an alert: milder ones fire beside the gravest.
       var rules = new TreeSet<String>();
-      ours.forEach(alert -> rules.add(alert.substring(0, alert.indexOf(' '))));
+      evaluation.state().alerts().stream()
+          .filter(alert -> alert.level() >= 0)
+          .forEach(alert -> rules.add(alert.rule()));
       assertThat(alerts(prometheus.await(query, body -> true)))
           .allMatch(alert -> rules.contains(alert.substring(0, alert.indexOf(' '))));
     }

@@ -70,12 +70,12 @@ final class ToldAlerts implements AutoCloseable {
     notifyAll();
   }
 
-  /// Waits until an alert of this rule was told whose title or labels say this.
+  /// Waits until an alert of a matching rule was told whose title or labels say this.
   synchronized Told await(String rule, String words) throws InterruptedException {
     var end = System.nanoTime() + PATIENCE.toNanos();
     while (true) {
       for (var alert : told) {
-        if (alert.rule().equals(rule) && alert.toString().contains(words)) {
+        if (alert.rule().matches(rule) && alert.toString().contains(words)) {
           return alert;
         }
       }

@@ -14,6 +14,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo lvm trash …`
@@ -79,9 +80,15 @@ final class TrashVerbs {
       description = "Removes something for good that has been in the trash for its time.")
   int purge(
       @Mixin HostDestroy options,
-      @Parameters(paramLabel = "VOLUME", description = NAMES) String name)
+      @Parameters(paramLabel = "VOLUME", description = NAMES) String name,
+      @Option(names = "--now", description = "Also before its time.") boolean now)
       throws StorageFailure, IOException {
-    return session.destroy(options, found -> new Change.Purge(found.trashed(name).uuid()));
+    return session.destroy(
+        options,
+        found -> {
+          var uuid = found.trashed(name).uuid();
+          return now ? new Change.Delete(uuid) : new Change.Purge(uuid);
+        });
   }
 
   private static final String NAMES =

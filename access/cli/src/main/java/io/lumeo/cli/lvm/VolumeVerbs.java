@@ -212,9 +212,15 @@ final class VolumeVerbs {
               converter = DurationOption.class,
               defaultValue = "7d",
               description = "How long it can come back: 12h, 30d (default: 7d).")
-          Duration keepFor)
+          Duration keepFor,
+      @Option(names = "--now", description = "Remove it for good, and free its space at once.")
+          boolean now)
       throws StorageFailure, IOException {
     return session.destroy(
-        options, found -> new Change.Trash(found.volumeOrSnapshot(name).uuid(), keepFor));
+        options,
+        found -> {
+          var uuid = found.volumeOrSnapshot(name).uuid();
+          return now ? new Change.Delete(uuid) : new Change.Trash(uuid, keepFor);
+        });
   }
 }

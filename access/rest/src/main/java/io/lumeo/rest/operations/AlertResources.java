@@ -3,6 +3,7 @@ package io.lumeo.rest.operations;
 import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.KnownAlert;
 import io.lumeo.alerts.LabelMatcher;
+import io.lumeo.alerts.Remedy;
 import io.lumeo.alerts.Severity;
 import io.lumeo.alerts.Silence;
 import io.lumeo.block.StorageException;
@@ -18,6 +19,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +43,14 @@ final class AlertResources implements ResourceGroup {
         Route.of("GET", "/api/v1/alerts", "what is wrong, the gravest first", this::alerts)
             .narrowedBy(NARROWED)
             .giving(Shape.many(AlertView.class)),
+        Route.of(
+                "POST",
+                "/api/v1/alerts/{alert}/remedies/{remedy}",
+                "applies a remedy of an alert, or shows its plan",
+                this::mend)
+            .asking(Route.DRY_RUN, "boolean")
+            .asking(ChangeResources.SEQUENCE, "integer")
+            .giving(Shape.one(RemedyResult.class)),
         Route.of("GET", SILENCES, "what is not announced for a while", _ -> silences())
             .giving(Shape.many(SilenceView.class)),
         Route.of("POST", SILENCES, "announces nothing that matches for a while", this::silence)
@@ -53,9 +63,11 @@ final class AlertResources implements ResourceGroup {
   ///
   /// @param id the same for the same trouble, for ever
   /// @param system whose it is; empty when it is none's
+  /// @param subject the uuid of the pool or volume that it is about, or null
   /// @param object as people name it, or empty
   /// @param detail what it means
   /// @param next what to do
+  /// @param remedies what of that the server can do, the best first
   /// @param silencedBy the silence that keeps it from being announced, or null
   /// @param value what its rule looks at: a share of 1, seconds or a number; null when it has no
   ///   end
@@ -65,10 +77,12 @@ final class AlertResources implements ResourceGroup {
       Alert.Phase state,
       Severity severity,
       String system,
+      @Nullable String subject,
       String object,
       String summary,
       String detail,
       List<String> next,
+      List<RemedyView> remedies,
       Instant since,
       @Nullable String silencedBy,
       @Nullable Double value,
@@ -81,11 +95,13 @@ final class AlertResources implements ResourceGroup {
           alert.rule(),
           alert.phase(),
           known.severity(),
-          alert.labels().getOrDefault("host", ""),
+          alert.system(),
+          alert.subject().isEmpty() ? null : alert.subject(),
           alert.object(),
           known.text().title(),
           known.text().meaning(),
           known.text().next(),
+          Remedy.of(alert).stream().map(RemedyView::of).toList(),
           known.since(),
           known.silence().map(Silence::id).orElse(null),
           Double.isFinite(alert.value()) ? Double.valueOf(alert.value()) : null,
@@ -97,6 +113,74 @@ final class AlertResources implements ResourceGroup {
     return Answer.ok(
         Page.narrowed(
             call, estate.watch().alerts().stream().map(AlertView::of).toList(), NARROWED));
+  }
+
+  // --- remedies
+
+  /// What a button of an alert does.
+  ///
+  /// @param id changes when the target or the size does
+  /// @param change its kind, such as `extend-pool-data`; null for the run of a policy
+  /// @param sizeBytes what the target has afterwards, or null
+  /// @param policy the one that is run, or null
+  /// @param command does the same in a shell
+  public record RemedyView(
+      String id,
+      Remedy.Action action,
+      @Nullable String change,
+      @Nullable Long sizeBytes,
+      @Nullable String policy,
+      String command) {
+    static RemedyView of(Remedy remedy) {
+      var change = remedy.change();
+      return new RemedyView(
+          remedy.id(),
+          remedy.action(),
+          change == null ? null : change.kind(),
+          remedy.sizeBytes(),
+          remedy.policy(),
+          remedy.command());
+    }
+  }
+
+  /// What came of a remedy, or would.
+  ///
+  /// @param change with its plan; null for the run of a policy
+  /// @param runs what the policy did; empty for a change
+  public record RemedyResult(@Nullable ChangeView change, List<RunView> runs) {}
+
+  private Answer mend(Call call) throws IOException {
+    var alert = alert(call.segment("alert"));
+    var system = alert.system();
+    if (!call.caller().reaches(List.of("systems", system))) {
+      throw new StorageException.Denied(
+          "the token of %s is not for systems/%s, which a remedy changes; ask an administrator for one that is"
+              .formatted(call.caller().name(), system));
+    }
+    var remedy =
+        Remedy.of(alert).stream()
+            .filter(any -> any.id().equals(call.segment("remedy")))
+            .findFirst()
+            .orElseThrow(() ->
+                new StorageException.Busy(
+                    "alert '%s' no longer has the remedy '%s'; look at the alert again"
+                        .formatted(alert.fingerprint(), call.segment("remedy"))));
+    var change = remedy.change();
+    if (change != null) {
+      return Answer.ok(
+          new RemedyResult(new ChangeResources(estate).make(call, system, change), List.of()));
+    }
+    var policy = Objects.requireNonNull(remedy.policy());
+    var runs = new PolicyResources(estate).run(call, policy, List.of(estate.member(system)));
+    return Answer.ok(new RemedyResult(null, runs));
+  }
+
+  private Alert alert(String id) throws StorageException {
+    return estate.watch().alerts().stream()
+        .map(KnownAlert::alert)
+        .filter(any -> any.fingerprint().equals(id))
+        .findFirst()
+        .orElseThrow(() -> new StorageException.NotFound("there is no alert '%s'".formatted(id)));
   }
 
   // --- silences
@@ -188,13 +272,7 @@ final class AlertResources implements ResourceGroup {
   }
 
   private List<LabelMatcher> matchers(String id) throws StorageException {
-    var alert =
-        estate.watch().alerts().stream()
-            .map(KnownAlert::alert)
-            .filter(any -> any.fingerprint().equals(id))
-            .findFirst()
-            .orElseThrow(
-                () -> new StorageException.NotFound("there is no alert '%s'".formatted(id)));
+    var alert = alert(id);
     var matchers = new ArrayList<LabelMatcher>();
     matchers.add(new LabelMatcher("alertname", true, false, alert.rule()));
     alert

@@ -43,7 +43,7 @@ final class ChangeResources implements ResourceGroup {
   private static final String TRASHED = TRASH + "/{volume}";
 
   /// Of the pool, as a dry run showed it.
-  private static final String SEQUENCE = "sequence";
+  static final String SEQUENCE = "sequence";
 
   private static final String KEEP_HOURS = "keepHours";
 
@@ -133,7 +133,8 @@ final class ChangeResources implements ResourceGroup {
   }
 
   private Route change(String method, String template, String summary, Wish wish) {
-    return Route.of(method, template, summary, call -> make(call, wish))
+    return Route.of(
+            method, template, summary, call -> Answer.ok(make(call, call.segment("system"), wish)))
         .asking(Route.DRY_RUN, "boolean")
         .asking(SEQUENCE, "integer")
         .giving(Shape.one(ChangeView.class));
@@ -270,8 +271,13 @@ final class ChangeResources implements ResourceGroup {
 
   // --- from a wish through a plan to its outcome
 
-  private Answer make(Call call, Wish wish) throws IOException {
-    var host = estate.member(call.segment("system")).setup();
+  /// Makes a change that is known already, such as the remedy of an alert.
+  ChangeView make(Call call, String system, Change change) throws IOException {
+    return make(call, system, (_, _) -> change);
+  }
+
+  private ChangeView make(Call call, String system, Wish wish) throws IOException {
+    var host = estate.member(system).setup();
     var caller = call.caller();
     var author = Author.byHand(ManagedSystems.actor(caller), caller.name(), caller.from());
     var request =
@@ -286,11 +292,10 @@ final class ChangeResources implements ResourceGroup {
     var begun = estate.now();
     try {
       var result = changes.change(request);
-      return Answer.ok(
-          result
-              .outcome()
-              .map(outcome -> ChangeView.of(result.view(), begun, outcome))
-              .orElseGet(() -> ChangeView.would(result.view())));
+      return result
+          .outcome()
+          .map(outcome -> ChangeView.of(result.view(), begun, outcome))
+          .orElseGet(() -> ChangeView.would(result.view()));
     } catch (StorageFailure.Cancelled stopped) {
       var interrupted = new InterruptedIOException(stopped.getMessage());
       interrupted.initCause(stopped);
@@ -298,7 +303,7 @@ final class ChangeResources implements ResourceGroup {
     } catch (StorageFailure failure) {
       throw Refusal.of(failure);
     } finally {
-      estate.agent().refresh(host.name());
+      estate.refresh(host.name(), call);
     }
   }
 

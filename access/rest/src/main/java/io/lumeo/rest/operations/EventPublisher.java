@@ -54,7 +54,7 @@ public final class EventPublisher implements Monitoring {
   @Override
   public void look(PollResult look) {
     watch.look(look);
-    events.publish(Events.Type.SYSTEM, SystemView.of(look));
+    events.publish(Events.Type.SYSTEM, SystemView.of(look, watch.statuses()));
   }
 
   @Override
@@ -178,7 +178,7 @@ public final class EventPublisher implements Monitoring {
       return Outcome.Result.DELAYED.name().equals(line.entry().after().get("result"));
     }
 
-    /// Those of another state or severity. What their value is now is no news.
+    /// Those of another state, severity or remedy. What their value is now is no news.
     private void alerts() {
       var now = alertsNow();
       now.forEach((id, alert) -> {
@@ -202,6 +202,7 @@ public final class EventPublisher implements Monitoring {
       return before != null
           && before.state() == now.state()
           && before.severity() == now.severity()
+          && before.remedies().equals(now.remedies())
           && java.util.Objects.equals(before.silencedBy(), now.silencedBy());
     }
 

@@ -3,11 +3,10 @@ package io.lumeo.rest.operations;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.runs.Holdings;
 import io.lumeo.agent.watch.UsageForecast;
+import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.Severity;
+import io.lumeo.alerts.Status;
 import io.lumeo.block.StorageException;
-import io.lumeo.configuration.Glob;
-import io.lumeo.configuration.ReportSettings;
-import io.lumeo.configuration.TimetableSettings;
 import io.lumeo.forecasts.Bucket;
 import io.lumeo.forecasts.Forecast;
 import io.lumeo.forecasts.Full;
@@ -15,12 +14,12 @@ import io.lumeo.forecasts.Measure;
 import io.lumeo.forecasts.Resolution;
 import io.lumeo.forecasts.Samples;
 import io.lumeo.forecasts.SeriesKey;
-import io.lumeo.reports.Concern;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
+import io.lumeo.rest.operations.AlertResources.AlertView;
 import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -28,11 +27,9 @@ import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -44,14 +41,6 @@ final class ForecastResources implements ResourceGroup {
   private static final int USUAL_POINTS = 300;
   private static final int MOST_POINTS = 2000;
   private static final int POINTS_AHEAD = 24;
-  private static final ReportSettings ATTENTION =
-      new ReportSettings(
-          "now",
-          new TimetableSettings("@daily", ZoneOffset.UTC, Duration.ZERO, Optional.empty()),
-          ReportSettings.Format.HTML,
-          EnumSet.of(ReportSettings.Content.ATTENTION),
-          List.of(Glob.ANY),
-          List.of());
 
   private final ManagedSystems estate;
   private final String version;
@@ -87,15 +76,21 @@ final class ForecastResources implements ResourceGroup {
 
   /// All at one glance.
   ///
+  /// @param status that of the worst alert or system
   /// @param needs what needs a person, worst first
   /// @param earliestFull what is full first of all, if anything will be
   public record Overview(
-      List<Need> needs, Capacity capacity, @Nullable ForecastView earliestFull, String version) {}
+      Status status,
+      List<Need> needs,
+      Capacity capacity,
+      @Nullable ForecastView earliestFull,
+      String version) {}
 
   /// Something that needs a person.
   ///
   /// @param system whose it is; empty when it is none's
   /// @param command what to do first, or null
+  /// @param alert with its subject and remedies; null until an alert tells of it
   public record Need(
       Severity severity,
       String title,
@@ -103,16 +98,18 @@ final class ForecastResources implements ResourceGroup {
       String system,
       Instant since,
       @Nullable String command,
-      List<String> next) {
-    static Need of(Concern concern) {
+      List<String> next,
+      @Nullable AlertView alert) {
+    static Need of(AlertView alert) {
       return new Need(
-          concern.severity(),
-          concern.title(),
-          concern.meaning(),
-          concern.host(),
-          concern.since(),
-          concern.next().isEmpty() ? null : concern.next().getFirst(),
-          concern.next());
+          alert.severity(),
+          alert.summary(),
+          alert.detail(),
+          alert.system(),
+          alert.since(),
+          alert.next().isEmpty() ? null : alert.next().getFirst(),
+          alert.next(),
+          alert);
     }
   }
 
@@ -125,15 +122,20 @@ final class ForecastResources implements ResourceGroup {
   private Answer overview() throws IOException {
     var now = estate.now();
     var needs = new ArrayList<Need>();
-    // What was done lately is no concern, and would be read for nothing.
-    estate.watch().report(ATTENTION, now, now).concerns().stream()
+    var statuses = estate.watch().statuses();
+    var status = statuses.overall();
+    estate.watch().alerts().stream()
+        .filter(known -> known.alert().phase() == Alert.Phase.FIRING && known.silence().isEmpty())
+        .filter(known -> known.severity() != Severity.INFO)
+        .map(AlertView::of)
         .map(Need::of)
         .forEach(needs::add);
     for (var member : estate.members()) {
       var isTold = needs.stream().anyMatch(need -> need.system().equals(member.name()));
       if (member.look().orElse(null) instanceof PollResult.Missed && !isTold) {
         // Its alert waits for a while before it says so.
-        needs.add(unreachable(SystemView.of(member), now));
+        needs.add(unreachable(SystemView.of(member, statuses), now));
+        status = status.or(Status.WARNING);
       }
     }
     needs.sort(
@@ -141,7 +143,8 @@ final class ForecastResources implements ResourceGroup {
             .thenComparing(Need::since)
             .thenComparing(Need::title));
     var inventories = estate.inventories(Optional.empty());
-    return Answer.ok(new Overview(needs, capacity(inventories), earliest(inventories), version));
+    return Answer.ok(
+        new Overview(status, needs, capacity(inventories), earliest(inventories), version));
   }
 
   private static Need unreachable(SystemView view, Instant now) {
@@ -152,7 +155,8 @@ final class ForecastResources implements ResourceGroup {
         view.name(),
         Objects.requireNonNullElse(view.lookedAt(), now),
         null,
-        List.of());
+        List.of(),
+        null);
   }
 
   /// What a thin pool or a volume takes from its group is used as far as it holds data.

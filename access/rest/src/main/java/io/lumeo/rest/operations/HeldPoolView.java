@@ -1,6 +1,9 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.agent.runs.Holdings;
+import io.lumeo.alerts.Status;
+import io.lumeo.alerts.StatusBoard;
+import io.lumeo.alerts.Thresholds;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
@@ -20,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 /// @param virtualBytes what its volumes come to, snapshots included
 /// @param promisedBytes the same without snapshots
 /// @param healthReason what is wrong, or empty
+/// @param status the worst of its health and its own alerts
+/// @param thresholds of its data; null where being full is no trouble, as in a volume group
 /// @param options how a thin pool treats discards and writes; null for a volume group
 public record HeldPoolView(
     String name,
@@ -38,15 +43,19 @@ public record HeldPoolView(
     List<String> tags,
     Health.State health,
     String healthReason,
+    Status status,
+    @Nullable Thresholds thresholds,
+    @Nullable Thresholds metadataThresholds,
     List<Capability> capabilities,
     Pool.@Nullable Options options) {
 
-  static List<HeldPoolView> of(Inventory inventory) {
-    return inventory.pools().stream().map(pool -> of(inventory, pool)).toList();
+  static List<HeldPoolView> of(Inventory inventory, StatusBoard statuses) {
+    return inventory.pools().stream().map(pool -> of(inventory, pool, statuses)).toList();
   }
 
-  static HeldPoolView of(Inventory inventory, Pool pool) {
+  static HeldPoolView of(Inventory inventory, Pool pool, StatusBoard statuses) {
     var metadata = pool.metadata();
+
     var volumes =
         inventory.volumes().stream().filter(volume -> volume.pool().equals(pool.uuid())).toList();
     return new HeldPoolView(
@@ -71,6 +80,9 @@ public record HeldPoolView(
         List.copyOf(pool.tags()),
         pool.health().state(),
         pool.health().reason(),
+        statuses.of(inventory.system(), pool),
+        pool.isThin() ? statuses.poolData() : null,
+        pool.isThin() && metadata != null ? statuses.poolMetadata() : null,
         pool.capabilities().stream().sorted().toList(),
         pool.options());
   }

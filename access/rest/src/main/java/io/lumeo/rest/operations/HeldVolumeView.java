@@ -1,6 +1,9 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.agent.runs.Holdings;
+import io.lumeo.alerts.Status;
+import io.lumeo.alerts.StatusBoard;
+import io.lumeo.alerts.Thresholds;
 import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
@@ -23,6 +26,8 @@ import org.jspecify.annotations.Nullable;
 /// @param usedBytes of its own space, or null when the system does not say
 /// @param origin the name of what it is a snapshot of, or null
 /// @param healthReason what is wrong, or empty
+/// @param status the worst of its health and its alerts
+/// @param thresholds of a classic snapshot's store, or of a mounted file system; else null
 /// @param isOurs whether a policy made it
 /// @param policy which one, or null
 /// @param held by whom it is held
@@ -44,6 +49,8 @@ public record HeldVolumeView(
     List<String> tags,
     Health.State health,
     String healthReason,
+    Status status,
+    @Nullable Thresholds thresholds,
     boolean isOurs,
     @Nullable String policy,
     List<String> held,
@@ -55,20 +62,20 @@ public record HeldVolumeView(
     @Nullable Boolean isUnlocked) {
 
   /// All that a system holds, snapshots or what is none.
-  static List<HeldVolumeView> of(Inventory inventory, boolean snapshots) {
+  static List<HeldVolumeView> of(Inventory inventory, boolean snapshots, StatusBoard statuses) {
     var facts =
         Holdings.snapshots(inventory, Set.of()).stream()
             .collect(Collectors.toMap(SnapshotFacts::uuid, Function.identity()));
     var names = inventory.volumes().stream().collect(Collectors.toMap(Volume::uuid, Volume::name));
     return inventory.volumes().stream()
         .filter(volume -> volume.isSnapshot() == snapshots && !NameResolver.isTrashed(volume))
-        .map(volume -> of(inventory, volume, facts.get(volume.uuid()), names))
+        .map(volume -> of(inventory, volume, facts.get(volume.uuid()), names, statuses))
         .toList();
   }
 
   /// One of them.
-  static HeldVolumeView of(Inventory inventory, Volume volume) {
-    return of(inventory, volume.isSnapshot()).stream()
+  static HeldVolumeView of(Inventory inventory, Volume volume, StatusBoard statuses) {
+    return of(inventory, volume.isSnapshot(), statuses).stream()
         .filter(view -> view.uuid().equals(volume.uuid()))
         .findFirst()
         .orElseThrow();
@@ -78,7 +85,8 @@ public record HeldVolumeView(
       Inventory inventory,
       Volume volume,
       @Nullable SnapshotFacts facts,
-      Map<String, String> names) {
+      Map<String, String> names,
+      StatusBoard statuses) {
     var fileSystem = volume.fileSystem();
     var mounted = fileSystem == null ? null : fileSystem.usage();
     var policy = facts == null ? null : facts.owner();
@@ -95,6 +103,10 @@ public record HeldVolumeView(
         List.copyOf(volume.tags()),
         volume.health().state(),
         volume.health().reason(),
+        statuses.of(inventory.system(), volume),
+        volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT
+            ? statuses.snapshotStore()
+            : mounted == null ? null : statuses.fileSystem(),
         policy != null,
         policy,
         facts == null ? List.of() : List.copyOf(facts.holds()),

@@ -10,6 +10,8 @@ import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationFolder;
 import io.lumeo.configuration.HostSettings;
+import io.lumeo.rest.Call;
+import io.lumeo.rest.Route;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
 import java.time.Instant;
@@ -60,6 +62,14 @@ public record ManagedSystems(EmbeddedAgent agent, Watch watch, ConfigurationFold
         case PollResult.Missed missed -> missed.last();
         case null -> null;
       };
+    }
+  }
+
+  /// Lets a caller who has changed a system see that at once, in lists and in alerts.
+  void refresh(String system, Call call) throws StorageException {
+    agent.refresh(system);
+    if (!call.flag(Route.DRY_RUN)) {
+      watch.recheck(system);
     }
   }
 

@@ -73,7 +73,7 @@ final class PolicyResources implements ResourceGroup {
             .harmless()
             .taking(Shape.one(PreviewRequest.class))
             .giving(Shape.one(PreviewView.class)),
-        Route.of("GET", POLICY, "one policy", call -> Answer.ok(view(find(call))))
+        Route.of("GET", POLICY, "one policy", call -> Answer.ok(view(find(call.segment("policy")))))
             .giving(Shape.one(PolicyView.class)),
         Route.of(
                 "POST", POLICY + "/run", "runs a policy now, or says what that would do", this::run)
@@ -93,8 +93,7 @@ final class PolicyResources implements ResourceGroup {
         estate.configuration().policies().stream().map(PolicyTerms::of).map(this::view).toList());
   }
 
-  private PolicyTerms find(Call call) throws StorageException {
-    var id = call.segment("policy");
+  private PolicyTerms find(String id) throws StorageException {
     return terms(id)
         .orElseThrow(() ->
             new StorageException.NotFound(
@@ -272,7 +271,13 @@ final class PolicyResources implements ResourceGroup {
   // --- a policy that runs now
 
   private Answer run(Call call) throws IOException {
-    var terms = find(call);
+    return Answer.ok(run(call, call.segment("policy"), estate.members()));
+  }
+
+  /// Runs a policy on these systems in the caller's name, or says what that would do.
+  List<RunView> run(Call call, String policy, List<ManagedSystems.Member> members)
+      throws IOException {
+    var terms = find(policy);
     var isDry = call.flag("dryRun");
     var state = estate.state();
     var ledger = state.ledger().askedBy(ManagedSystems.actor(call.caller()));
@@ -286,11 +291,11 @@ final class PolicyResources implements ResourceGroup {
             () -> estate.configuration().trash(),
             state.time());
     var lines = new ArrayList<RunView>();
-    for (var member : estate.members()) {
+    for (var member : members) {
       lines.addAll(run(member, terms, now));
-      estate.agent().refresh(member.name());
+      estate.refresh(member.name(), call);
     }
-    return Answer.ok(lines);
+    return lines;
   }
 
   /// A system that cannot be looked at keeps no other from its turn.

@@ -6,6 +6,7 @@ import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.runs.Holdings;
 import io.lumeo.agent.runs.Restores;
 import io.lumeo.agent.runs.VerificationRun;
+import io.lumeo.alerts.StatusBoard;
 import io.lumeo.block.StorageException;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
@@ -79,15 +80,18 @@ final class SystemResources implements ResourceGroup {
   }
 
   private Answer systems() {
-    return Answer.ok(estate.members().stream().map(SystemView::of).toList());
+    var statuses = statuses();
+    return Answer.ok(
+        estate.members().stream().map(member -> SystemView.of(member, statuses)).toList());
   }
 
   private Answer system(Call call) throws IOException {
-    return Answer.ok(SystemView.of(estate.member(call.segment("system"))));
+    return Answer.ok(SystemView.of(estate.member(call.segment("system")), statuses()));
   }
 
   private Answer pools(Call call) throws IOException {
-    return Answer.ok(inventory(call).map(HeldPoolView::of).orElse(List.of()));
+    return Answer.ok(
+        inventory(call).map(seen -> HeldPoolView.of(seen, statuses())).orElse(List.of()));
   }
 
   private Answer volumes(Call call, boolean snapshots) throws IOException {
@@ -95,7 +99,9 @@ final class SystemResources implements ResourceGroup {
         call,
         Page.narrowed(
             call,
-            inventory(call).map(seen -> HeldVolumeView.of(seen, snapshots)).orElse(List.of()),
+            inventory(call)
+                .map(seen -> HeldVolumeView.of(seen, snapshots, statuses()))
+                .orElse(List.of()),
             NARROWED),
         view -> view.path() + " " + view.uuid(), // two groups of a host may have one name
         Comparator.naturalOrder());
@@ -104,21 +110,30 @@ final class SystemResources implements ResourceGroup {
   private Answer pool(Call call) throws IOException {
     var seen = seen(call);
     return Answer.ok(
-        HeldPoolView.of(seen, resolve(() -> new NameResolver(seen).pool(call.segment("pool")))));
+        HeldPoolView.of(
+            seen, resolve(() -> new NameResolver(seen).pool(call.segment("pool"))), statuses()));
   }
 
   private Answer volume(Call call) throws IOException {
     var seen = seen(call);
     return Answer.ok(
         HeldVolumeView.of(
-            seen, resolve(() -> new NameResolver(seen).volume(call.segment("volume")))));
+            seen,
+            resolve(() -> new NameResolver(seen).volume(call.segment("volume"))),
+            statuses()));
   }
 
   private Answer snapshot(Call call) throws IOException {
     var seen = seen(call);
     return Answer.ok(
         HeldVolumeView.of(
-            seen, resolve(() -> new NameResolver(seen).snapshot(call.segment("snapshot")))));
+            seen,
+            resolve(() -> new NameResolver(seen).snapshot(call.segment("snapshot"))),
+            statuses()));
+  }
+
+  private StatusBoard statuses() {
+    return estate.watch().statuses();
   }
 
   private interface Lookup<T> {

@@ -1,6 +1,8 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.agent.PollResult;
+import io.lumeo.alerts.Status;
+import io.lumeo.alerts.StatusBoard;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -14,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param kind as the configuration has it, for display: `lvm`, `pool`
 /// @param where its folder, or how `ssh` calls it; `this machine` for its own volume groups
+/// @param status that of its worst alert; at least a warning while it does not answer
 /// @param problem why it could not be looked at, or null
 /// @param lookedAt when it last answered, or null if it never did
 /// @param sizeBytes of its groups, and of its pools that draw from none
@@ -22,6 +25,7 @@ public record SystemView(
     String kind,
     String where,
     State state,
+    Status status,
     @Nullable String problem,
     @Nullable Instant lookedAt,
     int pools,
@@ -40,11 +44,11 @@ public record SystemView(
   }
 
   /// One that was just looked at, or was not.
-  static SystemView of(PollResult look) {
-    return of(new ManagedSystems.Member(look.host().settings(), Optional.of(look)));
+  static SystemView of(PollResult look, StatusBoard statuses) {
+    return of(new ManagedSystems.Member(look.host().settings(), Optional.of(look)), statuses);
   }
 
-  static SystemView of(ManagedSystems.Member member) {
+  static SystemView of(ManagedSystems.Member member, StatusBoard statuses) {
     var inventory = member.inventory();
     var roots =
         inventory.stream()
@@ -61,6 +65,7 @@ public record SystemView(
         member.settings().location().kind(),
         member.settings().location().where(),
         state(member),
+        statuses.of(member.name()).or(state(member) == State.FAILING ? Status.WARNING : Status.OK),
         member.look().orElse(null) instanceof PollResult.Missed missed ? missed.reason() : null,
         inventory.map(Inventory::takenAt).orElse(null),
         inventory.map(seen -> seen.pools().size()).orElse(0),

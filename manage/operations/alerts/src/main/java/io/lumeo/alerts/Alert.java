@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// One trouble of one thing: a rule and the labels it was found with. All that is remembered of it
 /// between two looks.
 ///
+/// @param subject the uuid of the pool or volume that it is about; empty for anything else
 /// @param value as it was last seen
 /// @param because why it was so then, or empty
 /// @param level the index of the rule's step that is believed, -1 when none is
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 public record Alert(
     String rule,
     SortedMap<String, String> labels,
+    String subject,
     double value,
     String because,
     int level,
@@ -73,6 +75,7 @@ public record Alert(
     this(
         rule,
         labels,
+        "",
         value,
         "",
         level,
@@ -93,6 +96,11 @@ public record Alert(
       return Phase.FIRING;
     }
     return risingSince == null ? Phase.RESOLVED : Phase.PENDING;
+  }
+
+  /// The name of the system that it is about; empty when it is about none.
+  public String system() {
+    return labels.getOrDefault("host", "");
   }
 
   /// What people call the thing: `vg0/data` of a volume or pool in a group, else its own name;
@@ -129,12 +137,13 @@ public record Alert(
   }
 
   /// The same with what was seen of it now.
-  Alert seen(double newValue, String newBecause) {
+  Alert seen(Measure.Reading reading) {
     return new Alert(
         rule,
         labels,
-        newValue,
-        newBecause,
+        reading.subject(),
+        reading.value(),
+        reading.because(),
         level,
         risingSince,
         fallingSince,
@@ -148,6 +157,7 @@ public record Alert(
     return new Alert(
         rule,
         labels,
+        subject,
         value,
         because,
         level,
@@ -163,6 +173,7 @@ public record Alert(
     return new Alert(
         rule,
         labels,
+        subject,
         value,
         because,
         level,

@@ -360,6 +360,11 @@ public final class Alerting {
     return Evaluator.known(store.state(), withSilences(setup.settings()), clock.instant());
   }
 
+  /// The status of everything, by the alerts that fire.
+  public StatusBoard statuses() {
+    return new StatusBoard(setup.settings().rules(), known());
+  }
+
   /// The silences of the configuration and those that were added, ended ones included.
   public List<Silence> allSilences() {
     return withSilences(setup.settings()).silences();

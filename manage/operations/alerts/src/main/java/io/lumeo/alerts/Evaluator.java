@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
 /// A host that does not answer, or was not looked at yet, says nothing of its volumes: their alerts
 /// then stay as they are. What is no longer seen on a host that does answer is gone, and its alerts
 /// end.
+///
+/// Of the alerts of one trouble only the gravest is shown and announced: see [Inhibition].
 public final class Evaluator {
   private static final Duration FLAPPING_WINDOW = Duration.ofDays(1);
   private static final int MOST_DOUBLINGS = 5;
@@ -87,8 +89,7 @@ public final class Evaluator {
   }
 
   private List<KnownAlert> known(List<Alert> alerts) {
-    return alerts.stream()
-        .filter(alert -> rules.containsKey(alert.rule()))
+    return leading(alerts).stream()
         .map(this::known)
         .sorted(
             Comparator.comparing((KnownAlert known) -> known.alert().phase() != Alert.Phase.FIRING)
@@ -111,12 +112,16 @@ public final class Evaluator {
     var observations = all.stream().collect(Collectors.groupingBy(Observation::metric));
     var seen = read(observations);
     var unknown = unknown(observations);
+    var changed =
+        observations.getOrDefault(Observations.CHANGED, List.of()).stream()
+            .map(Observation::labels)
+            .collect(Collectors.toSet());
     var alerts = new ArrayList<Alert>();
     for (var alert : known(previous, seen)) {
       var isUnknowable = all.isEmpty() || isOfAny(alert, unknown);
       if (!isUnknowable || seen.containsKey(Key.of(alert)) || !rules.containsKey(alert.rule())) {
         var what = seen.get(Key.of(alert));
-        var next = step(alert, what);
+        var next = step(alert, what, isOfAny(alert, changed));
         alerts.add(next.advised(isStillSo(next, what) ? remedies.of(next) : List.of()));
       } else {
         alerts.add(alert);
@@ -200,9 +205,8 @@ public final class Evaluator {
   }
 
   /// One step of an alert's life, by what is seen of it now, or by its absence.
-  private Alert step(Alert before, @Nullable Seen seen) {
-    var alert =
-        seen == null ? before : before.seen(seen.reading().value(), seen.reading().because());
+  private Alert step(Alert before, @Nullable Seen seen, boolean wasChanged) {
+    var alert = seen == null ? before : before.seen(seen.reading());
     var rule = rules.get(alert.rule());
     if (rule == null) {
       return at(alert, -1, alert.level() == -1 ? alert.changedAt() : now, List.of());
@@ -214,7 +218,7 @@ public final class Evaluator {
       return rise(alert, rule, asked, firings);
     }
     if (asked < level) {
-      return fall(alert, rule, asked, firings);
+      return wasChanged ? at(alert, asked, now, firings) : fall(alert, rule, asked, firings);
     }
     return at(alert, level, alert.changedAt(), firings);
   }
@@ -225,6 +229,7 @@ public final class Evaluator {
       return new Alert(
           alert.rule(),
           alert.labels(),
+          alert.subject(),
           alert.value(),
           alert.because(),
           alert.level(),
@@ -249,6 +254,7 @@ public final class Evaluator {
       return new Alert(
           alert.rule(),
           alert.labels(),
+          alert.subject(),
           alert.value(),
           alert.because(),
           alert.level(),
@@ -274,6 +280,7 @@ public final class Evaluator {
     return new Alert(
         alert.rule(),
         alert.labels(),
+        alert.subject(),
         alert.value(),
         alert.because(),
         level,
@@ -306,8 +313,15 @@ public final class Evaluator {
 
   /// What is to be told now, in one message, unless it is to wait for company.
   private Optional<Message> message(List<Alert> alerts, @Nullable Instant messagedAt) {
+    var leading = Set.copyOf(leading(alerts));
+    // The end of what was announced is always told: its receiver may hold a ticket open.
     var notices =
-        alerts.stream().map(this::due).flatMap(Optional::stream).sorted(GRAVEST_FIRST).toList();
+        alerts.stream()
+            .filter(alert -> alert.level() < 0 || leading.contains(alert))
+            .map(this::due)
+            .flatMap(Optional::stream)
+            .sorted(GRAVEST_FIRST)
+            .toList();
     if (notices.isEmpty() || (mayWait(notices) && isSoonAfter(messagedAt))) {
       return Optional.empty();
     }
@@ -393,11 +407,15 @@ public final class Evaluator {
   }
 
   private List<Notice> standing(List<Alert> alerts) {
-    return alerts.stream()
-        .filter(alert -> alert.phase() == Alert.Phase.FIRING && rules.containsKey(alert.rule()))
+    return leading(alerts).stream()
+        .filter(alert -> alert.phase() == Alert.Phase.FIRING)
         .filter(alert -> !isSilenced(alert, severity(alert)))
         .map(alert -> notice(Notice.Kind.STILL_FIRING, alert, severity(alert)))
         .sorted(GRAVEST_FIRST)
         .toList();
+  }
+
+  private List<Alert> leading(List<Alert> alerts) {
+    return new Inhibition(rules).leading(alerts);
   }
 }

@@ -21,9 +21,9 @@ public sealed interface Measure {
   String expression();
 
   /// One value of one thing, and why it is so where that was seen.
-  record Reading(SortedMap<String, String> labels, double value, String because) {
+  record Reading(SortedMap<String, String> labels, double value, String because, String subject) {
     Reading(SortedMap<String, String> labels, double value) {
-      this(labels, value, "");
+      this(labels, value, "", "");
     }
   }
 
@@ -39,7 +39,11 @@ public sealed interface Measure {
       for (var observation : observations.getOrDefault(metric, List.of())) {
         if (observation.has(only)) {
           readings.add(
-              new Reading(observation.labels(), observation.value(), observation.because()));
+              new Reading(
+                  observation.labels(),
+                  observation.value(),
+                  observation.because(),
+                  observation.subject()));
         }
       }
       return readings;
@@ -70,7 +74,10 @@ public sealed interface Measure {
         if (divisor != 0) {
           readings.add(
               new Reading(
-                  observation.labels(), observation.value() / divisor, observation.because()));
+                  observation.labels(),
+                  observation.value() / divisor,
+                  observation.because(),
+                  observation.subject()));
         }
       }
       return readings;

@@ -12,8 +12,9 @@ import java.util.TreeMap;
 /// @param labels what it was seen of: `host`, `vg`, `pool`, `lv`, `policy` and the like
 /// @param because why it is so, in a sentence with neither capital nor full stop, for the people
 ///   who are told of it; empty when nobody knows
+/// @param subject the uuid of the pool or volume that it was seen of; empty for anything else
 public record Observation(
-    String metric, SortedMap<String, String> labels, double value, String because) {
+    String metric, SortedMap<String, String> labels, double value, String because, String subject) {
 
   public Observation {
     labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
@@ -22,12 +23,17 @@ public record Observation(
   /// An observation of what `labels` name.
   public static Observation of(String metric, Map<String, String> labels, double value) {
     var sorted = labels instanceof SortedMap<String, String> any ? any : new TreeMap<>(labels);
-    return new Observation(metric, sorted, value, "");
+    return new Observation(metric, sorted, value, "", "");
   }
 
   /// The same, with the reason for it.
   public Observation because(String reason) {
-    return new Observation(metric, labels, value, reason);
+    return new Observation(metric, labels, value, reason, subject);
+  }
+
+  /// The same, of the pool or volume with this uuid.
+  public Observation about(String uuid) {
+    return new Observation(metric, labels, value, because, uuid);
   }
 
   /// Whether it carries all of these labels with these values.

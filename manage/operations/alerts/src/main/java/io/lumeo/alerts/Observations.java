@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// Turns what is known of storage into observations: a pure reading of values.
 public final class Observations {
   static final String UNSEEN = "unseen";
+  static final String CHANGED = "changed";
 
   private static final List<String> POOL_STATES =
       List.of("rw", "ro", "out_of_data", "needs_check", "failed");
@@ -31,6 +32,9 @@ public final class Observations {
   private final Map<String, UsageSample> fresher;
   private final Map<String, Pool> pools;
   private final List<Observation> seen = new ArrayList<>();
+
+  /// The uuid of the pool or volume that is being read.
+  private String subject = "";
 
   private Observations(Inventory inventory, List<UsageSample> fresher) {
     this.inventory = inventory;
@@ -73,6 +77,12 @@ public final class Observations {
   /// @param label what alerts about it have its name in: `host`
   public static Observation unseen(String label, String name) {
     return Observation.of(UNSEEN, Map.of(label, name), 1);
+  }
+
+  /// Says that a person has just changed a host. Its alerts that no longer hold end at once: the
+  /// wait is for values that flap, not for what was mended.
+  public static Observation changed(String host) {
+    return Observation.of(CHANGED, Map.of("host", host), 1);
   }
 
   /// How a policy is doing on a host.
@@ -130,6 +140,7 @@ public final class Observations {
   }
 
   private void pool(Pool pool) {
+    subject = pool.uuid();
     if (pool.isThin()) {
       thinPool(pool);
     } else {
@@ -218,6 +229,7 @@ public final class Observations {
   }
 
   private void volume(Volume volume) {
+    subject = volume.uuid();
     var labels = labels(volume);
     see(
         "lv_info",
@@ -299,6 +311,6 @@ public final class Observations {
   }
 
   private void see(String metric, Map<String, String> labels, double value) {
-    seen.add(Observation.of("lumeo_" + metric, labels, value));
+    seen.add(Observation.of("lumeo_" + metric, labels, value).about(subject));
   }
 }

@@ -25,12 +25,12 @@ final class Remedies {
 
   /// Nothing where no change of storage mends it.
   List<Advice> of(Alert alert) {
-    if (alert.object().isEmpty()) {
+    if (alert.subject().isEmpty()) {
       return List.of();
     }
     try {
       return byHost
-          .computeIfAbsent(alert.labels().getOrDefault("host", ""), advisors)
+          .computeIfAbsent(alert.system(), advisors)
           .flatMap(advisor -> of(alert, advisor))
           .orElse(List.of());
     } catch (RuntimeException e) {
@@ -42,12 +42,11 @@ final class Remedies {
 
   private static Optional<List<Advice>> of(Alert alert, Advisor advisor) {
     var inventory = advisor.inventory();
-    var name = alert.object();
-    return inventory.pools().stream()
-        .filter(pool -> inventory.nameOf(pool).equals(name))
-        .findFirst()
+    return inventory
+        .pool(alert.subject())
         .map(pool -> ofPool(alert, pool, advisor))
-        .or(() -> inventory.volume(name).map(volume -> ofVolume(alert, volume, advisor)));
+        .or(() ->
+            inventory.volume(alert.subject()).map(volume -> ofVolume(alert, volume, advisor)));
   }
 
   private static List<Advice> ofPool(Alert alert, Pool pool, Advisor advisor) {
@@ -55,7 +54,7 @@ final class Remedies {
       case "PoolDataFull", "PoolFullSoon", "PoolFillingFast" ->
           "metadata".equals(alert.labels().get("resource"))
               ? advisor.extendMetadata(pool)
-              : advisor.extendData(pool);
+              : advisor.makeRoom(pool);
       case "PoolMetadataFull", "PoolMetadataTooSmall" -> advisor.extendMetadata(pool);
       case "PoolOutOfData", "PoolReadOnly" -> advisor.extendWhatIsFull(pool);
       case "PoolNeedsCheck" -> advisor.check(pool);

@@ -31,6 +31,11 @@ public final class StoredAlerts {
     return Evaluator.standing(store.state(), settings.withSilences(silences), now);
   }
 
+  /// The status of everything, by the alerts that fire.
+  public StatusBoard statuses(AlertSettings settings, Instant now) {
+    return new StatusBoard(settings.rules(), Evaluator.known(store.state(), settings, now));
+  }
+
   /// The silences that were added beside those of the configuration, ended ones included.
   public List<Silence> silences() {
     return store.silences();

@@ -43,25 +43,33 @@ class ObservationsTest {
         .contains(
             Observation.of("lumeo_host_up", Map.of("host", "db1"), 1),
             Observation.of("lumeo_inventory_age_seconds", Map.of("host", "db1"), 30),
-            Observation.of("lumeo_thin_pool_data_used_bytes", POOL, 40.0 * Inventories.GIB),
+            Observation.of("lumeo_thin_pool_data_used_bytes", POOL, 40.0 * Inventories.GIB)
+                .about("pool-uuid"),
             Observation.of(
-                "lumeo_vg_free_bytes", Map.of("host", "db1", "vg", "vg0"), 10.0 * Inventories.GIB),
+                    "lumeo_vg_free_bytes",
+                    Map.of("host", "db1", "vg", "vg0"),
+                    10.0 * Inventories.GIB)
+                .about("vg-uuid"),
             Observation.of(
-                "lumeo_snapshot_cow_used_ratio",
-                Map.of("host", "db1", "vg", "vg0", "pool", "", "lv", "root-snap"),
-                0.5),
+                    "lumeo_snapshot_cow_used_ratio",
+                    Map.of("host", "db1", "vg", "vg0", "pool", "", "lv", "root-snap"),
+                    0.5)
+                .about("root-snap-uuid"),
             Observation.of(
-                "lumeo_lv_mapped_bytes",
-                Map.of("host", "db1", "vg", "vg0", "pool", "pool0", "lv", "data"),
-                30.0 * Inventories.GIB),
+                    "lumeo_lv_mapped_bytes",
+                    Map.of("host", "db1", "vg", "vg0", "pool", "pool0", "lv", "data"),
+                    30.0 * Inventories.GIB)
+                .about("data-uuid"),
             Observation.of(
-                "lumeo_filesystem_avail_bytes",
-                Map.of("host", "db1", "vg", "vg0", "pool", "", "lv", "root", "mountpoint", "/"),
-                1.0 * Inventories.GIB),
+                    "lumeo_filesystem_avail_bytes",
+                    Map.of("host", "db1", "vg", "vg0", "pool", "", "lv", "root", "mountpoint", "/"),
+                    1.0 * Inventories.GIB)
+                .about("root-uuid"),
             Observation.of(
-                "lumeo_thin_pool_data_size_bytes",
-                Map.of("host", "db1", "vg", "", "pool", "images"),
-                10.0 * Inventories.GIB))
+                    "lumeo_thin_pool_data_size_bytes",
+                    Map.of("host", "db1", "vg", "", "pool", "images"),
+                    10.0 * Inventories.GIB)
+                .about("lumeo-uuid"))
         .extracting(Observation::metric)
         .contains("lumeo_vg_extension_step_bytes");
   }
@@ -127,11 +135,7 @@ class ObservationsTest {
     assertThat(seen.last.standing())
         .extracting(notice -> notice.alert().rule())
         .containsExactlyInAnyOrder(
-            "PoolDataFull",
-            "PoolReadOnly",
-            "SnapshotInvalid",
-            "SnapshotStoreFull",
-            "FileSystemFull");
+            "PoolDataFull", "PoolReadOnly", "SnapshotInvalid", "FileSystemFull");
   }
 
   @ParameterizedTest
@@ -158,9 +162,10 @@ class ObservationsTest {
     assertThat(ones).containsExactly(state);
     assertThat(seen)
         .contains(
-            Observation.of("lumeo_thin_pool_autoextend_misconfigured", POOL, 1),
+            Observation.of("lumeo_thin_pool_autoextend_misconfigured", POOL, 1).about("pool-uuid"),
             Observation.of(
-                "lumeo_vg_missing_pvs", Map.of("host", "db1", "vg", "vg0"), missing ? 1 : 0));
+                    "lumeo_vg_missing_pvs", Map.of("host", "db1", "vg", "vg0"), missing ? 1 : 0)
+                .about("vg-uuid"));
   }
 
   @Test

@@ -51,10 +51,15 @@ class RemediesTest {
   void aRuleHasItsRemedy(String rule, String label, String name, String resource, String advice) {
     var labels =
         new TreeMap<>(Map.of("host", "db1", "vg", "vg0", label, name, "resource", resource));
+    var inventory = Inventories.db1();
+    var uuid =
+        label.equals("lv")
+            ? inventory.volume("vg0/" + name).orElseThrow().uuid()
+            : inventory.pool(name.isEmpty() ? "vg0" : name).orElseThrow().uuid();
     assertThat(Rules.defaults()).extracting(Rule::name).contains(rule);
     assertThat(
             new Remedies(RemediesTest::advisor)
-                .of(Alert.unseen(rule, labels, NOW))
+                .of(Alert.unseen(rule, labels, NOW).seen(new Measure.Reading(labels, 1, "", uuid)))
                 .getFirst()
                 .text())
         .contains(advice);
@@ -91,6 +96,40 @@ class RemediesTest {
             AlertSettings.defaults(),
             NOW);
     assertThat(poolDataFull(evaluation).alert().advice()).isEmpty();
+  }
+
+  @Test
+  void theAlertsOfOneTroubleAreToldAsOneUntilItIsMended() {
+    var dry = new Health(Health.State.OUT_OF_SPACE, "no block is free");
+    var full =
+        look(
+            AlertState.empty(),
+            List.of(new UsageSample("pool-uuid", new Usage(50L << 30, 50L << 30), null, dry)));
+    assertThat(full.state().alerts()).extracting(Alert::rule).contains("PoolDataFull");
+    assertThat(full.message().orElseThrow().notices())
+        .map(Notice::alert)
+        .filteredOn(alert -> alert.subject().equals("pool-uuid"))
+        .extracting(Alert::rule)
+        .containsExactly("PoolOutOfData");
+    var rules = AlertSettings.defaults();
+    var statuses = new StatusBoard(rules.rules(), Evaluator.known(full.state(), rules, NOW));
+    assertThat(statuses.of("db1", Inventories.db1().pool("pool-uuid").orElseThrow()))
+        .isEqualTo(Status.CRITICAL);
+    assertThat(statuses.fileSystem()).isEqualTo(new Thresholds(0.9, 0.95));
+
+    // What only waits for its end hides nothing.
+    assertThat(Remedy.of(poolDataFull(look(full.state(), List.of())).alert()))
+        .extracting(Remedy::action)
+        .startsWith(Remedy.Action.EXTEND);
+  }
+
+  @Test
+  void aPolicyThatIsLateIsRun() {
+    var late = Observation.of("lumeo_policy_overdue", Map.of("host", "db1", "policy", "daily"), 1);
+    var alerts =
+        Evaluator.evaluate(AlertState.empty(), List.of(late), AlertSettings.defaults(), NOW);
+    assertThat(Remedy.of(alerts.standing().getFirst().alert()))
+        .containsExactly(new Remedy(Remedy.Action.RUN, "lumeo policy run daily", null, "daily"));
   }
 
   private static Evaluation look(AlertState before, List<UsageSample> fresher) {

@@ -50,7 +50,9 @@ class RulesTest {
   @Test
   void whatFillsNoLongerIsNotSaidToBeFullInNever() {
     var labels = new TreeMap<>(Map.of("host", "db1", "vg", "vg0", "pool", "thin"));
-    var alert = Alert.unseen("PoolFillingFast", labels, NOW).seen(Double.POSITIVE_INFINITY, "");
+    var alert =
+        Alert.unseen("PoolFillingFast", labels, NOW)
+            .seen(new Measure.Reading(labels, Double.POSITIVE_INFINITY));
     assertThat(AlertText.of(rule("PoolFillingFast"), alert, NOW).title())
         .isEqualTo("Pool vg0/thin on db1 was filling, and has stopped");
   }
@@ -127,7 +129,11 @@ class RulesTest {
     var labels =
         new TreeMap<>(Map.of("host", "db\n1", "vg", "vg0", "pool", "p; rm -rf '/'", "lv", ""));
     var alert = new Alert("PoolDataFull", labels, 0.914, 2, null, null, NOW, List.of(NOW), null);
-    var text = AlertText.of(rule("PoolDataFull"), alert.seen(0.914, "it is\nso"), NOW);
+    var text =
+        AlertText.of(
+            rule("PoolDataFull"),
+            alert.seen(new Measure.Reading(labels, 0.914, "it is\nso", "")),
+            NOW);
     assertThat(text.title()).isEqualTo("Data of pool vg0/p; rm -rf '/' on db?1 is 91.4 % full");
     assertThat(text.meaning()).endsWith("look as if they had room. Why: it is?so.");
     assertThat(AlertText.of(rule("PoolFullSoon"), alert, NOW).next())

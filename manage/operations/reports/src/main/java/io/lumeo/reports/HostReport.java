@@ -1,5 +1,7 @@
 package io.lumeo.reports;
 
+import io.lumeo.alerts.Status;
+import io.lumeo.alerts.StatusBoard;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
@@ -43,7 +45,8 @@ public record HostReport(
       Inventory inventory,
       boolean isReachable,
       Map<String, Growth> growths,
-      List<PolicyReport> policies) {
+      List<PolicyReport> policies,
+      StatusBoard statuses) {
     var names =
         inventory.pools().stream()
             .collect(Collectors.toMap(Pool::uuid, Function.identity(), (a, b) -> a));
@@ -52,11 +55,11 @@ public record HostReport(
         isReachable,
         inventory.takenAt(),
         inventory.pools().stream()
-            .map(pool -> pool(pool, names, growths))
+            .map(pool -> pool(pool, names, growths, statuses.of(inventory.system(), pool)))
             .sorted(PoolReport.WORST_FIRST)
             .toList(),
         inventory.volumes().stream()
-            .map(volume -> volume(volume, names))
+            .map(volume -> volume(volume, names, statuses.of(inventory.system(), volume)))
             .sorted(VolumeReport.WORST_FIRST)
             .toList(),
         policies.stream()
@@ -79,17 +82,19 @@ public record HostReport(
     return new HostReport(name, isReachable, seenAt, pools, List.of(), policies, warnings, notes);
   }
 
-  private static PoolReport pool(Pool pool, Map<String, Pool> names, Map<String, Growth> growths) {
+  private static PoolReport pool(
+      Pool pool, Map<String, Pool> names, Map<String, Growth> growths, Status status) {
     return new PoolReport(
         path(pool, names),
         pool.traits().term(),
         pool.data(),
         pool.metadata(),
         pool.health(),
+        status,
         growths.get(pool.uuid()));
   }
 
-  private static VolumeReport volume(Volume volume, Map<String, Pool> names) {
+  private static VolumeReport volume(Volume volume, Map<String, Pool> names, Status status) {
     var pool = names.get(volume.pool());
     var fileSystem = volume.fileSystem();
     return new VolumeReport(
@@ -99,7 +104,8 @@ public record HostReport(
         volume.data(),
         fileSystem == null ? null : fileSystem.mountPoint(),
         fileSystem == null ? null : fileSystem.usage(),
-        volume.health());
+        volume.health(),
+        status);
   }
 
   private static String path(Pool pool, Map<String, Pool> names) {

@@ -5,6 +5,7 @@ import static io.lumeo.reports.Html.text;
 
 import io.lumeo.alerts.Quantity;
 import io.lumeo.alerts.Severity;
+import io.lumeo.alerts.Status;
 import io.lumeo.reports.Html.Element;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Usage;
@@ -252,7 +253,7 @@ public final class HtmlReport {
               use(pool.data(), 0.80, 0.90),
               use(pool.metadata(), 0.70, 0.85),
               text(growth == null ? Phrases.NONE : Phrases.perDay(growth.bytesPerDay())),
-              health(pool.health())));
+              health(pool.health(), pool.status())));
     }
     return table(List.of("Pool", "Kind", "Data", "Metadata", "Growth", "Health"), rows);
   }
@@ -325,7 +326,7 @@ public final class HtmlReport {
                       "div",
                       text(volume.mountPoint() == null ? "" : volume.mountPoint() + ": "),
                       use(volume.fileSystem(), 0.90, 0.95)),
-              health(volume.health())));
+              health(volume.health(), volume.status())));
     }
     return table(List.of("Volume", "Kind", "Size", "In use", "File system", "Health"), rows);
   }
@@ -360,14 +361,14 @@ public final class HtmlReport {
         Svg.bar(usage.ratio(), style).with("aria-label", Quantity.RATIO.text(usage.ratio())));
   }
 
-  private static Element health(Health health) {
+  private static Element health(Health health, Status status) {
     var style =
-        switch (health.state()) {
-          case OK -> "good";
-          case UNKNOWN, DEGRADED -> "warn";
-          case OUT_OF_SPACE, READ_ONLY, INVALID, FAILED -> "bad";
+        switch (status) {
+          case OK -> health.isOk() ? "good" : "warn";
+          case WARNING -> "warn";
+          case CRITICAL -> "bad";
         };
-    return element("span", Phrases.health(health)).with("class", style);
+    return element("span", Phrases.health(health, status)).with("class", style);
   }
 
   /// A table that can become cards: each cell knows what it is.

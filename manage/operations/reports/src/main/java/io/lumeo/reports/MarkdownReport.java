@@ -106,7 +106,7 @@ public final class MarkdownReport {
               Phrases.use(pool.data()),
               Phrases.use(pool.metadata()),
               growth == null ? Phrases.NONE : Phrases.perDay(growth.bytesPerDay()),
-              Phrases.health(pool.health())));
+              Phrases.health(pool.health(), pool.status())));
     }
     table(List.of("Pool", "Kind", "Data", "Metadata", "Growth", "Health"), rows);
   }
@@ -150,7 +150,7 @@ public final class MarkdownReport {
               Words.roughBytes(volume.sizeBytes()),
               Phrases.use(volume.data()),
               mounted + Phrases.use(volume.fileSystem()),
-              Phrases.health(volume.health())));
+              Phrases.health(volume.health(), volume.status())));
     }
     table(List.of("Volume", "Kind", "Size", "In use", "File system", "Health"), rows);
   }

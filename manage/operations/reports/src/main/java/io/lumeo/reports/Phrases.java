@@ -1,6 +1,7 @@
 package io.lumeo.reports;
 
 import io.lumeo.alerts.Quantity;
+import io.lumeo.alerts.Status;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
@@ -118,9 +119,12 @@ final class Phrases {
     };
   }
 
-  /// What a reader sees of a health: its reason, if it is not well.
-  static String health(Health health) {
-    var word = health.state().name().toLowerCase(Locale.ROOT).replace('_', ' ');
+  /// What a reader sees of a health: its reason if it is not well, else the status by its alerts.
+  static String health(Health health, Status status) {
+    var word =
+        (health.isOk() ? status.name() : health.state().name())
+            .toLowerCase(Locale.ROOT)
+            .replace('_', ' ');
     return health.reason().isEmpty() ? word : word + ": " + health.reason();
   }
 

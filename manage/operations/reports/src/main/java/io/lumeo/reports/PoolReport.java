@@ -1,5 +1,6 @@
 package io.lumeo.reports;
 
+import io.lumeo.alerts.Status;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Usage;
 import java.util.Comparator;
@@ -17,10 +18,12 @@ public record PoolReport(
     Usage data,
     @Nullable Usage metadata,
     Health health,
+    Status status,
     @Nullable Growth growth) {
 
   static final Comparator<PoolReport> WORST_FIRST =
       Comparator.comparing((PoolReport pool) -> pool.health().state(), Comparator.reverseOrder())
+          .thenComparing(PoolReport::status, Comparator.reverseOrder())
           .thenComparing(PoolReport::fullness, Comparator.reverseOrder())
           .thenComparing(PoolReport::name);
 

@@ -1,5 +1,6 @@
 package io.lumeo.reports;
 
+import io.lumeo.alerts.Status;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
@@ -19,11 +20,13 @@ public record VolumeReport(
     @Nullable Usage data,
     @Nullable String mountPoint,
     @Nullable Usage fileSystem,
-    Health health) {
+    Health health,
+    Status status) {
 
   static final Comparator<VolumeReport> WORST_FIRST =
       Comparator.comparing(
               (VolumeReport volume) -> volume.health().state(), Comparator.reverseOrder())
+          .thenComparing(VolumeReport::status, Comparator.reverseOrder())
           .thenComparing(VolumeReport::fullness, Comparator.reverseOrder())
           .thenComparing(VolumeReport::name);
 

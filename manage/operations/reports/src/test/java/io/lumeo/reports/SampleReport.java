@@ -1,6 +1,7 @@
 package io.lumeo.reports;
 
 import io.lumeo.alerts.Severity;
+import io.lumeo.alerts.StatusBoard;
 import io.lumeo.reports.Growth.Band;
 import io.lumeo.reports.Growth.Full;
 import io.lumeo.reports.Growth.Point;
@@ -134,7 +135,8 @@ final class SampleReport {
                     null,
                     40,
                     List.of(),
-                    verdicts(policy))))
+                    verdicts(policy))),
+            new StatusBoard(List.of(), List.of()))
         .withNotes(List.of("vg0/pool0 needs 20 GiB more until September."));
   }
 

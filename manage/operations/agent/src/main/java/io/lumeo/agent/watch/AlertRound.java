@@ -22,7 +22,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// Looks for what is wrong as often as hosts are polled, by the configuration that is in force
 /// then; tells people, signals the policies' life, and keeps the page for Prometheus. Alerts and
@@ -39,6 +41,7 @@ final class AlertRound implements PeriodicJob {
   private final MetricsPage page;
   private final String version;
   private final Supplier<Configuration> configuration;
+  private final ReentrantLock evaluating = new ReentrantLock();
 
   /// All that a round looks at beside the configuration.
   record Sight(
@@ -77,15 +80,30 @@ final class AlertRound implements PeriodicJob {
 
   @Override
   public Instant perform(Instant now) {
-    var current = configuration.get();
-    sight.monitors().retain(current);
-    alerting.use(setup(current));
-    var observations = observations(current, now);
-    page.update(observations, now);
-    alerting.look(observations, this::advisor);
+    var current = evaluate(now, List.of());
     pings.signal(current, now);
     var next = now.plus(current.monitors().pollInterval());
     return alerting.deliver().filter(due -> due.isBefore(next)).orElse(next);
+  }
+
+  /// Evaluates out of turn after a person has changed a host. Messages go with the next round.
+  void afterChange(String host, Instant now) {
+    evaluate(now, List.of(Observations.changed(host)));
+  }
+
+  private Configuration evaluate(Instant now, List<Observation> news) {
+    evaluating.lock();
+    try {
+      var current = configuration.get();
+      sight.monitors().retain(current);
+      alerting.use(setup(current));
+      var observations = observations(current, now);
+      page.update(observations, now);
+      alerting.look(Stream.concat(observations.stream(), news.stream()).toList(), this::advisor);
+      return current;
+    } finally {
+      evaluating.unlock();
+    }
   }
 
   /// It plans by what was seen of the host, so that no alert waits for one.
@@ -96,7 +114,8 @@ final class AlertRound implements PeriodicJob {
     }
     return Optional.of(
         seen.host()
-            .advisor(UsageOverlay.of(seen.inventory(), seen.usage()), List.of("--host", host)));
+            .advisor(UsageOverlay.of(seen.inventory(), seen.usage()), List.of("--host", host))
+            .withSpaces(sight.forecasts().outlook(host).map(HostOutlook::spaces).orElse(Map.of())));
   }
 
   private Alerting.Setup setup(Configuration current) {

@@ -78,6 +78,12 @@ final class ForecastRound implements PeriodicJob {
     return now.plus(isBeginning(now) ? AT_FIRST : SOON);
   }
 
+  /// Looks ahead out of turn, after sizes have changed.
+  void renew(Inventory inventory, Instant now) {
+    var growth = configuration.get().growth();
+    outlooks.put(inventory.system(), look(inventory, samples, audit, rules, spaces, growth, now));
+  }
+
   /// The first look at a host takes a moment, and whoever has just started this waits for it.
   private boolean isBeginning(Instant now) {
     if (began == null) {

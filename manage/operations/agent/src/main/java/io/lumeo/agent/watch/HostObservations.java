@@ -94,7 +94,7 @@ final class HostObservations {
     bursts(inventory);
     outlook.ifPresent(foreseen -> {
       dates(inventory, foreseen);
-      inventory.pools().forEach(pool -> relief(inventory, foreseen, pool));
+      inventory.pools().forEach(pool -> relief(foreseen, pool));
     });
     loads(inventory);
     troubles(inventory);
@@ -106,21 +106,22 @@ final class HostObservations {
     for (var group : inventory.pools()) {
       var room = rooms.get(group.uuid());
       if (room != null) {
-        nextStep(new TreeMap<>(Map.of("host", host.host(), "vg", group.name())), room);
+        nextStep(
+            new TreeMap<>(Map.of("host", host.host(), "vg", group.name())), group.uuid(), room);
       }
     }
   }
 
-  private void nextStep(SortedMap<String, String> labels, double room) {
+  private void nextStep(SortedMap<String, String> labels, String group, double room) {
     var metric = "lumeo_vg_extension_step_bytes";
     for (var known = seen.listIterator(); known.hasNext(); ) {
       var any = known.next();
       if (any.metric().equals(metric) && any.labels().equals(labels)) {
-        known.set(Observation.of(metric, labels, Math.max(room, any.value())));
+        known.set(Observation.of(metric, labels, Math.max(room, any.value())).about(group));
         return;
       }
     }
-    seen.add(Observation.of(metric, labels, room));
+    seen.add(Observation.of(metric, labels, room).about(group));
   }
 
   /// What is extended before it is full needs nobody's care.
@@ -128,6 +129,7 @@ final class HostObservations {
     for (var pool : inventory.pools()) {
       if (pool.isThin() && pool.metadata() != null && !terms.isExtended(inventory, pool)) {
         see(
+            pool.uuid(),
             "thin_pool_metadata_needed_bytes",
             Names.labels(inventory, pool),
             (double) MetadataNeed.bytes(pool));
@@ -142,6 +144,7 @@ final class HostObservations {
     for (var pool : inventory.pools()) {
       if (pool.isThin()) {
         see(
+            pool.uuid(),
             "thin_pool_burn_time_to_full_seconds",
             Names.labels(inventory, pool),
             soonest.getOrDefault(pool.uuid(), NEVER));
@@ -151,6 +154,7 @@ final class HostObservations {
       filling(inventory, volume)
           .ifPresent(filling ->
               see(
+                  volume.uuid(),
                   filling.metric() + "_burn_time_to_full_seconds",
                   filling.labels(),
                   soonest.getOrDefault(volume.uuid(), NEVER)));
@@ -219,29 +223,31 @@ final class HostObservations {
   }
 
   private void timesToFull(String metric, FullDate date, Map<String, String> labels) {
-    quantile(metric, labels, "0.1", date.when().early());
-    quantile(metric, labels, "0.5", date.when().likely());
-    quantile(metric, labels, "0.9", date.when().late());
+    quantile(date.uuid(), metric, labels, "0.1", date.when().early());
+    quantile(date.uuid(), metric, labels, "0.5", date.when().likely());
+    quantile(date.uuid(), metric, labels, "0.9", date.when().late());
   }
 
   private void quantile(
-      String metric, Map<String, String> labels, String quantile, @Nullable Instant at) {
+      String uuid,
+      String metric,
+      Map<String, String> labels,
+      String quantile,
+      @Nullable Instant at) {
     var all = new TreeMap<>(labels);
     all.put("quantile", quantile);
     var seconds =
         at == null ? Double.POSITIVE_INFINITY : Math.max(0, seconds(Duration.between(now, at)));
-    see(metric + "_time_to_full_seconds", all, seconds);
+    see(uuid, metric + "_time_to_full_seconds", all, seconds);
   }
 
   /// Whoever is told that a pool fills is told what its snapshots hold of it.
-  private void relief(Inventory inventory, HostOutlook foreseen, Pool pool) {
-    var labels = Names.labels(inventory, pool);
+  private void relief(HostOutlook foreseen, Pool pool) {
     OnDemand.relief(foreseen, pool)
         .map(help -> "its snapshots take room: " + help)
         .ifPresent(why ->
             seen.replaceAll(any ->
-                RELIEVED.contains(any.metric())
-                        && any.labels().entrySet().containsAll(labels.entrySet())
+                RELIEVED.contains(any.metric()) && any.subject().equals(pool.uuid())
                     ? any.because(why)
                     : any));
   }
@@ -254,18 +260,18 @@ final class HostObservations {
       }
       var labels = Names.labels(inventory, volume);
       var last = loads.getLast().rates();
-      see("volume_iops", labels, last.iops());
-      see("volume_read_iops", labels, last.readIops());
-      see("volume_write_iops", labels, last.writeIops());
-      see("volume_read_bytes_per_second", labels, last.readBytesPerSecond());
-      see("volume_write_bytes_per_second", labels, last.writeBytesPerSecond());
+      see(volume.uuid(), "volume_iops", labels, last.iops());
+      see(volume.uuid(), "volume_read_iops", labels, last.readIops());
+      see(volume.uuid(), "volume_write_iops", labels, last.writeIops());
+      see(volume.uuid(), "volume_read_bytes_per_second", labels, last.readBytesPerSecond());
+      see(volume.uuid(), "volume_write_bytes_per_second", labels, last.writeBytesPerSecond());
       var latency = last.latencySeconds();
       if (latency != null) {
-        see("volume_latency_seconds", labels, latency);
+        see(volume.uuid(), "volume_latency_seconds", labels, latency);
       }
       var usual = baselines.usual(host.host(), volume.uuid(), now);
       if (usual != null) {
-        see("volume_iops_drop_ratio", labels, IOPS.missingShare(loads, usual, now));
+        see(volume.uuid(), "volume_iops_drop_ratio", labels, IOPS.missingShare(loads, usual, now));
       }
     }
   }
@@ -283,6 +289,7 @@ final class HostObservations {
                         "lumeo_extension_failed",
                         Map.of("host", host.host(), "target", trouble.object()),
                         1)
+                    .about(subject(inventory, trouble))
                     .because(trouble.reason()));
         case AUTOEXTEND_MISCONFIGURED ->
             ofPools(inventory, trouble, "thin_pool_autoextend_misconfigured");
@@ -304,7 +311,19 @@ final class HostObservations {
         .forEach(pool ->
             seen.add(
                 Observation.of("lumeo_" + metric, Names.labels(inventory, pool), 1)
+                    .about(pool.uuid())
                     .because(trouble.reason())));
+  }
+
+  /// The uuid of what could not be extended, or nothing if it is gone.
+  private static String subject(Inventory inventory, Trouble trouble) {
+    var name = trouble.object().split(" ", 2)[0];
+    return inventory.pools().stream()
+        .filter(pool -> Names.of(inventory, pool).equals(name))
+        .map(Pool::uuid)
+        .findFirst()
+        .or(() -> inventory.volume(name).map(Volume::uuid))
+        .orElse("");
   }
 
   /// `vg0/pool0`, or a part of it: `vg0/pool0 metadata`.
@@ -318,5 +337,9 @@ final class HostObservations {
 
   private void see(String metric, Map<String, String> labels, double value) {
     seen.add(Observation.of("lumeo_" + metric, labels, value));
+  }
+
+  private void see(String uuid, String metric, Map<String, String> labels, double value) {
+    seen.add(Observation.of("lumeo_" + metric, labels, value).about(uuid));
   }
 }

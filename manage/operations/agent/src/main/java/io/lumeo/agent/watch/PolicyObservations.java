@@ -163,8 +163,8 @@ record PolicyObservations(RunHistory runs, List<PolicySettings> policies) {
               standing.lastVerified(),
               now));
       seen.add(
-          Observation.of(
-              "lumeo_policy_failed", labels, hasFailed(Task.snapshot(id), host) ? 1 : 0));
+          Observation.of("lumeo_policy_failed", labels, hasFailed(Task.snapshot(id), host) ? 1 : 0)
+              .because(whyFailed(id, troubles)));
       if (standing.policy().verification().isPresent()) {
         seen.add(
             Observation.of(
@@ -198,6 +198,14 @@ record PolicyObservations(RunHistory runs, List<PolicySettings> policies) {
                       (double) snapshots.size())));
     }
     return seen;
+  }
+
+  private static String whyFailed(String policy, List<Trouble> troubles) {
+    return troubles.stream()
+        .filter(any -> any.kind() == Trouble.Kind.SNAPSHOT_FAILED && any.object().equals(policy))
+        .map(Trouble::reason)
+        .findFirst()
+        .orElse("");
   }
 
   private static Observation flag(

@@ -184,7 +184,7 @@ final class ReportBuilder {
           name, false, null, List.of(), List.of(), policies, List.of(), List.of());
     }
     var report =
-        HostReport.of(inventory, host.isReachable(), growths(inventory), policies)
+        HostReport.of(inventory, host.isReachable(), growths(inventory), policies, facts.statuses())
             .withNotes(notes(host, inventory));
     return holds(Content.SIZES) || holds(Content.HEALTH) ? report : report.withoutVolumes();
   }

@@ -2,6 +2,7 @@ package io.lumeo.agent.watch;
 
 import io.lumeo.agent.Trouble;
 import io.lumeo.alerts.Notice;
+import io.lumeo.alerts.StatusBoard;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.forecasts.Baseline;
@@ -32,6 +33,7 @@ record ReportFacts(
     Map<String, List<Sample>> histories,
     Map<String, List<PolicyObservations.Standing>> standings,
     List<Notice> standing,
+    StatusBoard statuses,
     List<Trouble> troubles,
     List<AuditRecord> records,
     List<TuningResult> measured,

@@ -66,14 +66,15 @@ record ReportSources(
       standings.put(host, policies.standings(host, inventory.orElse(null), now));
       found.addAll(troubles.of(host));
     }
+    var settings = AlertMapping.settings(configuration, inventories);
     return new ReportFacts(
         configuration,
         known,
         foreseen,
         histories,
         standings,
-        StoredAlerts.view(database)
-            .standing(AlertMapping.settings(configuration, inventories), now),
+        StoredAlerts.view(database).standing(settings, now),
+        StoredAlerts.view(database).statuses(settings, now),
         found,
         audit.apply(ForecastRound.since(from)),
         measured,

@@ -8,6 +8,7 @@ import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.Prefetch;
 import io.lumeo.alerts.AddressRule;
+import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.Alerting;
 import io.lumeo.alerts.Delivery;
 import io.lumeo.alerts.HttpSender;
@@ -15,6 +16,7 @@ import io.lumeo.alerts.KnownAlert;
 import io.lumeo.alerts.MetricsPage;
 import io.lumeo.alerts.RetryPolicy;
 import io.lumeo.alerts.Silence;
+import io.lumeo.alerts.StatusBoard;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
@@ -55,6 +57,7 @@ public final class Watch implements Monitoring {
   private final ForecastRound forecasts;
   private final GrowthForecasts foresight;
   private final Alerting alerting;
+  private final AlertRound alerts;
   private final ReportRuns reports;
   private final MetricsDuty metrics;
   private final MetricsPage page;
@@ -106,7 +109,7 @@ public final class Watch implements Monitoring {
             state.time(),
             deliveries::note);
     var record = new RecordCheck(() -> verifyAndSettle(state.audit()));
-    var alerts =
+    alerts =
         new AlertRound(
             new AlertRound.Sight(
                 monitors,
@@ -214,6 +217,26 @@ public final class Watch implements Monitoring {
     }
   }
 
+  /// Evaluates the alerts now, so that those which a person has mended end without a wait. Call it
+  /// once a look has seen the change.
+  public void recheck(String host) {
+    var firing =
+        alerting.alerts().stream()
+            .filter(alert -> alert.system().equals(host) && alert.phase() == Alert.Phase.FIRING)
+            .toList();
+    if (firing.isEmpty()) {
+      return;
+    }
+    // A forecast is dear: it is renewed only where an alert rests on it.
+    if (firing.stream().anyMatch(alert -> alert.labels().containsKey("quantile"))) {
+      monitors
+          .watched(host)
+          .map(HostStatus::inventory)
+          .ifPresent(seen -> forecasts.renew(seen, clock.instant()));
+    }
+    alerts.afterChange(host, clock.instant());
+  }
+
   @Override
   public Prefetch errand(HostSetup host, boolean anew) {
     return monitors.errand(host, anew);
@@ -260,6 +283,11 @@ public final class Watch implements Monitoring {
   /// first.
   public List<KnownAlert> alerts() {
     return alerting.known();
+  }
+
+  /// The status of everything, by the alerts that fire.
+  public StatusBoard statuses() {
+    return alerting.statuses();
   }
 
   /// The silences of the configuration and those that were added, ended ones included.

@@ -9,6 +9,7 @@ import io.lumeo.agent.Trouble;
 import io.lumeo.alerts.Delivery;
 import io.lumeo.alerts.LabelMatcher;
 import io.lumeo.alerts.Silence;
+import io.lumeo.alerts.Status;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
@@ -93,6 +94,21 @@ class WatchTest {
             .asString()
             .contains("resolved", "was filling, and has stopped");
       }
+    }
+  }
+
+  @Test
+  void whatAPersonHasMendedEndsAtOnce() throws IOException, InterruptedException {
+    try (var station = station(TOLD)) {
+      var host = Fleet.host("db1");
+      host.poolUsedBytes = 85 * Fleet.GIB;
+      station.hosts.add(host);
+      station.poll();
+      assertThat(station.watch.statuses().of("db1")).isEqualTo(Status.WARNING);
+      host.poolBytes += 20 * Fleet.GIB;
+      station.watch.look(host.seen(station.now));
+      station.watch.recheck("db1");
+      assertThat(station.watch.statuses().of("db1")).isEqualTo(Status.OK);
     }
   }
 

@@ -1,0 +1,73 @@
+package io.lumeo.alerts;
+
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BinaryOperator;
+
+/// Alert inhibition: several rules see one trouble, such as a pool that fills, and the gravest of
+/// their alerts hides the others. As in Alertmanager, a silenced alert still inhibits.
+///
+/// @param rules those in force, by name
+record Inhibition(Map<String, Rule> rules) {
+  /// The rules of each trouble. Of two alerts with the same severity the earlier one leads.
+  private static final List<List<String>> TROUBLES =
+      List.of(
+          List.of("PoolOutOfData", "PoolFillingFast", "PoolDataFull", "PoolFullSoon"),
+          List.of("PoolMetadataFull", "PoolFullSoon metadata", "PoolMetadataTooSmall"),
+          List.of("FileSystemFillingFast", "FileSystemFull", "FileSystemFullSoon"),
+          List.of(
+              "SnapshotInvalid",
+              "SnapshotStoreFillingFast",
+              "SnapshotStoreFull",
+              "SnapshotStoreFullSoon"));
+
+  /// One alert for each trouble. Alerts of rules that are not in force are left out.
+  List<Alert> leading(List<Alert> alerts) {
+    var gravest =
+        BinaryOperator.minBy(
+            Comparator.comparingInt(this::stage)
+                .thenComparing(
+                    alert -> rule(alert).severity(alert.labels(), alert.level()),
+                    Comparator.reverseOrder())
+                .thenComparingInt(alert -> kin(alert).indexOf(symptom(alert))));
+    var leading = new LinkedHashMap<List<?>, Alert>();
+    for (var alert : alerts) {
+      if (rules.containsKey(alert.rule())) {
+        leading.merge(trouble(alert), alert, gravest);
+      }
+    }
+    return List.copyOf(leading.values());
+  }
+
+  /// An alert that only waits for its end must not hide one that holds.
+  private int stage(Alert alert) {
+    return switch (alert.phase()) {
+      case FIRING -> rule(alert).reached(alert.labels(), alert.value(), alert.level()) < 0 ? 1 : 0;
+      case PENDING -> 2;
+      case RESOLVED -> 3;
+    };
+  }
+
+  private Rule rule(Alert alert) {
+    return Objects.requireNonNull(rules.get(alert.rule()));
+  }
+
+  private static List<?> trouble(Alert alert) {
+    var kin = kin(alert);
+    return kin.isEmpty() || alert.subject().isEmpty()
+        ? List.of(alert.rule(), alert.labels())
+        : List.of(kin, alert.system(), alert.subject());
+  }
+
+  private static List<String> kin(Alert alert) {
+    var symptom = symptom(alert);
+    return TROUBLES.stream().filter(kin -> kin.contains(symptom)).findFirst().orElse(List.of());
+  }
+
+  private static String symptom(Alert alert) {
+    return alert.rule() + ("metadata".equals(alert.labels().get("resource")) ? " metadata" : "");
+  }
+}

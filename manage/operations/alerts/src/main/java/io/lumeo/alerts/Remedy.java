@@ -1,0 +1,84 @@
+package io.lumeo.alerts;
+
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Words;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// An action that mends an alert and that a program can carry out: a planned change, or the run of
+/// a policy.
+///
+/// @param command does the same when it is pasted into a shell
+/// @param change null for [Action#RUN]
+/// @param policy the id of the policy to run; null for all other actions
+public record Remedy(
+    Action action, String command, @Nullable Change change, @Nullable String policy) {
+  private static final Set<String> MENDED_BY_A_RUN = Set.of("PolicyOverdue", "SnapshotRunFailed");
+
+  /// The word on its button.
+  public enum Action {
+    /// A volume, with its file system.
+    GROW,
+    /// A pool, or the store of a snapshot.
+    EXTEND,
+    TRIM,
+    DELETE,
+    /// A policy.
+    RUN,
+    /// Any other change: a setting, a repair, maintenance.
+    FIX
+  }
+
+  /// The remedies of an alert, the best first. None once its condition has ended.
+  public static List<Remedy> of(Alert alert) {
+    var remedies = new ArrayList<Remedy>();
+    for (var advice : alert.advice()) {
+      var change = advice.change();
+      if (change != null) {
+        remedies.add(new Remedy(action(change), advice.text(), change, null));
+      }
+    }
+    var policy = alert.labels().get("policy");
+    if (policy != null
+        && MENDED_BY_A_RUN.contains(alert.rule())
+        && alert.phase() != Alert.Phase.RESOLVED
+        && alert.fallingSince() == null) {
+      remedies.add(
+          new Remedy(Action.RUN, "lumeo policy run " + Words.quoted(policy), null, policy));
+    }
+    return List.copyOf(remedies);
+  }
+
+  /// Changes with the target and the size, so that nobody applies another remedy than was shown.
+  public String id() {
+    return Alert.fingerprint(command + change, Map.of());
+  }
+
+  /// The size that something has afterwards; null where no size changes.
+  public @Nullable Long sizeBytes() {
+    return switch (change) {
+      case Change.ExtendVolume to -> Long.valueOf(to.sizeBytes());
+      case Change.ExtendPoolData to -> Long.valueOf(to.sizeBytes());
+      case Change.ExtendPoolMetadata to -> Long.valueOf(to.sizeBytes());
+      case Change.ExtendSnapshotStore to -> Long.valueOf(to.sizeBytes());
+      case null, default -> null;
+    };
+  }
+
+  private static Action action(Change change) {
+    return switch (change) {
+      case Change.ExtendVolume _, Change.GrowFileSystem _ -> Action.GROW;
+      case Change.ExtendPoolData _,
+          Change.ExtendPoolMetadata _,
+          Change.ExtendSnapshotStore _,
+          Change.AddDevices _ ->
+          Action.EXTEND;
+      case Change.Trim _ -> Action.TRIM;
+      case Change.Trash _, Change.Purge _, Change.Delete _ -> Action.DELETE;
+      default -> Action.FIX;
+    };
+  }
+}

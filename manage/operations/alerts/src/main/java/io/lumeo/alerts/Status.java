@@ -1,0 +1,34 @@
+package io.lumeo.alerts;
+
+import io.lumeo.storage.Health;
+
+/// The state that is shown of a system, pool or volume: that of its worst alert. From best to
+/// worst.
+public enum Status {
+  OK,
+  WARNING,
+  CRITICAL;
+
+  /// Notes leave a state as it is.
+  public static Status of(Severity severity) {
+    return switch (severity) {
+      case INFO -> OK;
+      case WARNING -> WARNING;
+      case CRITICAL -> CRITICAL;
+    };
+  }
+
+  /// What a system says itself counts before any alert has fired.
+  public static Status of(Health health) {
+    return switch (health.state()) {
+      case OK, UNKNOWN -> OK;
+      case DEGRADED -> WARNING;
+      case OUT_OF_SPACE, READ_ONLY, INVALID, FAILED -> CRITICAL;
+    };
+  }
+
+  /// The worse of the two.
+  public Status or(Status other) {
+    return compareTo(other) >= 0 ? this : other;
+  }
+}

@@ -1,0 +1,22 @@
+package io.lumeo.alerts;
+
+import org.jspecify.annotations.Nullable;
+
+/// The shares in use, 0 to 1, from which something that fills is a warning and critical. Null where
+/// no rule says so.
+public record Thresholds(@Nullable Double warning, @Nullable Double critical) {
+  static final Thresholds NONE = new Thresholds(null, null);
+
+  static Thresholds of(Rule rule) {
+    return new Thresholds(first(rule, Severity.WARNING), first(rule, Severity.CRITICAL));
+  }
+
+  private static @Nullable Double first(Rule rule, Severity severity) {
+    return rule.steps().stream()
+        .filter(step -> step.severity() == severity)
+        .findFirst()
+        .map(step ->
+            rule.direction() == Rule.Direction.ABOVE ? step.threshold() : 1 - step.threshold())
+        .orElse(null);
+  }
+}
