@@ -147,6 +147,7 @@ class LayersTest {
                       "cli",
                       "nbd",
                       "thin",
+                      "pools",
                       "persistentdata",
                       "block",
                       "lvm",
