@@ -1,6 +1,7 @@
 <!--
   What is said on standard error: a line of JSON for each record, warnings and worse from libraries,
-  everything that Lumeo says from info up.
+  everything that Lumeo says from info up. 'lumeo up' writes them to lumeo.log in its folder, and only
+  warnings and errors here.
 
   This file is looked at every ten seconds, so a level is changed while the server or the agent runs.
   The field "logger" of a line is the name to give; a level of a name is that of all below it. For
@@ -10,7 +11,7 @@
     <logger name="io.lumeo.nbd" level="debug"/>
 -->
 <configuration scan="${lumeo.stays:-false}" scanPeriod="10 seconds">
-  <appender name="lines" class="ch.qos.logback.core.ConsoleAppender">
+  <appender name="lines" class="io.lumeo.server.LogAppender">
     <target>System.err</target>
     <encoder class="io.lumeo.server.LogLine"/>
   </appender>

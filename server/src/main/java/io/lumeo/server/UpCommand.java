@@ -76,6 +76,14 @@ final class UpCommand implements Callable<Integer> {
       defaultValue = "10G")
   private Size firstVolumeSize = new Size(ServerOptions.FIRST_VOLUME_BYTES);
 
+  @Option(
+      names = {"-v", "--verbose"},
+      description =
+          "Log everything on standard error (default: to DIR/"
+              + LogFile.NAME
+              + ", and only warnings here).")
+  private boolean verbose;
+
   @Mixin private PoolFormat format = new PoolFormat();
 
   UpCommand(ProcessEnvironment surroundings, Console console, StopSignal stop) {
@@ -86,9 +94,13 @@ final class UpCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    try (var server = Server.start(options(), this::openOperations);
+    try (var log = verbose ? null : LogFile.begin(directory);
+        var server = Server.start(options(), this::openOperations);
         var _ = HeapWatch.begin(Server.HEAP_WATCHED_EVERY)) {
       stop.arm(); // who is told that it serves may stop it at once
+      if (log != null) {
+        open(log);
+      }
       server.warnings().forEach(console::warn);
       console.out().println(new StartupBanner(server, directory, console.command()).text());
       console.out().flush();
@@ -98,6 +110,17 @@ final class UpCommand implements Callable<Integer> {
     }
     say("stopped: the pool is committed and closed");
     return ExitCode.OK.code();
+  }
+
+  /// The pool is served whether the log has a file or not.
+  private void open(LogFile log) throws IOException {
+    try {
+      log.open();
+    } catch (IOException e) {
+      log.close();
+      console.warn(
+          "the log goes to standard error, as its file cannot be written: " + e.getMessage());
+    }
   }
 
   private ServerOptions options() throws IOException {

@@ -5,7 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.accounts.Role;
 import io.lumeo.server.ApiDocument.Operation;
+import io.lumeo.storage.Json;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -60,6 +62,32 @@ class WhoMayAskTest {
     assertThat(least.keySet())
         .containsExactlyInAnyOrderElementsOf(
             document.operations().stream().map(Operation::toString).toList());
+  }
+
+  @Test
+  void anOperatorChangesPoliciesAndCannotAddOrRedirectHooks() throws Exception {
+    var operator = server.join("otto", "operator").whole();
+    var hourly = "{\"volumes\": [\"vol0\"], \"schedule\": \"@hourly\"%s}";
+    var policies = "/api/v1/policies";
+    var hook = ", \"before\": [{\"command\": [\"/bin/true\"]}]";
+    assertThat(server.ask("POST", policies, hourly.formatted(hook), operator).status())
+        .isEqualTo(400);
+    assertThat(server.ask("POST", policies, hourly.formatted(""), operator).location())
+        .isEqualTo(policies + "/vol0");
+
+    var file = folder.resolve("conf.d/policies.yaml");
+    Files.writeString(file, Files.readString(file) + "    before: [{command: [/bin/true]}]\n");
+    var pause = "{\"paused\": true}";
+    assertThat(server.ask("PATCH", policies + "/vol0", pause, operator).status())
+        .as("what is not in force yet")
+        .isEqualTo(409);
+    var main = Json.text(Files.readString(folder.resolve("lumeo.yaml")));
+    server.own("PUT", "/api/v1/configuration", "{\"text\": %s}".formatted(main));
+
+    assertThat(server.ask("PATCH", policies + "/vol0", hourly.formatted(""), operator).status())
+        .isEqualTo(403);
+    assertThat(server.ask("PATCH", policies + "/vol0", pause, operator).body())
+        .containsPattern("\"enabled\": ?false");
   }
 
   /// What an answer says to whoever asked.

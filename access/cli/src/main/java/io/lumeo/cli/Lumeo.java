@@ -51,6 +51,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       "",
       "Sizes: 10G or 10GiB, 512MiB, 1.5T, 64K, plain bytes, 4096s for sectors; units are powers of"
           + " 1024.",
+      "Short for common commands: ls, df, status, create, rm, mount, umount.",
       "Start with 'lumeo up'; then 'lumeo volume list'."
     })
 public final class Lumeo {
@@ -86,17 +87,13 @@ public final class Lumeo {
   }
 
   /// What was typed, where `help volume create` asks for what `volume create --help` does, and
-  /// `snap` is short for `snapshot`.
+  /// [shortcuts][Shortcuts] are spelled out.
   public static String[] words(String... typed) {
     if (typed.length > 0 && typed[0].equals("help")) {
       var asked = Arrays.copyOfRange(typed, 1, typed.length);
       return Stream.concat(Arrays.stream(words(asked)), Stream.of("--help")).toArray(String[]::new);
     }
-    var words = typed.clone();
-    if (words.length > 0 && words[0].equals("snap")) {
-      words[0] = "snapshot";
-    }
-    return words;
+    return Shortcuts.expand(List.of(typed)).toArray(String[]::new);
   }
 
   /// The command line for these arguments.
@@ -290,6 +287,10 @@ public final class Lumeo {
       return commands.isEmpty()
           ? "there is no option '%s'%s".formatted(word, guess(word, options(failure)))
           : "'%s' is no option here; those of a command come after it".formatted(word);
+    }
+    var hint = Shortcuts.hint(failure.getCommandLine().getCommandName(), word);
+    if (!commands.isEmpty() && hint.isPresent()) {
+      return "there is no command '%s' (%s)".formatted(word, hint.get());
     }
     return commands.isEmpty()
         ? "'%s' is one word too many%s"

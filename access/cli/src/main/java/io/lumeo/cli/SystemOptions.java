@@ -4,7 +4,6 @@ import io.lumeo.block.StorageException;
 import io.lumeo.pools.LocalVolumes;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.VolumeService;
-import io.lumeo.thin.PoolFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -53,15 +52,19 @@ public final class SystemOptions {
     return Optional.ofNullable(directory);
   }
 
-  /// The pool that `--meta` and `--data` name.
-  public Optional<PoolFiles> files() throws StorageException {
-    return twoFiles.areGiven() ? Optional.of(twoFiles.files()) : Optional.empty();
+  /// The catalogue of the pool that `--meta` and `--data` name.
+  public Optional<Path> catalogue() throws StorageException {
+    return twoFiles.areGiven() ? Optional.of(twoFiles.files().catalogue()) : Optional.empty();
   }
 
-  /// Opens the pool of [#files].
+  /// The folder of that pool, if its files are those of a pool's folder.
+  public Optional<Path> folderOfFiles() {
+    return files().home();
+  }
+
+  /// Opens that pool.
   public PoolAccess filesAccess() throws StorageException {
-    var where = new PoolLocation();
-    where.twoFiles = twoFiles;
+    var where = files();
     var files = where.files();
     return new PoolAccess() {
       @Override
@@ -80,6 +83,12 @@ public final class SystemOptions {
             files.catalogue().toString());
       }
     };
+  }
+
+  private PoolLocation files() {
+    var where = new PoolLocation();
+    where.twoFiles = twoFiles;
+    return where;
   }
 
   public Optional<String> host() {

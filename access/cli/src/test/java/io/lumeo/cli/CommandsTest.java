@@ -529,6 +529,8 @@ class CommandsTest {
           volume list --catalogue names | 2 | give both --meta and --data
           volum list                    | 2 | there is no command 'volum' (did you mean 'volume'?)
           vol list                      | 2 | there is no command 'vol' (did you mean 'volume'?)
+          backup                    | 2 | 'lumeo snapshot copy' copies a snapshot elsewhere
+          rm nothing --yes          | 3 | 'nothing'
           pool lst                      | 2 | there is no command 'lst' (did you mean 'list'?)
           pond                          | 2 | there is no command 'pond'; see 'lumeo --help'
           --dir here volume list        | 2 | '--dir' is no option here; those of a command come after it; see 'lumeo --help'

@@ -61,6 +61,7 @@ class ConsentTest {
   /// only says whether the mark would be taken away.
   private static final Set<String> READING =
       Set.of(
+          "doctor",
           "pool check",
           "pool dump",
           "pool list",
@@ -132,17 +133,18 @@ class ConsentTest {
   void noCommandIsForgotten() {
     var asking = new TreeSet<>(ASKING.keySet());
     asking.add("volume mount"); // destroys nothing, and asks only about another user's pool
-    assertThat(commands.having("--yes", "--dir")).isEqualTo(asking);
-    assertThat(commands.having("--dry-run", "--dir")).isEqualTo(DRY.keySet());
-    assertThat(commands.having("--dry-run")).containsAll(commands.having("--yes", "--dir"));
+    assertThat(commands.having("--yes", "--dir", "--catalogue")).isEqualTo(asking);
+    assertThat(commands.having("--dry-run", "--dir", "--catalogue")).isEqualTo(DRY.keySet());
+    assertThat(commands.having("--dry-run"))
+        .containsAll(commands.having("--yes", "--dir", "--catalogue"));
   }
 
   @Test
   void whatChangesAPoolCanBeTriedDry() {
-    var changing = new TreeSet<>(commands.having("--dir"));
+    var changing = new TreeSet<>(commands.having("--dir", "--catalogue"));
     changing.removeAll(READING);
     assertThat(changing).isEqualTo(DRY.keySet());
-    assertThat(commands.having("--output", "--dir"))
+    assertThat(commands.having("--output", "--dir", "--catalogue"))
         .as("what lists or shows does so for programs too")
         .contains("pool list", "pool show", "snapshot list", "snapshot show")
         .contains("volume list", "volume show");

@@ -28,6 +28,7 @@ class HostConsentTest {
           "lvm trash purge",
           "lvm volume remove",
           "plan undo",
+          "policy remove",
           "snapshot prune",
           "snapshot restore",
           "state restore",
@@ -86,7 +87,7 @@ class HostConsentTest {
   void noCommandIsForgotten() {
     var commands = new CommandTree(folder);
     var known = new TreeSet<>(ASKING);
-    known.addAll(commands.having("--yes", "--dir"));
+    known.addAll(commands.having("--yes", "--dir", "--catalogue"));
 
     assertThat(commands.having("--yes")).isEqualTo(known);
   }

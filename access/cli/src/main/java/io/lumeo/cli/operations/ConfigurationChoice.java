@@ -1,6 +1,10 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.cli.PoolLocation;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.HostSettings;
+import io.lumeo.storage.Address;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -29,6 +33,49 @@ final class ConfigurationChoice {
     return file != null || surroundings.environment().apply("LUMEO_CONFIG").isPresent()
         ? Optional.empty()
         : surroundings.poolFolder();
+  }
+
+  /// The choice for an address with this SYSTEM, in the order of [SystemLocator].
+  ConfigurationChoice forSystem(String system, ProcessEnvironment surroundings) throws IOException {
+    var choice = new ConfigurationChoice();
+    choice.file = file;
+    choice.directory = Address.folderOf(system).orElse(directory);
+    if (!system.isEmpty() && Address.folderOf(system).isEmpty()) {
+      var usual = ConfigurationFile.ifThere(file, surroundings).map(Configuration::hosts);
+      if (system.equals("local")
+          || usual
+              .filter(hosts -> hosts.contains(ConfiguredHosts.settings(system, hosts)))
+              .isPresent()) {
+        choice.file = ConfigurationFile.of(file, surroundings).path();
+      }
+    }
+    return choice;
+  }
+
+  /// The configured host of an address: the one it names, else the pool of the folder, else this
+  /// host, else the only one there is.
+  ///
+  /// @param system its SYSTEM, for which this is [the choice][#forSystem]
+  HostSettings host(String system, Configuration configuration, ProcessEnvironment surroundings)
+      throws IOException {
+    var hosts = configuration.hosts();
+    if (!system.isEmpty() && Address.folderOf(system).isEmpty()) {
+      var meant = ConfiguredHosts.settings(system, hosts);
+      return hosts.contains(meant)
+          ? meant
+          : OperationsSession.hosts(configuration, system).getFirst();
+    }
+    var pool = pool(surroundings);
+    if (pool.isPresent()) {
+      return OperationsSession.poolHost(configuration, pool.get());
+    }
+    var here = ConfiguredHosts.settings(null, hosts);
+    if (hosts.contains(here) || hosts.size() == 1) {
+      return hosts.contains(here) ? here : hosts.getFirst();
+    }
+    throw new StorageException.InvalidArgument(
+        "the configuration has %d hosts; say which is meant, as in HOST:NAME"
+            .formatted(hosts.size()));
   }
 
   ConfigurationFile choose(ProcessEnvironment surroundings) throws IOException {

@@ -38,7 +38,9 @@ public final class OperationsCommands {
             "Check, apply and go back to what operations are told.",
             () -> new ConfigurationCommands(session)),
         new Entry(
-            "policy", "See and run the snapshot policies.", () -> new PolicyCommands(session)),
+            "policy",
+            "Take snapshots by a schedule: add, pause, change and run policies.",
+            () -> new PolicyCommands(session)),
         new Entry(
             "retention",
             "Explain which snapshots are kept, and why.",

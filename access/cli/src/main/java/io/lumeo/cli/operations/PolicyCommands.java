@@ -9,11 +9,13 @@ import io.lumeo.agent.runs.NextRun;
 import io.lumeo.agent.runs.PolicyTerms;
 import io.lumeo.agent.runs.RunNow;
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.AddressOption;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.PolicySettings;
 import io.lumeo.configuration.Selector;
+import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Duration;
@@ -25,7 +27,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -36,6 +37,8 @@ import picocli.CommandLine.Parameters;
 /// `lumeo policy …`
 @Command(name = "policy", synopsisSubcommandLabel = "COMMAND")
 final class PolicyCommands {
+  private static final String VOLUMES = "[SYSTEM:][POOL/]VOLUME, or a pattern such as 'db-*'.";
+
   private static final List<Column<Line>> COLUMNS =
       List.of(
           Column.text("POLICY", Line::id),
@@ -43,7 +46,7 @@ final class PolicyCommands {
           Column.text("SCHEDULE", Line::schedule),
           Column.text("ZONE", Line::zone),
           Column.text("VOLUMES", Line::volumes),
-          Column.text("NEXT", line -> line.enabled() ? line.next() : "off"),
+          Column.text("NEXT", line -> line.enabled() ? line.next() : "paused"),
           Column.text("LAST", Line::last),
           Column.text("RESULT", Line::lastResult),
           Column.text("COPIED UP TO", Line::copied));
@@ -58,6 +61,74 @@ final class PolicyCommands {
 
   PolicyCommands(OperationsSession session) {
     this.session = session;
+  }
+
+  @Command(
+      name = "add",
+      description = {
+        "Takes snapshots of volumes by a schedule: 'lumeo policy add photos --hourly --keep 24'.",
+        "The policy is written to conf.d/policies.yaml beside the configuration."
+      })
+  int add(
+      @Mixin PolicyOptions options,
+      @Parameters(
+              arity = "1..*",
+              paramLabel = "VOLUME",
+              converter = AddressOption.class,
+              description = VOLUMES)
+          List<Address> volumes,
+      @Option(
+              names = "--name",
+              paramLabel = "POLICY",
+              description = "What the policy is called (default: as its first volume).")
+          @Nullable String name)
+      throws StorageFailure, IOException {
+    return new PolicyEditing(session, options).add(name, volumes, options);
+  }
+
+  @Command(
+      name = "set",
+      description = "Changes the schedule of a policy, what it keeps, or its volumes.")
+  int set(
+      @Mixin PolicyOptions options,
+      @Parameters(paramLabel = "POLICY", description = "Its id.") String id,
+      @Option(
+              names = "--volume",
+              paramLabel = "VOLUME",
+              converter = AddressOption.class,
+              description = "A volume in place of those it has; may be repeated.")
+          @Nullable List<Address> volumes)
+      throws StorageFailure, IOException {
+    return new PolicyEditing(session, options)
+        .set(id, volumes == null ? List.of() : volumes, options);
+  }
+
+  @Command(name = "pause", description = "Stops a policy from taking and deleting snapshots.")
+  int pause(
+      @Mixin ConfigurationChange options,
+      @Parameters(paramLabel = "POLICY", description = "Its id.") String id)
+      throws StorageFailure, IOException {
+    return new PolicyEditing(session, options).pause(id, true);
+  }
+
+  @Command(name = "resume", description = "Lets a paused policy run again.")
+  int resume(
+      @Mixin ConfigurationChange options,
+      @Parameters(paramLabel = "POLICY", description = "Its id.") String id)
+      throws StorageFailure, IOException {
+    return new PolicyEditing(session, options).pause(id, false);
+  }
+
+  @Command(name = "remove", description = "Removes a policy. The snapshots it has taken stay.")
+  int remove(
+      @Mixin ConfigurationChange options,
+      @Parameters(paramLabel = "POLICY", description = "Its id.") String id,
+      @Option(
+              names = {"-y", "--yes"},
+              description = "Do it without asking.")
+          boolean yes)
+      throws StorageFailure, IOException {
+    return new PolicyEditing(session, options).remove(id, yes);
   }
 
   /// A policy at a glance.
@@ -192,7 +263,7 @@ final class PolicyCommands {
   void show(
       @Mixin ConfigurationOptions options,
       @Parameters(paramLabel = "POLICY", description = "Its id.") String id)
-      throws IOException {
+      throws StorageFailure, IOException {
     var configuration = session.configuration(options);
     var terms = find(configuration, id);
     var settings = terms.settings();
@@ -210,7 +281,7 @@ final class PolicyCommands {
                 words(settings.volumes()),
                 words(settings.except()),
                 settings.together(),
-                keeps(terms),
+                PolicyWords.keeps(terms),
                 settings.snapshot().kind().name().toLowerCase(java.util.Locale.ROOT),
                 settings.minimumFree().map(PolicyWords::minimumFree).orElse(null),
                 PolicyWords.hooks(settings),
@@ -233,32 +304,8 @@ final class PolicyCommands {
     return selectors.stream().map(Selector::toString).toList();
   }
 
-  private static List<String> keeps(PolicyTerms terms) {
-    var keeps = new ArrayList<String>();
-    terms.retention().buckets().forEach((bucket, count) -> keeps.add(count + " " + bucket));
-    if (terms.retention().last() > 0) {
-      keeps.add("the last " + terms.retention().last());
-    }
-    if (terms.retention().within() != null) {
-      keeps.add("all younger than " + terms.retention().within());
-    }
-    keeps.add("never fewer than " + terms.retention().minimum());
-    return keeps;
-  }
-
-  private static PolicyTerms find(Configuration configuration, String id) throws StorageException {
-    return configuration.policies().stream()
-        .filter(policy -> policy.id().equals(id))
-        .findFirst()
-        .map(PolicyTerms::of)
-        .orElseThrow(() ->
-            new StorageException.NotFound(
-                "there is no policy '%s'; the configuration has %s"
-                    .formatted(
-                        id,
-                        configuration.policies().stream()
-                            .map(policy -> policy.id())
-                            .collect(Collectors.joining(", ")))));
+  private static PolicyTerms find(Configuration configuration, String id) throws StorageFailure {
+    return PolicyTerms.of(configuration.policy(id));
   }
 
   @Command(name = "next", description = "Lists the next runs of the policies, soonest first.")
@@ -272,7 +319,7 @@ final class PolicyCommands {
               defaultValue = "5",
               description = "So many of each policy (default: 5).")
           int count)
-      throws IOException {
+      throws StorageFailure, IOException {
     var configuration = session.configuration(options);
     var all =
         id == null
@@ -297,7 +344,7 @@ final class PolicyCommands {
   int run(
       @Mixin HostWork options,
       @Parameters(paramLabel = "POLICY", description = "Its id.") String id)
-      throws IOException, InterruptedException {
+      throws StorageFailure, IOException, InterruptedException {
     var configuration = session.configuration(options);
     var terms = find(configuration, id);
     try (var place = LocalOperations.open(session.surroundings(), configuration, options.dryRun);

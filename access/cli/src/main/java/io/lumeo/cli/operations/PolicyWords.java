@@ -1,6 +1,7 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.runs.CopyStatus;
+import io.lumeo.agent.runs.PolicyTerms;
 import io.lumeo.cli.Size;
 import io.lumeo.configuration.Hook;
 import io.lumeo.configuration.PolicySettings;
@@ -27,6 +28,20 @@ final class PolicyWords {
       case Amount.Bytes(var bytes) -> Size.human(bytes);
       case Amount.Percent(var percent) -> percent + " %";
     };
+  }
+
+  /// `7 daily`, `the last 3`, `never fewer than 2`.
+  static List<String> keeps(PolicyTerms terms) {
+    var keeps = new ArrayList<String>();
+    terms.retention().buckets().forEach((bucket, count) -> keeps.add(count + " " + bucket));
+    if (terms.retention().last() > 0) {
+      keeps.add("the last " + terms.retention().last());
+    }
+    if (terms.retention().within() != null) {
+      keeps.add("all younger than " + terms.retention().within());
+    }
+    keeps.add("never fewer than " + terms.retention().minimum());
+    return keeps;
   }
 
   /// `before: /usr/bin/x`, without arguments, which may hold a secret.

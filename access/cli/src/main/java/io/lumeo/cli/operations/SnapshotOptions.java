@@ -14,17 +14,6 @@ class SnapshotOptions extends HostWork {
       description = "[SYSTEM:][POOL/]VOLUME@SNAPSHOT, the snapshot's name alone, or its uuid.")
   Address snapshot = new Address("", "");
 
-  /// Takes the SYSTEM of the address as if it stood behind `--dir` or `--host`.
-  void takeSystem() {
-    var folder = Address.folderOf(snapshot.system());
-    if (folder.isPresent()) {
-      choice.directory = folder.get();
-      host = null;
-    } else if (!snapshot.system().isEmpty()) {
-      host = snapshot.system();
-    }
-  }
-
   /// One that asks before it destroys.
   static final class Destructive extends SnapshotOptions {
     @Option(

@@ -2,9 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.HostSetup;
-import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.HostSettings;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
@@ -53,7 +51,7 @@ record SnapshotWork(OperationsSession session) {
 
   int run(SnapshotOptions options, Question question, Act act)
       throws StorageFailure, IOException, InterruptedException {
-    options.takeSystem();
+    options.choice = options.choice.forSystem(options.snapshot.system(), session.surroundings());
     var configuration = session.configuration(options);
     var found = find(options, configuration);
     if (!options.dryRun) {
@@ -68,27 +66,15 @@ record SnapshotWork(OperationsSession session) {
 
   private Found find(SnapshotOptions options, Configuration configuration)
       throws StorageFailure, IOException {
-    var settings = host(options, configuration);
+    var system = options.snapshot.system();
+    var settings =
+        options.choice.host(
+            system.isEmpty() && options.host != null ? options.host : system,
+            configuration,
+            session.surroundings());
     var host = session.setup(configuration, settings, options.sudo);
     var inventory = host.system().inventory();
     var snapshot = new NameResolver(inventory).snapshot(options.snapshot.path());
     return new Found(host, inventory, snapshot, inventory.nameOf(snapshot));
-  }
-
-  /// The one that was named; else the pool of the folder; else this host, or the only one there is.
-  private HostSettings host(SnapshotOptions options, Configuration configuration)
-      throws IOException {
-    var pool = options.choice.pool(session.surroundings());
-    if (options.host == null && pool.isPresent()) {
-      return OperationsSession.poolHost(configuration, pool.get());
-    }
-    var hosts = OperationsSession.hosts(configuration, options.host);
-    var here = hosts.stream().filter(host -> host.location().isDefault()).findFirst();
-    if (hosts.size() == 1 || here.isPresent()) {
-      return here.orElse(hosts.getFirst());
-    }
-    throw new StorageException.InvalidArgument(
-        "the configuration has %d hosts; say with --host which of them has the snapshot"
-            .formatted(hosts.size()));
   }
 }

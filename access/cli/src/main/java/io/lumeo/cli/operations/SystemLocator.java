@@ -7,7 +7,6 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.thin.PoolFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -91,16 +90,16 @@ public final class SystemLocator {
     if (options.host().isPresent()) {
       return host("", options.host().get());
     }
-    var files = options.files();
-    if (files.isPresent()) {
-      return inFiles(files.get());
+    var catalogue = options.catalogue();
+    if (catalogue.isPresent()) {
+      return inFiles(catalogue.get());
     }
     var folder = defaultFolder();
     return folder.isPresent() ? inFolder("", folder.get()) : host("", LOCAL);
   }
 
   private long choices() throws StorageException {
-    return Stream.of(options.directory(), options.host(), options.files())
+    return Stream.of(options.directory(), options.host(), options.catalogue())
         .filter(Optional::isPresent)
         .count();
   }
@@ -199,14 +198,15 @@ public final class SystemLocator {
   }
 
   /// Plans and locks are kept beside the catalogue, unless the files are those of a pool's folder.
-  private LocatedSystem inFiles(PoolFiles files) throws StorageFailure, IOException {
+  private LocatedSystem inFiles(Path catalogue) throws StorageFailure, IOException {
     var access = options.filesAccess();
     var systems = new ConfiguredHosts(surroundings, _ -> access);
-    var folder = files.catalogue().toAbsolutePath().resolveSibling(".").normalize();
-    if (PoolFiles.in(folder).metadata().equals(files.metadata().toAbsolutePath().normalize())) {
-      return inFolder("", folder, systems);
+    var home = options.folderOfFiles();
+    if (home.isPresent()) {
+      return inFolder("", home.get(), systems);
     }
-    var state = options.state() == null ? Path.of(files.catalogue() + ".state") : options.state();
+    var folder = catalogue.toAbsolutePath().resolveSibling(".").normalize();
+    var state = options.state() == null ? Path.of(catalogue + ".state") : options.state();
     var setup = systems.setup(ConfiguredHosts.inFolder(LOCAL, folder), state, options.sudo());
     return new LocatedSystem("", setup.system(), () -> new Configured(setup, Optional.empty()));
   }

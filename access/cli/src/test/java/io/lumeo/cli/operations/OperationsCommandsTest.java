@@ -139,7 +139,7 @@ class OperationsCommandsTest {
     assertThat(lumeo.ok("policy list"))
         .containsPattern(
             "homes +The homes, each night +15 2 \\* \\* \\* +Europe/Berlin +- +2026-03-02T01:")
-        .containsPattern("mails .* off ");
+        .containsPattern("mails .* paused ");
     var shown = lumeo.fields("policy show homes");
     assertThat(shown)
         .containsEntry("zone", "Europe/Berlin")

@@ -7,6 +7,7 @@ import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ConfigurationSource;
 import io.lumeo.configuration.Mistake;
+import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.ReadResult;
 import io.lumeo.configuration.SourceText;
 import io.lumeo.rest.Answer;
@@ -14,6 +15,7 @@ import io.lumeo.rest.Call;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
+import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Instant;
@@ -161,6 +163,37 @@ final class ConfigurationResources implements ResourceGroup {
       throw new StorageException.Busy(
           "version %d is in force by now, not %s; look at what has changed and try again"
               .formatted(latest, named.get()));
+    }
+  }
+
+  /// Makes other files of those in force.
+  @FunctionalInterface
+  interface Edit {
+    Edited of(PolicyEditor editor) throws StorageFailure, IOException;
+  }
+
+  /// @param verb for the history: `add`
+  record Edited(String verb, String policy, List<SourceText> sources) {}
+
+  /// Puts an edit of the policies in force. An operator may do that, and so it must not put in
+  /// force whatever else an administrator has left in the files.
+  ///
+  /// @return the id of the policy
+  String edit(Call call, Edit edit) throws IOException {
+    changing.lock();
+    try {
+      var sources = estate.files().read();
+      if (!history().sources(latest()).equals(Optional.of(sources))) {
+        throw new StorageException.Busy(
+            "the configuration's files have changes that are not in force; 'lumeo config apply' first");
+      }
+      var edited = edit.of(new PolicyEditor(sources, estate.configuration()));
+      apply(call, edited.sources(), "%s policy '%s'".formatted(edited.verb(), edited.policy()));
+      return edited.policy();
+    } catch (StorageFailure failure) {
+      throw Refusal.of(failure);
+    } finally {
+      changing.unlock();
     }
   }
 

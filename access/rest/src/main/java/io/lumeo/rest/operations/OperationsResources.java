@@ -11,15 +11,18 @@ public final class OperationsResources implements ResourceGroup {
 
   /// @param version of this program
   public OperationsResources(ManagedSystems estate, String version) {
+    var configuration = new ConfigurationResources(estate);
+    var policies = new PolicyResources(estate);
     this.routes =
         Stream.of(
                 new SystemResources(estate),
                 new ChangeResources(estate),
                 new ForecastResources(estate, version),
-                new PolicyResources(estate),
+                policies,
+                new PolicyChangeResources(estate, policies, configuration),
                 new AlertResources(estate),
                 new RecordResources(estate),
-                new ConfigurationResources(estate))
+                configuration)
             .flatMap(group -> group.routes().stream())
             .toList();
   }

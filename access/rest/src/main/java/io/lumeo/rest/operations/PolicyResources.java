@@ -11,7 +11,6 @@ import io.lumeo.agent.runs.PolicyTerms;
 import io.lumeo.agent.runs.RetentionExplanation;
 import io.lumeo.agent.runs.RunNow;
 import io.lumeo.block.StorageException;
-import io.lumeo.configuration.PolicySettings;
 import io.lumeo.configuration.RetentionSettings;
 import io.lumeo.configuration.Selector;
 import io.lumeo.policies.Bucket;
@@ -48,8 +47,13 @@ import org.jspecify.annotations.Nullable;
 
 /// What is done by itself: policies with their runs, what is kept and why, what grows and why.
 final class PolicyResources implements ResourceGroup {
-  private static final String POLICIES = "/api/v1/policies";
-  private static final String POLICY = POLICIES + "/{policy}";
+  static final String POLICIES = "/api/v1/policies";
+  static final String POLICY = POLICIES + "/{policy}";
+
+  /// The fields of a policy that people change; the others change by themselves.
+  static final List<String> SETTINGS =
+      List.of("title", "enabled", "schedule", "zone", "retention", "selects");
+
   private static final int RUNS_SHOWN = 10;
   private static final int USUAL_DAYS = 30;
   private static final int MOST_DAYS = 400;
@@ -73,7 +77,8 @@ final class PolicyResources implements ResourceGroup {
             .harmless()
             .taking(Shape.one(PreviewRequest.class))
             .giving(Shape.one(PreviewView.class)),
-        Route.of("GET", POLICY, "one policy", call -> Answer.ok(view(find(call.segment("policy")))))
+        Route.of("GET", POLICY, "one policy", call -> Answer.ok(view(call.segment("policy"))))
+            .versionedBy(SETTINGS.toArray(String[]::new))
             .giving(Shape.one(PolicyView.class)),
         Route.of(
                 "POST", POLICY + "/run", "runs a policy now, or says what that would do", this::run)
@@ -94,22 +99,15 @@ final class PolicyResources implements ResourceGroup {
   }
 
   private PolicyTerms find(String id) throws StorageException {
-    return terms(id)
-        .orElseThrow(() ->
-            new StorageException.NotFound(
-                "there is no policy '%s'; the configuration has %s"
-                    .formatted(
-                        id,
-                        estate.configuration().policies().stream()
-                            .map(PolicySettings::id)
-                            .collect(Collectors.joining(", ")))));
+    try {
+      return PolicyTerms.of(estate.configuration().policy(id));
+    } catch (StorageFailure failure) {
+      throw Refusal.of(failure);
+    }
   }
 
-  private Optional<PolicyTerms> terms(String id) {
-    return estate.configuration().policies().stream()
-        .filter(policy -> policy.id().equals(id))
-        .findFirst()
-        .map(PolicyTerms::of);
+  PolicyView view(String id) throws StorageException {
+    return view(find(id));
   }
 
   private PolicyView view(PolicyTerms terms) {

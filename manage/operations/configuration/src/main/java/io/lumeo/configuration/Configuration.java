@@ -3,6 +3,7 @@ package io.lumeo.configuration;
 import io.lumeo.state.StatePlace;
 import io.lumeo.state.StatePlace.PostgresDatabase;
 import io.lumeo.state.StatePlace.SqliteFile;
+import io.lumeo.storage.StorageFailure;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -42,7 +43,22 @@ public record Configuration(
         .toList();
   }
 
-  /// The ids of all these.
+  /// The policy with an id.
+  ///
+  /// @throws StorageFailure.NotFound with the ids there are
+  public PolicySettings policy(String id) throws StorageFailure.NotFound {
+    for (var policy : policies) {
+      if (policy.id().equals(id)) {
+        return policy;
+      }
+    }
+    var ids = policies.stream().map(PolicySettings::id).collect(Collectors.joining(", "));
+    throw new StorageFailure.NotFound(
+        "there is no policy '%s'; the configuration has %s"
+            .formatted(Words.shown(id), ids.isEmpty() ? "none" : ids));
+  }
+
+  /// The ids of [#policiesAndCopies].
   public Set<String> policyIds() {
     return policiesAndCopies().stream()
         .map(PolicySettings::id)

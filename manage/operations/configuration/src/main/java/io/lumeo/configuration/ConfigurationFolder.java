@@ -5,12 +5,15 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFileAttributes;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /// A configuration's files: the main one, and those of `conf.d` beside it by the order of their
@@ -55,7 +58,10 @@ public final class ConfigurationFolder {
   /// @throws IOException if one cannot be written; those before it are then new already
   public void replace(List<SourceText> sources) throws IOException {
     for (var source : sources) {
-      write(file(source), source.text());
+      var file = file(source);
+      if (!holds(file, source.text())) {
+        write(file, source.text());
+      }
     }
     for (var file : more()) {
       if (sources.stream().noneMatch(source -> file(source).equals(file))) {
@@ -118,8 +124,27 @@ public final class ConfigurationFolder {
     }
   }
 
+  private static boolean holds(Path file, String text) throws IOException {
+    var bytes = text.getBytes(StandardCharsets.UTF_8);
+    return Files.isRegularFile(file)
+        && Files.size(file) == bytes.length
+        && Arrays.equals(Files.readAllBytes(file), bytes);
+  }
+
+  /// A server that runs as another user must still be able to read what root has written.
+  private static void copyAccess(Path model, Path file) throws IOException {
+    var wanted = Files.readAttributes(model, PosixFileAttributes.class);
+    Files.setPosixFilePermissions(file, wanted.permissions());
+    try {
+      Files.setAttribute(file, "posix:group", wanted.group());
+      Files.setOwner(file, wanted.owner());
+    } catch (FileSystemException _) {
+      // Only root can give a file away; anyone else keeps it.
+    }
+  }
+
   /// Whoever reads meanwhile sees the old file or the new one.
-  private static void write(Path file, String text) throws IOException {
+  private void write(Path file, String text) throws IOException {
     var folder = file.resolveSibling(".");
     Files.createDirectories(folder);
     var next = Files.createTempFile(folder, ".", ".new");
@@ -131,8 +156,9 @@ public final class ConfigurationFolder {
         }
         channel.force(true);
       }
-      if (Files.exists(file)) {
-        Files.setPosixFilePermissions(next, Files.getPosixFilePermissions(file));
+      var model = Files.exists(file) ? file : main;
+      if (Files.exists(model)) {
+        copyAccess(model, next);
       }
       Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     } finally {

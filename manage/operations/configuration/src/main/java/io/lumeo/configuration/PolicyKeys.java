@@ -68,7 +68,7 @@ final class PolicyKeys {
           "newest",
           "which snapshot of an hour, day, week … is kept");
 
-  private static final RetentionSettings STANDARD =
+  static final RetentionSettings STANDARD =
       new RetentionSettings(
           0,
           7,

@@ -1,0 +1,83 @@
+package io.lumeo.cli;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Aliases and hints for the words that people guess first. A word with one meaning runs that
+/// command; one with several names them. `bin/lumeo` chooses its cache before this runs, so it must
+/// know any alias of a command that opens the state.
+final class Shortcuts {
+  private Shortcuts() {}
+
+  /// The words with an alias at their start spelled out.
+  static List<String> expand(List<String> typed) {
+    var words = new ArrayList<>(typed);
+    if (!words.isEmpty()) {
+      words.addAll(0, command(words.removeFirst()));
+    }
+    if (words.size() > 1) {
+      words.set(1, verb(words.getFirst(), words.get(1)));
+    }
+    return words;
+  }
+
+  private static List<String> command(String word) {
+    return switch (word) {
+      case "ls", "list", "du", "volumes" -> List.of("volume", "list");
+      case "df", "status", "pools" -> List.of("pool", "list");
+      case "rm", "delete", "remove" -> List.of("volume", "delete");
+      case "mv" -> List.of("volume", "rename");
+      case "unmount" -> List.of("volume", "umount");
+      case "create", "show", "rename", "resize", "mount", "umount" -> List.of("volume", word);
+      case "snap" -> List.of("snapshot");
+      case "snapshots" -> List.of("snapshot", "list");
+      case "rollback" -> List.of("snapshot", "rollback");
+      case "policies" -> List.of("policy", "list");
+      default -> List.of(word);
+    };
+  }
+
+  private static String verb(String command, String word) {
+    return switch (command + " " + word) {
+      case "volume ls",
+          "snapshot ls",
+          "pool ls",
+          "trash ls",
+          "policy ls",
+          "plan ls",
+          "alerts ls",
+          "audit ls" ->
+          "list";
+      case "policy create" -> "add";
+      case "policy rm", "policy delete" -> "remove";
+      default -> word;
+    };
+  }
+
+  /// The commands that someone may mean by a word that is none.
+  ///
+  /// @param parent the command that it follows
+  static Optional<String> hint(String parent, String word) {
+    if (parent.equals("grow")) {
+      return Optional.of("'lumeo volume resize' grows a volume, 'lumeo pool extend' a pool");
+    }
+    return Optional.ofNullable(
+        switch (parent.equals("lumeo") ? word : "") {
+          case "backup", "copy", "cp", "send" ->
+              "'lumeo snapshot copy' copies a snapshot elsewhere, 'lumeo policy add' takes snapshots"
+                  + " by a schedule, 'lumeo state backup' saves Lumeo's own records";
+          case "restore", "recover", "undo" ->
+              "'lumeo snapshot restore' gets files or a volume back from a snapshot, 'lumeo snapshot"
+                  + " rollback' puts a volume back in place";
+          case "extend", "expand" ->
+              "'lumeo volume resize' grows a volume, 'lumeo pool extend' a pool";
+          case "schedule", "cron" -> "'lumeo policy add' takes snapshots by a schedule";
+          case "start", "init" -> "'lumeo up' makes a pool and serves it";
+          case "stop", "down" -> "Ctrl-C or SIGTERM stops 'lumeo up'";
+          case "check", "fsck", "health" ->
+              "'lumeo doctor' says what is wrong, 'lumeo pool check' checks a pool's metadata";
+          default -> null;
+        });
+  }
+}

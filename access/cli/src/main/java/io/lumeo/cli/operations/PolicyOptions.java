@@ -1,0 +1,69 @@
+package io.lumeo.cli.operations;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.configuration.PolicyChange;
+import io.lumeo.configuration.Selector;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/// The options of `policy add` and `policy set`.
+final class PolicyOptions extends ConfigurationChange {
+  @Option(names = "--hourly", description = "Take a snapshot each hour.")
+  private boolean hourly;
+
+  @Option(names = "--daily", description = "Take one each day.")
+  private boolean daily;
+
+  @Option(names = "--weekly", description = "Take one each week.")
+  private boolean weekly;
+
+  @Option(
+      names = "--schedule",
+      paramLabel = "CRON",
+      description = "Take them by a cron expression, such as '*/15 8-18 * * 1-5'.")
+  private @Nullable String schedule;
+
+  @Option(
+      names = "--zone",
+      paramLabel = "ZONE",
+      description = "The time zone of the schedule, such as Europe/Berlin (default: UTC).")
+  private @Nullable String zone;
+
+  @Option(
+      names = "--keep",
+      paramLabel = "N",
+      description =
+          "Keep the latest N of each volume; older ones go to the trash (default: 24 hourly, 7"
+              + " daily or 4 weekly ones).")
+  private @Nullable Integer keep;
+
+  PolicyChange change(List<Selector> volumes) throws StorageException {
+    var schedules =
+        Stream.of(
+                hourly ? "@hourly" : null,
+                daily ? "@daily" : null,
+                weekly ? "@weekly" : null,
+                schedule)
+            .filter(Objects::nonNull)
+            .toList();
+    if (schedules.size() > 1) {
+      throw new StorageException.InvalidArgument(
+          "a policy has one schedule; add a second policy for the other");
+    }
+    if (keep != null && keep < 1) {
+      throw new StorageException.InvalidArgument("--keep is at least 1");
+    }
+    return new PolicyChange(
+        volumes,
+        schedules.isEmpty() ? null : schedules.getFirst(),
+        zone,
+        null,
+        keep,
+        Map.of(),
+        null);
+  }
+}

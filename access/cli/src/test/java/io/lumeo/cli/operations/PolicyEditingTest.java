@@ -1,0 +1,68 @@
+package io.lumeo.cli.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cli.lvm.HostFixture;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// "Snapshot this hourly, keep 24; and pause, change, remove that", as it is typed.
+class PolicyEditingTest {
+  @TempDir Path folder;
+
+  private HostFixture lumeo;
+  private Path pool;
+
+  @BeforeEach
+  void make() {
+    lumeo = new HostFixture(folder, HostFixture.example());
+    pool = folder.resolve("demo");
+    lumeo.ok("pool create --data-size 32M --dir " + pool);
+    lumeo.ok("volume create photos 8M --dir " + pool);
+    lumeo.environment.put("LUMEO_DIR", pool.toString());
+  }
+
+  @Test
+  void aPolicyIsAddedPausedChangedAndRemoved() throws IOException {
+    lumeo.fails(3, "did you mean photos?", "policy add photo --hourly");
+    lumeo.ok("policy add photos --hourly --keep 24 --dry-run");
+    assertThat(pool.resolve("lumeo.yaml")).doesNotExist();
+
+    assertThat(lumeo.ok("policy add photos --hourly --keep 24"))
+        .startsWith("policy 'photos' takes snapshots hourly and keeps the last 24");
+    var main = Files.readString(pool.resolve("lumeo.yaml"));
+    lumeo.fails(4, "takes these snapshots already", "policy add photos --hourly");
+    lumeo.ok("policy run photos");
+    lumeo.ok("policy pause photos");
+    assertThat(lumeo.ok("policy list")).containsPattern("photos .* paused");
+    lumeo.ok("policy resume photos");
+    assertThat(lumeo.ok("policy set photos --daily --keep 7")).contains("daily", "the last 7");
+    lumeo.fails(2, "schedule", "policy set photos --schedule often");
+    lumeo.fails(2, "stay until 'lumeo snapshot prune photos'", "policy remove photos");
+    lumeo.ok("policy remove photos --yes");
+
+    assertThat(lumeo.ok("policy list")).doesNotContain("photos");
+    assertThat(lumeo.ok("snapshot list --dir " + pool)).contains("photos-");
+    assertThat(lumeo.ok("config history"))
+        .contains("add policy 'photos'", "pause policy", "change policy", "remove policy");
+    assertThat(pool.resolve("lumeo.yaml")).hasContent(main);
+  }
+
+  @Test
+  void anAddressLeadsToTheConfigurationOfItsSystem() throws IOException {
+    Files.writeString(
+        folder.resolve("lumeo.yaml"),
+        "state: %s/state\nhosts: [{name: here, kind: lvm}]\n".formatted(folder));
+
+    lumeo.fails(2, "another configuration", "policy add photos local:home --daily");
+    lumeo.ok("policy add local:home here:vg/mail --daily");
+
+    assertThat(folder.resolve("conf.d/policies.yaml"))
+        .content()
+        .contains("[{host: here, pool: vg, name: home}, {host: here, pool: vg, name: mail}]");
+  }
+}

@@ -1,0 +1,199 @@
+package io.lumeo.configuration;
+
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.StorageFailure;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Adds, changes and removes policies in the files of a configuration. A policy is changed in the
+/// file that has it; new ones go to a file of their own.
+///
+/// Each edit returns the new files. The caller checks them and puts them in force.
+///
+/// @param configuration what `sources` say
+public record PolicyEditor(List<SourceText> sources, Configuration configuration) {
+  private static final String FILE = "conf.d/policies.yaml";
+  private static final String HEAD = "# Written by 'lumeo policy add' and the console.\npolicies:";
+  private static final List<Object> POLICIES = List.of("policies");
+  private static final Map<String, Integer> USUALLY_KEPT =
+      Map.of("@hourly", 24, "@daily", 7, "@weekly", 4);
+
+  /// The selector for a volume of a system, or for a pattern such as `vg0/db-*`; an empty name
+  /// selects all its volumes.
+  ///
+  /// @param names of the system under its configured name
+  public static Selector selector(NameResolver names, String volume) throws StorageFailure {
+    if (volume.isEmpty()) {
+      return selector(names, "*");
+    }
+    var isPattern = volume.contains("*") || volume.contains("?");
+    var path = isPattern ? volume : names.inventory().nameOf(names.volume(volume));
+    int slash = path.lastIndexOf('/');
+    return new Selector(
+        new Glob(names.inventory().system()),
+        slash < 0 ? Glob.ANY : new Glob(path.substring(0, slash)),
+        new Glob(path.substring(slash + 1)),
+        List.of());
+  }
+
+  /// The id of a new policy that is given none: its first volume, with the schedule if that is
+  /// taken.
+  public String freeId(PolicyChange wanted) {
+    var name = wanted.volumes().getFirst().name().text().toLowerCase(Locale.ROOT);
+    var plain = name.replaceAll("[^a-z0-9._-]", "").replaceAll("^[._-]+|[._-]+$", "");
+    var id = plain.isEmpty() ? "all" : plain.substring(0, Math.min(plain.length(), 50));
+    var schedule = String.valueOf(wanted.schedule());
+    return find(id).isEmpty() || !USUALLY_KEPT.containsKey(schedule)
+        ? id
+        : id + "-" + schedule.substring(1);
+  }
+
+  /// The files with a new policy, which needs volumes and a schedule.
+  ///
+  /// @throws StorageFailure.Refused if the id is taken, or a policy does the same already
+  public List<SourceText> add(String id, PolicyChange wanted) throws StorageFailure {
+    var schedule = Objects.requireNonNull(wanted.schedule());
+    for (var other : configuration.policies()) {
+      if (other.volumes().equals(wanted.volumes())
+          && other.timetable().schedule().equals(schedule)) {
+        throw new StorageFailure.Refused(
+            "policy '%s' takes these snapshots already; change that one".formatted(other.id()));
+      }
+    }
+    if (find(id).isPresent()) {
+      throw new StorageFailure.Refused(
+          "there is a policy '%s' already; change it, or give this one another name".formatted(id));
+    }
+    var policy = new LinkedHashMap<String, Object>();
+    policy.put("id", id);
+    policy.putAll(settings(wanted));
+    var keep =
+        wanted.keep() == null && wanted.retention().isEmpty()
+            ? USUALLY_KEPT.get(schedule)
+            : wanted.keep();
+    var retention = retention(keep, wanted, PolicyKeys.STANDARD);
+    if (!retention.isEmpty()) {
+      policy.put("retention", retention);
+    }
+    var file = sources.stream().filter(source -> source.file().equals(FILE)).findFirst();
+    if (file.isPresent()) {
+      return with(new YamlEditor(file.get()).append(POLICIES, policy).source());
+    }
+    var lines = String.join("\n    ", YamlEditor.entries(policy));
+    return with(new SourceText(FILE, HEAD + "\n  - " + lines + "\n"));
+  }
+
+  /// The files with other settings of a policy.
+  public List<SourceText> change(String id, PolicyChange wanted) throws StorageFailure {
+    var retention = retention(wanted.keep(), wanted, configuration.policy(id).retention());
+    var place = place(id);
+    var file = place.file();
+    for (var entry : settings(wanted).entrySet()) {
+      file = file.set(List.of("policies", place.index(), entry.getKey()), entry.getValue());
+    }
+    for (var entry : retention.entrySet()) {
+      file =
+          file.set(
+              List.of("policies", place.index(), "retention", entry.getKey()), entry.getValue());
+    }
+    return with(file.source());
+  }
+
+  /// The files without a policy. Its snapshots are not touched.
+  public List<SourceText> remove(String id) throws StorageFailure {
+    var place = place(configuration.policy(id).id());
+    var file = place.file().remove(POLICIES, place.index()).source();
+    boolean isEmpty =
+        file.file().equals(FILE) && file.text().replaceAll("\\s+\\[]\\s*$", "").equals(HEAD);
+    return with(file).stream().filter(source -> !(isEmpty && source.equals(file))).toList();
+  }
+
+  private Optional<PolicySettings> find(String id) {
+    return configuration.policies().stream().filter(each -> each.id().equals(id)).findFirst();
+  }
+
+  private static Map<String, Object> settings(PolicyChange wanted) {
+    var keys = new LinkedHashMap<String, Object>();
+    Optional.ofNullable(wanted.title()).ifPresent(title -> keys.put("title", title));
+    if (!wanted.volumes().isEmpty()) {
+      keys.put("volumes", wanted.volumes().stream().map(PolicyEditor::keys).toList());
+    }
+    Optional.ofNullable(wanted.schedule()).ifPresent(schedule -> keys.put("schedule", schedule));
+    Optional.ofNullable(wanted.zone()).ifPresent(zone -> keys.put("zone", zone));
+    Optional.ofNullable(wanted.paused()).ifPresent(paused -> keys.put("enabled", !paused));
+    return keys;
+  }
+
+  private static Map<String, Object> keys(Selector selector) {
+    var keys = new LinkedHashMap<String, Object>();
+    keys.put("host", selector.host().text());
+    keys.put("pool", selector.pool().text());
+    keys.put("name", selector.name().text());
+    return keys;
+  }
+
+  /// The keys under `retention:` that have to be written.
+  private static Map<String, Object> retention(
+      @Nullable Integer keep, PolicyChange wanted, RetentionSettings now) {
+    var keys = new LinkedHashMap<String, Object>();
+    if (keep != null) {
+      keys.put("last", keep);
+      var periods = List.of("hourly", "daily", "weekly", "monthly", "quarterly", "yearly");
+      var counts =
+          List.of(
+              now.hourly(),
+              now.daily(),
+              now.weekly(),
+              now.monthly(),
+              now.quarterly(),
+              now.yearly());
+      for (int i = 0; i < periods.size(); i++) {
+        if (counts.get(i) > 0) {
+          keys.put(periods.get(i), 0);
+        }
+      }
+      if (keep > 0 && keep < now.minKeep()) {
+        keys.put("minKeep", keep);
+      }
+    }
+    keys.putAll(wanted.retention());
+    return keys;
+  }
+
+  private record Location(YamlEditor file, int index) {}
+
+  private Location place(String id) throws StorageFailure.NotFound {
+    for (var source : sources) {
+      var file = new YamlEditor(source);
+      if (file.get(POLICIES).orElse(null) instanceof List<?> policies) {
+        for (int i = 0; i < policies.size(); i++) {
+          if (policies.get(i) instanceof Map<?, ?> policy && id.equals(policy.get("id"))) {
+            return new Location(file, i);
+          }
+        }
+      }
+    }
+    throw new StorageFailure.NotFound("no file has policy '%s'".formatted(id));
+  }
+
+  /// The files with this one in its place, in the order in which they are read.
+  private List<SourceText> with(SourceText file) {
+    var all = new ArrayList<>(sources);
+    all.replaceAll(source -> source.file().equals(file.file()) ? file : source);
+    if (!all.contains(file)) {
+      all.add(file);
+    }
+    return Stream.concat(
+            Stream.of(all.getFirst()),
+            all.stream().skip(1).sorted(Comparator.comparing(SourceText::file)))
+        .toList();
+  }
+}

@@ -1,0 +1,119 @@
+package io.lumeo.configuration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class PolicyEditorTest {
+  private static final String BY_HAND =
+      """
+      hosts: [{name: here, kind: lvm}] # \uD83D\uDCBE
+      policies:
+      # The homes.
+      - id: homes
+        volumes: # all of them
+        - name: home*
+        schedule: 15 2 * * * # at night
+        retention:
+          daily: 7 # a week
+
+      # The mail.
+      - {id: mail, volumes: [{name: mail}], schedule: "@daily"}
+      # The end.
+      """;
+
+  private static final List<Selector> WEB =
+      List.of(new Selector(Glob.ANY, Glob.ANY, new Glob("Web"), List.of()));
+
+  private static PolicyEditor editor(String text) {
+    return new PolicyEditor(List.of(Sample.source(text)), Sample.valid(text));
+  }
+
+  private static PolicyEditor editor(List<SourceText> sources) {
+    return new PolicyEditor(
+        sources, Sample.valid(sources.stream().map(SourceText::text).toArray(String[]::new)));
+  }
+
+  private static PolicyChange change(String schedule, int keep) {
+    return new PolicyChange(WEB, schedule, null, null, keep, Map.of(), null);
+  }
+
+  @Test
+  void aPolicyWrittenByHandIsChangedInPlaceAndKeepsItsComments() throws StorageFailure {
+    var changed = editor(editor(BY_HAND).change("homes", change("@hourly", 24)));
+    var paused = editor(changed.change("mail", PolicyChange.pause(true)));
+
+    assertThat(paused.sources().getFirst().text())
+        .endsWith(
+            """
+            # The homes.
+            - id: homes
+              volumes: # all of them
+                [{host: '*', pool: '*', name: 'Web'}]
+              schedule: '@hourly' # at night
+              retention:
+                daily: 0 # a week
+                last: 24
+                weekly: 0
+                monthly: 0
+
+            # The mail.
+            - {id: mail, volumes: [{name: mail}], schedule: "@daily", enabled: false}
+            # The end.
+            """);
+  }
+
+  @Test
+  void removingLeavesTheOtherPoliciesAndTheCommentsAround() throws StorageFailure {
+    var one = editor(editor(BY_HAND).remove("homes"));
+    assertThat(one.configuration().policyIds()).containsExactly("mail");
+    var none = editor(one.remove("mail"));
+    assertThat(none.configuration().policies()).isEmpty();
+    assertThat(none.sources().getFirst().text())
+        .contains("# The homes.", "# The mail.", "# The end.");
+  }
+
+  @Test
+  void everyPolicyOfTheExampleCanBeChangedAndRemoved() throws StorageFailure, IOException {
+    var example = editor(Sample.example());
+    for (var policy : example.configuration().policies()) {
+      var changed = editor(example.change(policy.id(), change("@weekly", 1))).configuration();
+      assertThat(changed.policy(policy.id()).retention().last()).isEqualTo(1);
+      assertThat(changed.policy(policy.id()).before()).isEqualTo(policy.before());
+      assertThat(example.remove(policy.id()).getFirst().text())
+          .doesNotContain("id: " + policy.id());
+    }
+  }
+
+  @Test
+  void newPoliciesHaveAFileOfTheirOwnThatGoesWithTheLast() throws StorageFailure {
+    var editor = editor(BY_HAND);
+    for (var wanted : List.of(change("@hourly", 24), change("@daily", 7))) {
+      editor = editor(editor.add(editor.freeId(wanted), wanted));
+    }
+    assertThat(editor.configuration().policyIds()).contains("web", "web-daily");
+    assertThat(editor(editor.remove("web")).remove("web-daily"))
+        .containsExactly(Sample.source(BY_HAND));
+  }
+
+  @Test
+  void anEditThatAnAliasWouldSpreadIsRefused() {
+    var editor =
+        editor(
+            """
+            hosts: [{name: here, kind: lvm}]
+            policies:
+              - {id: a, volumes: [{name: a}], schedule: "@daily", retention: &usual {daily: 3}}
+              - {id: b, volumes: [{name: b}], schedule: "@daily", retention: *usual}
+            """);
+    for (var id : List.of("a", "b")) {
+      assertThatThrownBy(() -> editor.change(id, change("@daily", 5)))
+          .isInstanceOf(StorageFailure.Refused.class);
+    }
+  }
+}

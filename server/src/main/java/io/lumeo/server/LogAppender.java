@@ -1,0 +1,32 @@
+package io.lumeo.server;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.ConsoleAppender;
+import java.io.IOException;
+
+/// Logback's console appender, except that while there is a [LogFile] everything goes there and
+/// only warnings and errors reach the console too. `logback.xml` names it.
+public final class LogAppender extends ConsoleAppender<ILoggingEvent> {
+  /// Made by Logback.
+  public LogAppender() {}
+
+  @Override
+  protected void writeOut(ILoggingEvent record) throws IOException {
+    if (!toFile(record) || record.getLevel().isGreaterOrEqual(Level.WARN)) {
+      super.writeOut(record);
+    }
+  }
+
+  private boolean toFile(ILoggingEvent record) {
+    var file = LogFile.current();
+    try {
+      if (file.isPresent()) {
+        file.get().write(getEncoder().encode(record));
+      }
+      return file.isPresent();
+    } catch (IOException _) {
+      return false; // as on a full disk: the console gets the line instead
+    }
+  }
+}

@@ -1,0 +1,84 @@
+package io.lumeo.server;
+
+import io.lumeo.block.TrustedFolder;
+import java.io.ByteArrayOutputStream;
+import java.io.Closeable;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+
+/// The log file of `lumeo up`, in the pool's folder. When it is full it replaces the one before.
+///
+/// Lines wait in memory until [#open], because a server that fails to start must leave its folder
+/// as it was. Thread-safe.
+final class LogFile implements Closeable {
+  static final String NAME = "lumeo.log";
+  static final int MAX_BYTES = 4 << 20;
+
+  private static final AtomicReference<Optional<LogFile>> CURRENT =
+      new AtomicReference<>(Optional.empty());
+
+  private final Path folder;
+  private OutputStream out = new ByteArrayOutputStream();
+  private long sizeBytes;
+
+  private LogFile(Path folder) {
+    this.folder = folder;
+  }
+
+  /// Takes the log of this process until it is closed.
+  static LogFile begin(Path folder) {
+    var log = new LogFile(folder);
+    CURRENT.set(Optional.of(log));
+    return log;
+  }
+
+  static Optional<LogFile> current() {
+    return CURRENT.get();
+  }
+
+  /// Opens the file and writes what has waited.
+  synchronized void open() throws IOException {
+    var waiting = out;
+    open(false);
+    if (waiting instanceof ByteArrayOutputStream lines) {
+      write(lines.toByteArray());
+    }
+  }
+
+  synchronized void write(byte[] lines) throws IOException {
+    if (sizeBytes + lines.length > MAX_BYTES) {
+      open(true);
+    }
+    out.write(lines);
+    sizeBytes += lines.length;
+  }
+
+  /// A stream and not a channel, which one interrupted thread would close for all.
+  private void open(boolean anew) throws IOException {
+    try (var trusted = TrustedFolder.open(folder)) {
+      trusted.requireOwn();
+      if (anew && trusted.has(NAME)) {
+        trusted.rename(NAME, NAME + ".1");
+      }
+      if (!trusted.has(NAME)) {
+        trusted.create(NAME, TrustedFolder.PRIVATE).close();
+      }
+      trusted.requireOwn(NAME);
+      sizeBytes = trusted.check(NAME).size();
+    }
+    var before = out;
+    out = new FileOutputStream(folder.resolve(NAME).toFile(), true);
+    before.close();
+  }
+
+  /// The log goes to standard error again.
+  @Override
+  public synchronized void close() throws IOException {
+    CURRENT.updateAndGet(current -> current.filter(log -> !log.equals(this)));
+    out.close();
+  }
+}

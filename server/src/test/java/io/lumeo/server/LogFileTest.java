@@ -1,0 +1,71 @@
+package io.lumeo.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.util.LogbackMDCAdapter;
+import io.lumeo.block.StorageException;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
+
+@Isolated("a process has one log file")
+class LogFileTest {
+  @TempDir Path folder;
+
+  @Test
+  void theFileGetsEverythingAndTheConsoleOnlyWarnings() throws IOException {
+    var context = new LoggerContext();
+    context.setMDCAdapter(new LogbackMDCAdapter());
+    var appender = new LogAppender();
+    appender.setContext(context);
+    appender.setEncoder(new LogLine());
+    appender.start();
+    var console = new ByteArrayOutputStream();
+    appender.setOutputStream(console);
+    var logger = context.getLogger("test");
+    logger.setLevel(Level.INFO);
+    logger.addAppender(appender);
+
+    try (var log = LogFile.begin(folder)) {
+      logger.info("starting");
+      assertThat(folder).isEmptyDirectory();
+      log.open();
+      logger.warn("nearly full");
+    }
+    logger.info("afterwards");
+
+    assertThat(folder.resolve(LogFile.NAME)).content().contains("starting", "nearly full");
+    assertThat(console.toString(StandardCharsets.UTF_8))
+        .contains("nearly full", "afterwards")
+        .doesNotContain("starting");
+  }
+
+  @Test
+  void itIsBounded() throws IOException {
+    try (var log = LogFile.begin(folder)) {
+      log.open();
+      for (int i = 0; i < 5; i++) {
+        log.write(new byte[LogFile.MAX_BYTES / 2]);
+      }
+    }
+    assertThat(folder.resolve(LogFile.NAME)).hasSize(LogFile.MAX_BYTES / 2);
+    assertThat(folder.resolve(LogFile.NAME + ".1")).hasSize(LogFile.MAX_BYTES);
+  }
+
+  @Test
+  void aLinkIsNotFollowed() throws IOException {
+    Files.createSymbolicLink(folder.resolve(LogFile.NAME), folder.resolve("victim"));
+    try (var log = LogFile.begin(folder)) {
+      assertThatThrownBy(log::open).isInstanceOf(StorageException.Denied.class);
+    }
+    assertThat(folder.resolve("victim")).doesNotExist();
+  }
+}
