@@ -1,8 +1,11 @@
 package io.lumeo.storage;
 
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// All that one system holds, at one moment.
 ///
@@ -20,6 +23,46 @@ public record Inventory(
   ///
   /// @param pool the uuid of the pool it belongs to, or empty when it is free
   public record Device(String uuid, String path, String pool, Usage usage, boolean missing) {}
+
+  /// The same with the usage and health of a later poll, as far as that has them.
+  public Inventory withUsage(List<UsageSample> usage) {
+    var samples = new HashMap<String, UsageSample>();
+    usage.forEach(sample -> samples.put(sample.uuid(), sample));
+    return new Inventory(
+        system,
+        takenAt,
+        pools.stream().map(pool -> withUsage(pool, samples.get(pool.uuid()))).toList(),
+        volumes.stream().map(volume -> withUsage(volume, samples.get(volume.uuid()))).toList(),
+        devices,
+        warnings);
+  }
+
+  private static Pool withUsage(Pool pool, @Nullable UsageSample sample) {
+    if (sample == null) {
+      return pool;
+    }
+    return new Pool(
+        pool.uuid(),
+        pool.name(),
+        pool.traits(),
+        pool.parent(),
+        Objects.requireNonNullElse(sample.data(), pool.data()),
+        sample.metadata() == null ? pool.metadata() : sample.metadata(),
+        pool.unitBytes(),
+        pool.sequence(),
+        pool.selfExtension(),
+        pool.tags(),
+        sample.health(),
+        pool.capabilities(),
+        pool.layout(),
+        pool.options());
+  }
+
+  private static Volume withUsage(Volume volume, @Nullable UsageSample sample) {
+    return sample == null
+        ? volume
+        : volume.withUsage(sample.data() == null ? volume.data() : sample.data(), sample.health());
+  }
 
   /// The pool with this uuid, or this name.
   public Optional<Pool> pool(String nameOrUuid) {
@@ -71,7 +114,8 @@ public record Inventory(
     return pool(pool).map(one -> one.traits().snapshotNames()).orElse(SnapshotNames.PLAIN);
   }
 
-  private Pool outermost(Pool pool) {
+  /// The pool whose free space a pool grows into: its volume group, or itself.
+  public Pool outermost(Pool pool) {
     return pool.parent() == null ? pool : pool(pool.parent()).orElse(pool);
   }
 

@@ -123,6 +123,11 @@ public final class OwnTags {
     return HOLD + holder;
   }
 
+  /// Whether somebody holds it.
+  public static boolean isHeld(Collection<String> tags) {
+    return valueOf(HOLD, tags).isPresent();
+  }
+
   /// Whether a policy makes or made it.
   public static boolean isOfPolicy(Collection<String> tags) {
     return valueOf(POLICY, tags).isPresent();

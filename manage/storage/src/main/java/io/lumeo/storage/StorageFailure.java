@@ -13,6 +13,12 @@ public abstract sealed class StorageFailure extends Exception {
     super(message, cause);
   }
 
+  /// Never null.
+  @Override
+  public String getMessage() {
+    return String.valueOf(super.getMessage());
+  }
+
   /// What was named is not there.
   public static final class NotFound extends StorageFailure {
     private static final long serialVersionUID = 1;

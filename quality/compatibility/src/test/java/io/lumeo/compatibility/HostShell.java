@@ -38,7 +38,7 @@ final class HostShell {
   private final KernelRig rig;
   private final Path folder;
   private final TimeSource time;
-  private final Monitoring.Factory lookout;
+  private final Monitoring.Factory monitoring;
   private final Map<String, String> variables = new TreeMap<>();
   private Commands commands;
 
@@ -54,13 +54,13 @@ final class HostShell {
   }
 
   /// @param time by which `lumeo` goes
-  /// @param lookout watches for the agent
-  HostShell(KernelRig rig, Path folder, TimeSource time, Monitoring.Factory lookout) {
+  /// @param monitoring watches for the agent
+  HostShell(KernelRig rig, Path folder, TimeSource time, Monitoring.Factory monitoring) {
     this.rig = rig;
     this.commands = rig.commands();
     this.folder = folder;
     this.time = time;
-    this.lookout = lookout;
+    this.monitoring = monitoring;
   }
 
   /// Has `lumeo` reach the guest in another way.
@@ -144,7 +144,7 @@ final class HostShell {
         Stream.concat(
                 LvmCommands.entries(new ConfiguredHosts(around), console, StopSignal.NEVER)
                     .stream(),
-                OperationsCommands.entries(around, console, StopSignal.NEVER, lookout).stream())
+                OperationsCommands.entries(around, console, StopSignal.NEVER, monitoring).stream())
             .toList();
     int exitCode = Lumeo.commandLine(new PoolConnector(), console, entries, words).execute(words);
     writer.flush();

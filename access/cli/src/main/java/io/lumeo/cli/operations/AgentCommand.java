@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
 final class AgentCommand implements Callable<Integer> {
   private final OperationsSession session;
   private final StopSignal stop;
-  private final Monitoring.Factory lookout;
+  private final Monitoring.Factory monitoring;
 
   @Option(
       names = "--config",
@@ -33,10 +33,10 @@ final class AgentCommand implements Callable<Integer> {
       description = "The configuration (default: $LUMEO_CONFIG, else /etc/lumeo/lumeo.yaml).")
   private @Nullable Path configuration;
 
-  AgentCommand(OperationsSession session, StopSignal stop, Monitoring.Factory lookout) {
+  AgentCommand(OperationsSession session, StopSignal stop, Monitoring.Factory monitoring) {
     this.session = session;
     this.stop = stop;
-    this.lookout = lookout;
+    this.monitoring = monitoring;
   }
 
   @Override
@@ -59,7 +59,7 @@ final class AgentCommand implements Callable<Integer> {
             around.time(),
             around.random(),
             new ConfiguredHosts(around).ofAgent(),
-            lookout,
+            monitoring,
             new Secrets(around.environment())));
     return 0;
   }

@@ -2,7 +2,6 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.runs.GrowthItem;
-import io.lumeo.agent.runs.Holdings;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Output;
 import io.lumeo.cli.SystemOptions;
@@ -123,8 +122,8 @@ final class DoctorCommand implements Callable<Integer> {
   private static Optional<String> name(Inventory inventory, String uuid) {
     return inventory
         .pool(uuid)
-        .map(pool -> Holdings.name(inventory, pool))
-        .or(() -> inventory.volume(uuid).map(volume -> Holdings.name(inventory, volume)));
+        .map(pool -> inventory.nameOf(pool))
+        .or(() -> inventory.volume(uuid).map(volume -> inventory.nameOf(volume)));
   }
 
   private static boolean bites(Examination examination) {

@@ -1,7 +1,6 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.runs.Holdings;
 import io.lumeo.agent.watch.HostOutlook;
 import io.lumeo.agent.watch.OnDemand;
 import io.lumeo.agent.watch.Scenario;
@@ -92,8 +91,8 @@ final class ForecastCommand implements Callable<Integer> {
     String name(String uuid) {
       return inventory
           .pool(uuid)
-          .map(pool -> Holdings.name(inventory, pool))
-          .or(() -> inventory.volume(uuid).map(volume -> Holdings.name(inventory, volume)))
+          .map(pool -> inventory.nameOf(pool))
+          .or(() -> inventory.volume(uuid).map(volume -> inventory.nameOf(volume)))
           .orElse(uuid);
     }
   }

@@ -1,12 +1,10 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.runs.GrowthExplanation;
 import io.lumeo.agent.runs.GrowthItem;
 import io.lumeo.agent.runs.GrowthRun;
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -42,17 +40,16 @@ final class GrowCommands {
       for (var seen : survey.seen()) {
         var host = seen.host();
         var inventory = seen.inventory();
-        items(host, inventory, measured, measured.foresee(host, inventory, now))
+        GrowthItem.of(
+                host.name(),
+                inventory,
+                configuration.growth(),
+                measured.foresee(host, inventory, now))
             .forEach(item -> lines.add(GrowthExplanation.of(host.name(), item, now)));
       }
     }
     session.printer(options).list(lines, COLUMNS);
     return survey.exitCode();
-  }
-
-  private static List<GrowthItem> items(
-      HostSetup host, Inventory inventory, Measurements measured, ForecastSource foresight) {
-    return GrowthItem.of(host.name(), inventory, measured.configuration().growth(), foresight);
   }
 
   @Command(
@@ -75,7 +72,6 @@ final class GrowCommands {
     var now = session.surroundings().time().instant();
     var foresight = measured.foresee(host, inventory, now);
     var growth = new GrowthRun(host, place.changes(), place.record(), place.troubles(), foresight);
-    return RunLine.of(
-        host.name(), growth.run(items(host, inventory, measured, foresight), inventory, now));
+    return RunLine.of(host.name(), growth.run(measured.configuration().growth(), inventory, now));
   }
 }

@@ -13,12 +13,12 @@ public final class OperationsCommands {
 
   /// Their entries, those below `lumeo snapshot` among them.
   ///
-  /// @param lookout watches for the agent
+  /// @param monitoring watches for the agent
   public static List<Entry> entries(
       ProcessEnvironment surroundings,
       Console console,
       StopSignal stop,
-      Monitoring.Factory lookout) {
+      Monitoring.Factory monitoring) {
     var session = new OperationsSession(surroundings, console);
     return List.of(
         new Entry(
@@ -28,7 +28,7 @@ public final class OperationsCommands {
         new Entry(
             "agent",
             "Looks after the hosts of a configuration until it is told to stop.",
-            () -> new AgentCommand(session, stop, lookout)),
+            () -> new AgentCommand(session, stop, monitoring)),
         new Entry(
             "helper",
             "Does for the server, as root, what looking after LVM takes, and nothing else.",

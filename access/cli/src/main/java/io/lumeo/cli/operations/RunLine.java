@@ -32,24 +32,24 @@ public record RunLine(
           Column.text("COMMANDS", RunLine::commandLines).ifWide());
 
   static List<RunLine> of(String host, RunReport report) {
-    return report.lines().stream().map(line -> of(host, line.object(), line.upshot())).toList();
+    return report.lines().stream().map(line -> of(host, line.object(), line.result())).toList();
   }
 
-  static RunLine of(String host, String object, ActionResult upshot) {
-    return switch (upshot) {
-      case ActionResult.Done _ -> done(host, object, upshot.words());
+  static RunLine of(String host, String object, ActionResult result) {
+    return switch (result) {
+      case ActionResult.Done _ -> done(host, object, result.words());
       case ActionResult.Would(var plan) ->
           new RunLine(
               host,
               object,
               "would",
-              upshot.words(),
+              result.words(),
               plan.steps().stream().map(Plan.Step::arguments).toList(),
               (plan.isEmpty() ? ExitCode.OK : ExitCode.WOULD_CHANGE).code());
-      case ActionResult.Refused _ -> not(host, object, "refused", upshot.words(), ExitCode.REFUSED);
+      case ActionResult.Refused _ -> not(host, object, "refused", result.words(), ExitCode.REFUSED);
       case ActionResult.Unsupported _ ->
-          not(host, object, "skipped", upshot.words(), ExitCode.UNSUPPORTED);
-      case ActionResult.Failed _ -> not(host, object, "failed", upshot.words(), ExitCode.FAILED);
+          not(host, object, "skipped", result.words(), ExitCode.UNSUPPORTED);
+      case ActionResult.Failed _ -> not(host, object, "failed", result.words(), ExitCode.FAILED);
     };
   }
 

@@ -62,11 +62,11 @@ final class SnapshotCopy implements Callable<Integer> {
   }
 
   private RunLine copy(LocalOperations place, Found found) throws StorageFailure, IOException {
-    var errand = errand(found);
+    var job = job(found);
     var author = Author.byHand(session.actor(), session.author(), "local");
     var run = new CopyRun(place.changes(), place.ledger(), author);
     if (options.dryRun) {
-      var proposal = run.rehearse(errand);
+      var proposal = run.rehearse(job);
       return proposal.there().isPresent()
           ? found.done("nothing would change: it is there already")
           : found.would(CopyRun.words(proposal));
@@ -78,18 +78,18 @@ final class SnapshotCopy implements Callable<Integer> {
             options.output.isWatched(session.console()),
             stop::isAsked,
             session.surroundings().time())) {
-      return found.done(CopyRun.words(errand, run.copy(errand, progress)));
+      return found.done(CopyRun.words(job, run.copy(job, progress)));
     }
   }
 
-  private CopyRun.Errand errand(Found found) throws StorageFailure, IOException {
+  private CopyRun.Job job(Found found) throws StorageFailure, IOException {
     var configuration = session.configuration(options);
     var settings = OperationsSession.hosts(configuration, target).getFirst();
     var place =
         CopyTarget.on(
             session.setup(configuration, settings, options.sudo), Optional.ofNullable(pool));
     var holder = "copy-to-" + target;
-    return CopyRun.Errand.of(
+    return CopyRun.Job.of(
         found.host(),
         found.inventory(),
         found.snapshot(),

@@ -17,8 +17,8 @@ record SnapshotWork(OperationsSession session) {
   ///
   /// @param name as people call it: `vg0/home-monday`
   record Found(HostSetup host, Inventory inventory, Volume snapshot, String name) {
-    RunLine line(ActionResult upshot) {
-      return RunLine.of(host.name(), name, upshot);
+    RunLine line(ActionResult result) {
+      return RunLine.of(host.name(), name, result);
     }
 
     RunLine done(String what) {

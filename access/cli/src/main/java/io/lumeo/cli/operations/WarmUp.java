@@ -73,12 +73,12 @@ public final class WarmUp {
 
   /// Gives the commands.
   ///
-  /// @param lookout for an agent, which none of them is
-  public void commands(Console console, Monitoring.Factory lookout) throws IOException {
+  /// @param monitoring for an agent, which none of them is
+  public void commands(Console console, Monitoring.Factory monitoring) throws IOException {
     var entries =
         Stream.of(
                 LvmCommands.entries(new ConfiguredHosts(surroundings), console, StopSignal.NEVER),
-                OperationsCommands.entries(surroundings, console, StopSignal.NEVER, lookout))
+                OperationsCommands.entries(surroundings, console, StopSignal.NEVER, monitoring))
             .flatMap(List::stream)
             .toList();
     for (var command : List.of("doctor", "doctor --output=json", "host show", "host usage")) {
@@ -91,14 +91,14 @@ public final class WarmUp {
   }
 
   /// Runs an agent for as long as it takes to look twice.
-  public void agent(Monitoring.Factory lookout) throws IOException, InterruptedException {
+  public void agent(Monitoring.Factory monitoring) throws IOException, InterruptedException {
     var file = Files.writeString(folder.resolve("lumeo.yaml"), configuration(folder));
     var parts =
         new Agent.Parts(
             surroundings.time(),
             surroundings.random(),
             new ConfiguredHosts(surroundings).ofAgent(),
-            lookout,
+            monitoring,
             new Secrets(surroundings.environment()));
     try (var agent = Agent.open(file, parts)) {
       var stopper =

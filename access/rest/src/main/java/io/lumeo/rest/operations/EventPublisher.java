@@ -58,8 +58,8 @@ public final class EventPublisher implements Monitoring {
   }
 
   @Override
-  public Prefetch errand(HostSetup host, boolean anew) {
-    return watch.errand(host, anew);
+  public Prefetch prefetch(HostSetup host, boolean anew) {
+    return watch.prefetch(host, anew);
   }
 
   @Override

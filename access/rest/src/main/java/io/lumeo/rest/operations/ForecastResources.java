@@ -1,7 +1,6 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.runs.Holdings;
 import io.lumeo.agent.watch.UsageForecast;
 import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.Severity;
@@ -246,8 +245,8 @@ final class ForecastResources implements ResourceGroup {
   private static String name(Inventory inventory, String uuid) {
     return inventory
         .pool(uuid)
-        .map(pool -> Holdings.name(inventory, pool))
-        .or(() -> inventory.volume(uuid).map(volume -> Holdings.name(inventory, volume)))
+        .map(pool -> inventory.nameOf(pool))
+        .or(() -> inventory.volume(uuid).map(volume -> inventory.nameOf(volume)))
         .orElse(uuid);
   }
 
@@ -306,14 +305,14 @@ final class ForecastResources implements ResourceGroup {
 
   private static String uuid(Inventory inventory, String object) throws StorageException {
     for (var pool : inventory.pools()) {
-      if (object.equals(pool.uuid()) || object.equals(Holdings.name(inventory, pool))) {
+      if (object.equals(pool.uuid()) || object.equals(inventory.nameOf(pool))) {
         return pool.uuid();
       }
     }
     for (var volume : inventory.volumes()) {
       if (object.equals(volume.uuid())
           || object.equals(volume.name())
-          || object.equals(Holdings.name(inventory, volume))) {
+          || object.equals(inventory.nameOf(volume))) {
         return volume.uuid();
       }
     }

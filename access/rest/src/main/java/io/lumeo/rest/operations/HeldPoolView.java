@@ -1,6 +1,5 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.runs.Holdings;
 import io.lumeo.alerts.Status;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.alerts.Thresholds;
@@ -60,7 +59,7 @@ public record HeldPoolView(
         inventory.volumes().stream().filter(volume -> volume.pool().equals(pool.uuid())).toList();
     return new HeldPoolView(
         pool.name(),
-        Holdings.name(inventory, pool),
+        inventory.nameOf(pool),
         pool.uuid(),
         pool.traits().label(),
         pool.isThin(),

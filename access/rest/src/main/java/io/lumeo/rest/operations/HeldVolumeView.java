@@ -92,7 +92,7 @@ public record HeldVolumeView(
     var policy = facts == null ? null : facts.owner();
     return new HeldVolumeView(
         volume.name(),
-        Holdings.name(inventory, volume),
+        inventory.nameOf(volume),
         volume.uuid(),
         volume.kind(),
         inventory.pool(volume.pool()).map(pool -> pool.name()).orElse(volume.pool()),

@@ -5,7 +5,6 @@ import io.lumeo.agent.Task;
 import io.lumeo.agent.runs.CopyStatus;
 import io.lumeo.agent.runs.GrowthExplanation;
 import io.lumeo.agent.runs.GrowthItem;
-import io.lumeo.agent.runs.Holdings;
 import io.lumeo.agent.runs.NextRun;
 import io.lumeo.agent.runs.PolicyTerms;
 import io.lumeo.agent.runs.RetentionExplanation;
@@ -144,8 +143,7 @@ final class PolicyResources implements ResourceGroup {
           .ifPresent(inventory ->
               terms
                   .volumes(member.name(), inventory)
-                  .forEach(volume ->
-                      names.add(member.name() + ": " + Holdings.name(inventory, volume))));
+                  .forEach(volume -> names.add(member.name() + ": " + inventory.nameOf(volume))));
     }
     return names;
   }

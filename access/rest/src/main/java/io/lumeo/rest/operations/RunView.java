@@ -29,16 +29,16 @@ public record RunView(
 
   static List<RunView> of(String host, String verb, RunReport report) {
     return report.lines().stream()
-        .map(line -> of(host, verb, line.object(), line.upshot()))
+        .map(line -> of(host, verb, line.object(), line.result()))
         .toList();
   }
 
-  static RunView of(String host, String verb, String object, ActionResult upshot) {
+  static RunView of(String host, String verb, String object, ActionResult result) {
     var commands =
-        upshot instanceof ActionResult.Would(var plan)
+        result instanceof ActionResult.Would(var plan)
             ? plan.steps().stream().map(Plan.Step::arguments).toList()
             : List.<List<String>>of();
-    return new RunView(host, verb, object, result(upshot), upshot.words(), commands);
+    return new RunView(host, verb, object, kind(result), result.words(), commands);
   }
 
   /// Of a host that could not even be looked at.
@@ -46,8 +46,8 @@ public record RunView(
     return new RunView(host, verb, "", Result.FAILED, String.valueOf(why.getMessage()), List.of());
   }
 
-  private static Result result(ActionResult upshot) {
-    return switch (upshot) {
+  private static Result kind(ActionResult result) {
+    return switch (result) {
       case ActionResult.Done _ -> Result.DONE;
       case ActionResult.Would _ -> Result.WOULD;
       case ActionResult.Refused _, ActionResult.Unsupported _ -> Result.REFUSED;

@@ -3,7 +3,6 @@ package io.lumeo.rest.operations;
 import io.lumeo.accounts.Caller;
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.runs.Holdings;
 import io.lumeo.agent.runs.Restores;
 import io.lumeo.agent.runs.VerificationRun;
 import io.lumeo.alerts.StatusBoard;
@@ -165,7 +164,7 @@ final class SystemResources implements ResourceGroup {
   /// A snapshot as it is found before something is done with it.
   private record Found(HostSetup host, Inventory inventory, Volume snapshot) {
     String name() {
-      return Holdings.name(inventory, snapshot);
+      return inventory.nameOf(snapshot);
     }
   }
 
@@ -208,7 +207,7 @@ final class SystemResources implements ResourceGroup {
         call,
         "snapshot.verify",
         found -> {
-          var upshot =
+          var result =
               new VerificationRun(estate.state().ledger(), ConcurrentHashMap.newKeySet())
                   .verify(
                       found.host(),
@@ -218,10 +217,10 @@ final class SystemResources implements ResourceGroup {
                       List.of(),
                       Optional.empty(),
                       progress);
-          if (!upshot.isGood() && progress.isCancelled()) {
-            throw new InterruptedIOException(upshot.words());
+          if (!result.isGood() && progress.isCancelled()) {
+            throw new InterruptedIOException(result.words());
           }
-          return upshot;
+          return result;
         });
   }
 
@@ -233,9 +232,9 @@ final class SystemResources implements ResourceGroup {
   private Answer change(Call call, String verb, Act act) throws IOException {
     var found = find(call);
     try {
-      var upshot = act.on(found);
+      var result = act.on(found);
       estate.agent().refresh(found.host().name());
-      return Answer.ok(RunView.of(found.host().name(), verb, found.name(), upshot));
+      return Answer.ok(RunView.of(found.host().name(), verb, found.name(), result));
     } catch (StorageFailure failure) {
       throw Refusal.of(failure);
     } catch (InterruptedException e) {

@@ -1,11 +1,13 @@
 package io.lumeo.agent;
 
+import io.lumeo.audit.AuditResult;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.Plan;
+import io.lumeo.storage.StorageFailure;
 import java.util.List;
 import java.util.OptionalLong;
 
-/// What came of a decision.
+/// The result of one action of a run: a change, a hook, a verification.
 public sealed interface ActionResult {
 
   /// In one sentence.
@@ -84,5 +86,52 @@ public sealed interface ActionResult {
       case Would _ -> true;
       case Refused _, Unsupported _, Failed _ -> false;
     };
+  }
+
+  /// As it is recorded.
+  default AuditResult auditResult() {
+    return switch (this) {
+      case Done(var outcome, _) ->
+          switch (outcome.result()) {
+            case DONE, UNCHANGED -> AuditResult.DONE;
+            case DELAYED -> AuditResult.PARTIAL;
+            case UNDONE -> AuditResult.FAILED;
+          };
+      case Would _ -> AuditResult.DRY_RUN;
+      case Refused _, Unsupported _ -> AuditResult.REFUSED;
+      case Failed(_, var uncertain) -> uncertain ? AuditResult.PARTIAL : AuditResult.FAILED;
+    };
+  }
+
+  /// Of a failure before anything was changed.
+  static ActionResult notBegun(StorageFailure failure) {
+    return of(failure) instanceof Refused refused
+        ? refused
+        : new Failed(failure.getMessage(), false);
+  }
+
+  /// Of a failure to apply a plan.
+  static ActionResult of(StorageFailure failure) {
+    var reason = failure.getMessage();
+    return switch (failure) {
+      case StorageFailure.Refused _,
+          StorageFailure.OutOfSpace _,
+          StorageFailure.Unsupported _,
+          StorageFailure.NotFound _ ->
+          new Refused(reason);
+      case StorageFailure.Moved _, StorageFailure.Busy _, StorageFailure.Denied _ ->
+          new Failed(reason, false);
+      case StorageFailure.CommandFailed _,
+          StorageFailure.TimedOut _,
+          StorageFailure.Unreachable _,
+          StorageFailure.Partial _,
+          StorageFailure.Cancelled _ ->
+          new Failed(reason, true);
+    };
+  }
+
+  /// Of a programming mistake in a driver: the next look shows what it did.
+  static ActionResult unexpected(String system, RuntimeException bug) {
+    return new Failed("%s ended unexpectedly: %s".formatted(system, bug), true);
   }
 }

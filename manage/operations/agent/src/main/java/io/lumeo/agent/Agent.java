@@ -56,7 +56,7 @@ public final class Agent implements AutoCloseable {
   /// How many records the state file knows at most: half a gigabyte.
   private static final long MOST_INDEXED = 500_000;
 
-  /// How long a lane may give no sign of life: it may read a long record, or wait for another.
+  /// How long a loop may give no sign of life: it may read a long record, or wait for another.
   private static final Duration PATIENCE = Duration.ofHours(1);
 
   /// The same where all of a volume may be read by this process itself.
@@ -71,7 +71,7 @@ public final class Agent implements AutoCloseable {
   private final AuditLog audit;
   private final KnownSecrets known;
   private final AgentState state;
-  private final Monitoring lookout;
+  private final Monitoring monitoring;
   private final ClockWatch clock;
   private final Installation installation;
   private final TimeSource.Bell bell;
@@ -95,7 +95,7 @@ public final class Agent implements AutoCloseable {
       TimeSource time,
       RandomGenerator random,
       HostFactory hosts,
-      Monitoring.Factory lookout,
+      Monitoring.Factory monitoring,
       Secrets secrets) {}
 
   /// Makes hosts of settings.
@@ -136,7 +136,7 @@ public final class Agent implements AutoCloseable {
             known.secrets(),
             parts.time(),
             () -> source.current().orElse(first));
-    this.lookout = parts.lookout().create(state);
+    this.monitoring = parts.monitoring().create(state);
     this.clock = ClockWatch.open(parts.time(), database);
     this.installation = Installation.open(database, parts.random());
     this.bell = parts.time().newBell();
@@ -212,10 +212,10 @@ public final class Agent implements AutoCloseable {
   }
 
   /// The same, telling the supervisor that it is ready, well, and about to end. It is well as long
-  /// as this thread goes on, nobody keeps the state file from it, and every lane comes round.
+  /// as this thread goes on, nobody keeps the state file from it, and every loop comes round.
   void run(Supervisor supervisor) throws IOException, InterruptedException {
     note("agent.start", AuditResult.DONE, "%d hosts".formatted(configuration().hosts().size()));
-    var duties = new Crew(lookout.duties().stream().map(this::lane).toList());
+    var duties = new Crew(monitoring.duties().stream().map(this::loop).toList());
     try {
       openHosts(configuration());
       duties.start("duties");
@@ -247,7 +247,7 @@ public final class Agent implements AutoCloseable {
     }
   }
 
-  /// A lane that hangs is a host that nobody looks after, or alerts that nobody sends: only a new
+  /// A loop that hangs is a host that nobody looks after, or alerts that nobody sends: only a new
   /// start helps.
   private void tellWhetherWell(Supervisor supervisor, Crew duties) throws InterruptedException {
     var hanging =
@@ -293,36 +293,36 @@ public final class Agent implements AutoCloseable {
 
   /// The threads that work for one host, or for all.
   private static final class Crew {
-    private final List<WorkLoop> lanes;
+    private final List<WorkLoop> loops;
     private final List<Thread> threads = new ArrayList<>();
     private final AtomicBoolean dismissed;
     private final Optional<HostWork> work;
 
-    Crew(List<WorkLoop> lanes) {
-      this(lanes, new AtomicBoolean(), Optional.empty());
+    Crew(List<WorkLoop> loops) {
+      this(loops, new AtomicBoolean(), Optional.empty());
     }
 
-    Crew(List<WorkLoop> lanes, AtomicBoolean dismissed, Optional<HostWork> work) {
-      this.lanes = lanes;
+    Crew(List<WorkLoop> loops, AtomicBoolean dismissed, Optional<HostWork> work) {
+      this.loops = loops;
       this.dismissed = dismissed;
       this.work = work;
     }
 
     void start(String name) {
-      for (var lane : lanes) {
-        threads.add(Thread.ofVirtual().name("agent " + name).start(lane));
+      for (var loop : loops) {
+        threads.add(Thread.ofVirtual().name("agent " + name).start(loop));
       }
     }
 
     void ring() {
-      lanes.forEach(WorkLoop::ring);
+      loops.forEach(WorkLoop::ring);
     }
 
-    /// Lanes of one host may wait for one another: while one runs a long command, the others may
+    /// Loops of one host may wait for one another: while one runs a long command, the others may
     /// have nothing to say.
     boolean isWell() {
-      return lanes.stream().allMatch(WorkLoop::isWell)
-          || lanes.stream().anyMatch(WorkLoop::isRunningCommand);
+      return loops.stream().allMatch(WorkLoop::isWell)
+          || loops.stream().anyMatch(WorkLoop::isRunningCommand);
     }
 
     void dismiss() {
@@ -376,8 +376,8 @@ public final class Agent implements AutoCloseable {
     var host = installation.own(parts.hosts().open(settings, folder));
     var work =
         new HostWork(
-            host, state, lookout, clock, this::host, () -> dismissed.get() || stopping.get());
-    var poll = lane(host.name(), RECORD, dismissed, work::watch, PATIENCE);
+            host, state, monitoring, clock, this::host, () -> dismissed.get() || stopping.get());
+    var poll = loop(host.name(), RECORD, dismissed, work::watch, PATIENCE);
     // After a round, not after each change: one round may make a thousand snapshots.
     UnaryOperator<WorkLoop.Round> thenPoll =
         round ->
@@ -392,19 +392,19 @@ public final class Agent implements AutoCloseable {
     return new Crew(
         List.of(
             poll,
-            lane(
+            loop(
                 host.name(),
                 RECORD + " of snapshots",
                 dismissed,
                 thenPoll.apply(work::protect),
                 PATIENCE),
-            lane(
+            loop(
                 host.name(),
                 RECORD + " of upkeep",
                 dismissed,
                 thenPoll.apply(work::upkeep),
                 MORE_PATIENCE),
-            lane(
+            loop(
                 host.name(),
                 RECORD + " of copies",
                 dismissed,
@@ -425,8 +425,8 @@ public final class Agent implements AutoCloseable {
 
   /// Each duty has its own: alerts wait neither for a forecast that breaks nor for a check of the
   /// whole record.
-  private WorkLoop lane(PeriodicJob duty) {
-    return lane(
+  private WorkLoop loop(PeriodicJob duty) {
+    return loop(
         duty.name(),
         RECORD,
         new AtomicBoolean(),
@@ -434,8 +434,8 @@ public final class Agent implements AutoCloseable {
         PATIENCE);
   }
 
-  /// @param record what its trouble with the record is about: that of another lane it cannot mend
-  private WorkLoop lane(
+  /// @param record what its trouble with the record is about: that of another loop it cannot mend
+  private WorkLoop loop(
       String name,
       String record,
       AtomicBoolean dismissed,
@@ -568,7 +568,7 @@ public final class Agent implements AutoCloseable {
   public void close() throws IOException {
     try (database;
         audit) {
-      lookout.close();
+      monitoring.close();
     }
   }
 }

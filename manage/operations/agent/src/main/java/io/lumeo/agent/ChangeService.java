@@ -153,7 +153,7 @@ public final class ChangeService {
     } catch (RecordFailure failure) {
       throw failure.cause;
     } catch (StorageFailure failure) {
-      result = Failures.beforeTheChange(failure);
+      result = ActionResult.notBegun(failure);
     } catch (RuntimeException bug) {
       result = new ActionResult.Failed("%s cannot plan: %s".formatted(system.name(), bug), false);
     }
@@ -209,7 +209,7 @@ public final class ChangeService {
   private ActionResult noted(Intent intent, ActionResult result, String reason) throws IOException {
     if (ledgers != null) {
       try (var open = ledgers.open()) {
-        open.ledger().note(intent, isDry ? AuditResult.DRY_RUN : Failures.result(result), reason);
+        open.ledger().note(intent, isDry ? AuditResult.DRY_RUN : result.auditResult(), reason);
       }
     }
     return result;
@@ -339,17 +339,20 @@ public final class ChangeService {
     private Outcome applied(Plan plan, Work work, @Nullable Entry entry)
         throws StorageFailure, IOException {
       var page = CommandRecorder.Page.of(plan);
-      var gain = entry == null ? null : TrimGain.before(system, plan);
+      var gain =
+          entry != null && plan.change() instanceof Change.Trim(var volume)
+              ? new TrimGain(system, volume)
+              : null;
       var began = time.nanos();
       ActionResult.Done done;
       try {
         var outcome = CommandRecorder.<Outcome, StorageFailure>during(page, work::run);
         done = gain == null ? new ActionResult.Done(outcome) : gain.of(outcome);
       } catch (StorageFailure failure) {
-        end(entry, plan, Failures.duringTheChange(failure), page, began);
+        end(entry, plan, ActionResult.of(failure), page, began);
         throw failure;
       } catch (RuntimeException bug) {
-        end(entry, plan, Failures.unexpected(system.name(), bug), page, began);
+        end(entry, plan, ActionResult.unexpected(system.name(), bug), page, began);
         throw bug;
       }
       end(entry, plan, done, page, began);
@@ -377,7 +380,7 @@ public final class ChangeService {
             .ledger()
             .end(
                 line,
-                Failures.result(result),
+                result.auditResult(),
                 "%s; %s".formatted(reason(plan), result.words()),
                 page.lines(),
                 Duration.ofNanos(time.nanos() - began),

@@ -1,12 +1,10 @@
 package io.lumeo.agent;
 
 import io.lumeo.agent.runs.Copying;
-import io.lumeo.agent.runs.GrowthItem;
 import io.lumeo.agent.runs.GrowthRun;
 import io.lumeo.agent.runs.PolicyTerms;
 import io.lumeo.agent.runs.Protection;
 import io.lumeo.agent.runs.ScheduledMaintenance;
-import io.lumeo.agent.runs.UsageOverlay;
 import io.lumeo.alerts.Quantity;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.configuration.GrowthSettings;
@@ -55,10 +53,10 @@ final class HostWork {
 
   private final HostSetup host;
   private final AgentState state;
-  private final Monitoring lookout;
+  private final Monitoring monitoring;
   private final TimeSource time;
 
-  private final PlanRecovery settlement;
+  private final PlanRecovery recovery;
   private final GrowthRun growth;
   private final Protection protection;
   private final ScheduledMaintenance upkeep;
@@ -76,7 +74,7 @@ final class HostWork {
   private List<UsageSample> usage = List.of();
 
   /// What was asked with the last look for those who are shown it.
-  private Prefetch errand = Prefetch.none();
+  private Prefetch prefetch = Prefetch.none();
 
   /// How many plans were applied to the host, and how many of them the inventory shows.
   private final AtomicLong applied = new AtomicLong();
@@ -98,18 +96,19 @@ final class HostWork {
   HostWork(
       HostSetup host,
       AgentState state,
-      Monitoring lookout,
+      Monitoring monitoring,
       ClockWatch clock,
       Copying.Hosts hosts,
       BooleanSupplier stopping) {
     this.host = host;
     this.state = state;
-    this.lookout = lookout;
+    this.monitoring = monitoring;
     this.time = state.time();
     var changes = state.changes();
-    this.settlement = new PlanRecovery(host, changes, state.ledger(), state.troubles(), time);
+    this.recovery = new PlanRecovery(host, changes, state.ledger(), state.troubles(), time);
     this.growth =
-        new GrowthRun(host, changes, AuditIndex.view(state.database()), state.troubles(), lookout);
+        new GrowthRun(
+            host, changes, AuditIndex.view(state.database()), state.troubles(), monitoring);
     Set<String> inspected = ConcurrentHashMap.newKeySet();
     this.protection =
         new Protection(
@@ -118,7 +117,7 @@ final class HostWork {
             state.ledger(),
             state.runs(),
             state.troubles(),
-            lookout,
+            monitoring,
             time,
             clock::moved,
             inspected,
@@ -171,7 +170,7 @@ final class HostWork {
       }
       return isStale;
     } catch (StorageFailure failure) {
-      missed(Failures.words(failure));
+      missed(failure.getMessage());
       return true;
     } catch (RuntimeException problem) {
       // The caller's change is made, and must not look failed; the next poll reports this.
@@ -192,7 +191,7 @@ final class HostWork {
       return time.instant().plus(state.configuration().get().monitors().pollInterval());
     }
     var seen = polled.get();
-    var fresh = UsageOverlay.of(seen.inventory(), seen.usage());
+    var fresh = seen.inventory().withUsage(seen.usage());
     grow(fresh);
     return next(fresh, seen.usage().isEmpty() ? Duration.ZERO : seen.cost());
   }
@@ -204,13 +203,13 @@ final class HostWork {
       Inventory seen;
       try {
         // One new look serves both.
-        seen = look(isTimeToSettle() && (isInDoubt || settlement.isNeeded()));
+        seen = look(isTimeToSettle() && (isInDoubt || recovery.isNeeded()));
         var isWholeLook = usage.isEmpty();
         if (isTimeToSettle() && isWholeLook && settle(seen)) {
           seen = look(true);
         }
       } catch (StorageFailure failure) {
-        missed(Failures.words(failure));
+        missed(failure.getMessage());
         return Optional.empty();
       } catch (RuntimeException | Error bug) {
         // The log will say where; people must hear that nobody looks after this host.
@@ -226,12 +225,12 @@ final class HostWork {
   private PollResult.Seen show(Inventory seen, long beganNanos) {
     var cost = Duration.ofNanos(time.nanos() - beganNanos);
     var result = new PollResult.Seen(host, time.instant(), seen, usage, cost);
-    errand.then(() -> lookout.look(result));
+    prefetch.then(() -> monitoring.look(result));
     return result;
   }
 
   private void missed(String reason) {
-    lookout.look(new PollResult.Missed(host, time.instant(), reason, inventory));
+    monitoring.look(new PollResult.Missed(host, time.instant(), reason, inventory));
   }
 
   private boolean isTimeToSettle() {
@@ -248,7 +247,7 @@ final class HostWork {
     isInDoubt = false;
     var settled = PlanRecovery.Settled.IN_PART;
     try {
-      settled = settlement.settle(seen);
+      settled = recovery.settle(seen);
       isReady = true;
     } finally {
       if (settled == PlanRecovery.Settled.IN_PART) {
@@ -262,15 +261,15 @@ final class HostWork {
     var known = inventory;
     var count = applied.get(); // before the look: what changes meanwhile is looked for again
     if (closely || count != appliedAtLook || known == null || isOld(known)) {
-      errand = lookout.errand(host, true);
-      known = errand.during(host.system()::inventory);
+      prefetch = monitoring.prefetch(host, true);
+      known = prefetch.during(host.system()::inventory);
       appliedAtLook = count;
       inventory = known;
       lately = known;
       usage = List.of();
     } else {
-      errand = lookout.errand(host, false);
-      usage = errand.during(host.system()::usage);
+      prefetch = monitoring.prefetch(host, false);
+      usage = prefetch.during(host.system()::usage);
     }
     return known;
   }
@@ -292,8 +291,8 @@ final class HostWork {
   }
 
   private void grow(Inventory fresh) throws IOException, InterruptedException {
-    var items = GrowthItem.of(host.name(), fresh, state.configuration().get().growth(), lookout);
-    var report = growth.run(items, fresh, time.instant());
+
+    var report = growth.run(state.configuration().get().growth(), fresh, time.instant());
     isBlocked = growth.isWaiting(report);
     if (report.mayHaveChanged()) {
       changed(false); // also where nothing was applied: it was decided from figures that are old
@@ -348,7 +347,7 @@ final class HostWork {
   }
 
   private Stream<Duration> filling(String uuid, GrowthTarget target, @Nullable Usage use) {
-    var rate = lookout.fillBytesPerHour(host.name(), uuid, target).orElse(0);
+    var rate = monitoring.fillBytesPerHour(host.name(), uuid, target).orElse(0);
     return use == null || rate <= 0
         ? Stream.of()
         : Stream.of(Duration.ofSeconds((long) (use.freeBytes() * 3600.0 / rate)));

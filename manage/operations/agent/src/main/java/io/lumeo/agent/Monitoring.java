@@ -14,7 +14,7 @@ public interface Monitoring extends PollListener, ForecastSource, AutoCloseable 
   @Override
   default void close() {}
 
-  /// Makes the lookout of an agent.
+  /// Makes the monitoring of an agent.
   @FunctionalInterface
   interface Factory {
     /// Makes it.

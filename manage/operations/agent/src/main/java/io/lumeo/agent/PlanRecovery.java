@@ -109,33 +109,33 @@ public final class PlanRecovery {
     var open = openOf(plan);
     var began = time.nanos();
     var page = CommandRecorder.Page.of(plan);
-    ActionResult upshot;
+    ActionResult result;
     try {
-      upshot =
+      result =
           new ActionResult.Done(
               CommandRecorder.during(
                   page, () -> host.system().finish(unfinished, Progress.none())));
     } catch (StorageFailure failure) {
-      upshot = Failures.duringTheChange(failure);
+      result = ActionResult.of(failure);
     } catch (RuntimeException bug) {
-      upshot = Failures.unexpected(host.name(), bug);
+      result = ActionResult.unexpected(host.name(), bug);
     }
     var took = Duration.ofNanos(time.nanos() - began);
-    changes.announce(plan, !(upshot instanceof ActionResult.Done));
-    if (upshot instanceof ActionResult.Done) {
+    changes.announce(plan, !(result instanceof ActionResult.Done));
+    if (result instanceof ActionResult.Done) {
       ledger.end(
           open,
-          Failures.result(upshot),
+          result.auditResult(),
           "what was begun at %s was brought to an end: %s"
-              .formatted(unfinished.begunAt(), upshot.words()),
+              .formatted(unfinished.begunAt(), result.words()),
           page.lines(),
           took,
-          Ledger.Traces.of(upshot));
+          Ledger.Traces.of(result));
       return Optional.empty();
     }
     var reason =
         "the plan %s, begun at %s to %s, could be neither finished nor undone: %s"
-            .formatted(plan.id(), unfinished.begunAt(), titles(plan), upshot.words());
+            .formatted(plan.id(), unfinished.begunAt(), titles(plan), result.words());
     ledger.note(finishing(plan), AuditResult.FAILED, reason, page.lines(), took);
     return Optional.of(
         new Trouble(

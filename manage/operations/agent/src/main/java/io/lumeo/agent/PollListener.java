@@ -10,7 +10,7 @@ public interface PollListener {
   /// What it will ask a host when it sees the next look at it.
   ///
   /// @param anew whether that look is at the whole host
-  default Prefetch errand(HostSetup host, boolean anew) {
+  default Prefetch prefetch(HostSetup host, boolean anew) {
     return Prefetch.none();
   }
 }

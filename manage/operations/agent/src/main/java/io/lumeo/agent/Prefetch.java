@@ -20,7 +20,7 @@ public final class Prefetch {
   /// Who knows the answers; null while nobody has gone.
   private @Nullable Commands answers;
 
-  /// An errand with these questions, none of which waits for the answer to another.
+  /// An prefetch with these questions, none of which waits for the answer to another.
   public Prefetch(List<Command> questions) {
     this.questions = List.copyOf(questions);
   }
@@ -56,11 +56,11 @@ public final class Prefetch {
       if (!OWN.isBound()) {
         return commands.ahead(questions);
       }
-      var errand = OWN.get();
+      var prefetch = OWN.get();
       var all = new ArrayList<>(questions);
-      all.addAll(errand.questions);
+      all.addAll(prefetch.questions);
       var answers = commands.ahead(all);
-      errand.answers = answers;
+      prefetch.answers = answers;
       return answers;
     }
 

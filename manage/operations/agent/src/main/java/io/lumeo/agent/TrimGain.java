@@ -2,9 +2,7 @@ package io.lumeo.agent;
 
 import io.lumeo.alerts.Quantity;
 import io.lumeo.audit.AuditEntry;
-import io.lumeo.storage.Change;
 import io.lumeo.storage.Outcome;
-import io.lumeo.storage.Plan;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
@@ -18,24 +16,17 @@ public final class TrimGain {
   private static final String RECLAIMED = "reclaimedBytes";
 
   private final StorageSystem system;
-  private final Plan plan;
+  private final String uuid;
   private final OptionalLong before;
 
-  private TrimGain(StorageSystem system, Plan plan, OptionalLong before) {
+  /// Measures a volume before it is trimmed.
+  TrimGain(StorageSystem system, String uuid) {
     this.system = system;
-    this.plan = plan;
-    this.before = before;
+    this.uuid = uuid;
+    this.before = used(system, uuid);
   }
 
-  /// Measures before a plan is applied. Of one that is no trim nothing is asked.
-  static TrimGain before(StorageSystem system, Plan plan) {
-    return new TrimGain(system, plan, used(system, plan));
-  }
-
-  private static OptionalLong used(StorageSystem system, Plan plan) {
-    if (!(plan.change() instanceof Change.Trim(var uuid))) {
-      return OptionalLong.empty();
-    }
+  private static OptionalLong used(StorageSystem system, String uuid) {
     try {
       return system
           .outline()
@@ -51,7 +42,7 @@ public final class TrimGain {
 
   /// Measures again, after it, and adds to what came of it how many bytes were given back.
   ActionResult.Done of(Outcome outcome) {
-    var after = before.isEmpty() ? before : used(system, plan);
+    var after = before.isEmpty() ? before : used(system, uuid);
     if (after.isEmpty()) {
       return new ActionResult.Done(outcome);
     }

@@ -7,7 +7,7 @@ import java.time.Instant;
 import java.util.function.BooleanSupplier;
 
 /// Does one kind of work for one host again and again, each time when it is due, until the agent
-/// stops. Whatever goes wrong in a round is told and the next comes all the same: a lane that ended
+/// stops. Whatever goes wrong in a round is told and the next comes all the same: a loop that ended
 /// in silence would be a host that nobody looks after.
 final class WorkLoop implements Runnable {
   /// How long it rests after a round that failed.

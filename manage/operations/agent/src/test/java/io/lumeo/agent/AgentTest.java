@@ -54,7 +54,7 @@ class AgentTest {
   private Agent agent;
   private Thread running;
 
-  /// A lookout that remembers what it was shown.
+  /// A monitoring that remembers what it was shown.
   private static final class Watching implements Monitoring {
     final List<PollResult> looks = new CopyOnWriteArrayList<>();
     final List<Instant> broke = new CopyOnWriteArrayList<>();

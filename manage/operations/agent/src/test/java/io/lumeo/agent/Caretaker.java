@@ -48,14 +48,14 @@ final class Caretaker {
     place.changes().subscribe((_, isInDoubt) -> work.changed(isInDoubt));
   }
 
-  /// What the lanes of an agent do, in a row. One that fails keeps no other from its round.
+  /// What the loops of an agent do, in a row. One that fails keeps no other from its round.
   ///
   /// @return what failed
   List<Exception> round() throws IOException, InterruptedException {
     var failed = new ArrayList<Exception>();
-    for (var lane : List.<WorkLoop.Round>of(work::watch, work::protect, work::upkeep, work::copy)) {
+    for (var loop : List.<WorkLoop.Round>of(work::watch, work::protect, work::upkeep, work::copy)) {
       try {
-        lane.perform();
+        loop.perform();
       } catch (StorageFailure | RuntimeException failure) {
         failed.add(failure);
       }

@@ -281,8 +281,8 @@ class ChangeServiceTest {
         List.of(Mishap.HANGS, Mishap.HANGS_AFTERWARDS, Mishap.ANSWERS_GARBAGE, Mishap.IS_UNDONE)) {
       var doubts = new ArrayList<Boolean>();
       place.changes().subscribe((_, isInDoubt) -> doubts.add(isInDoubt));
-      var upshot = attempt(failingToApply(mishap), snapshot("s-" + mishap));
-      assertThat(upshot.isGood()).isFalse();
+      var result = attempt(failingToApply(mishap), snapshot("s-" + mishap));
+      assertThat(result.isGood()).isFalse();
       assertThat(doubts).as(mishap.name()).containsExactly(mishap != Mishap.IS_UNDONE);
     }
     assertThat(lines()).filteredOn(line -> line.startsWith("begin")).hasSize(4);
@@ -390,7 +390,7 @@ class ChangeServiceTest {
     attempt(crashing, snapshot("one"));
 
     var unwilling = failingTo("finish", system);
-    assertThat(settlement(unwilling).settle()).isFalse();
+    assertThat(recovery(unwilling).settle()).isFalse();
     assertThat(place.troubles().of("host"))
         .singleElement()
         .satisfies(trouble -> {
@@ -409,15 +409,15 @@ class ChangeServiceTest {
     var plan = system.plan(snapshot("one"));
     place.ledger().begin(intent(), plan, "by hand");
     holds(ProcessIdentity.of(ProcessHandle.current().parent().orElseThrow().pid()));
-    assertThat(settlement(system).isNeeded()).isFalse();
+    assertThat(recovery(system).isNeeded()).isFalse();
     assertThat(settle()).isTrue();
     assertThat(place.ledger().open("host")).hasSize(1);
 
     // A later process has the same number.
     holds(new ProcessIdentity(ProcessHandle.current().parent().orElseThrow().pid(), 1));
-    assertThat(settlement(system).isNeeded()).isTrue();
+    assertThat(recovery(system).isNeeded()).isTrue();
     assertThat(settle()).isTrue();
-    assertThat(settlement(system).isNeeded()).isFalse();
+    assertThat(recovery(system).isNeeded()).isFalse();
     assertThat(place.ledger().elsewhere()).isEmpty();
     assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create failed");
   }
@@ -464,11 +464,11 @@ class ChangeServiceTest {
               working.join();
               return List.of(new UnfinishedPlan(plan, place.time.instant(), 0));
             });
-    var settlement =
+    var recovery =
         new PlanRecovery(
             Workplace.host(looking), place.changes(), place.ledger(), place.troubles(), place.time);
 
-    assertThat(settlement.settle()).isTrue();
+    assertThat(recovery.settle()).isTrue();
     assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create done");
   }
 
@@ -516,10 +516,10 @@ class ChangeServiceTest {
   }
 
   private boolean settle() throws Exception {
-    return settlement(system).settle();
+    return recovery(system).settle();
   }
 
-  private PlanRecovery settlement(StorageSystem with) {
+  private PlanRecovery recovery(StorageSystem with) {
     return new PlanRecovery(
         Workplace.host(with), place.changes(), place.ledger(), place.troubles(), place.time);
   }

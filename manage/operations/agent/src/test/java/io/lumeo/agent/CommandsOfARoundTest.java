@@ -84,8 +84,7 @@ class CommandsOfARoundTest {
     agent.work.protect();
     assertThat(ran)
         .containsExactly(
-            "lvm fullreport", // What is due?
-            "lvm fullreport", // Of what is it taken, and may it be?
+            "lvm fullreport", // What is due, and may it be taken?
             "grep", // Is it found by its UUID at boot?
             "lvm fullreport",
             "lvm vgcfgbackup",

@@ -59,23 +59,23 @@ class PrefetchTest {
 
   @Test
   void whatIsAskedWithALookTakesNoWayOfItsOwn() throws Exception {
-    var errand = new Prefetch(List.of(COUNTERS));
-    var looking = errand.during(() -> host.ahead(List.of(REPORT, STATUS)));
+    var prefetch = new Prefetch(List.of(COUNTERS));
+    var looking = prefetch.during(() -> host.ahead(List.of(REPORT, STATUS)));
     ask(looking, REPORT);
     ask(looking, STATUS);
-    errand.then(() -> ask(host, COUNTERS));
+    prefetch.then(() -> ask(host, COUNTERS));
     assertThat(ways).containsExactly(List.of(REPORT, STATUS, COUNTERS));
 
     // Who asks again is to hear how it is then.
-    errand.then(() -> ask(host, COUNTERS));
+    prefetch.then(() -> ask(host, COUNTERS));
     assertThat(ways).hasSize(2);
   }
 
   @Test
   void othersWhoGoThereTakeNothingAlong() throws Exception {
-    var errand = new Prefetch(List.of(COUNTERS));
+    var prefetch = new Prefetch(List.of(COUNTERS));
     ask(host.ahead(List.of(REPORT, STATUS)), REPORT);
-    errand.then(() -> ask(host, COUNTERS));
+    prefetch.then(() -> ask(host, COUNTERS));
     assertThat(ways).containsExactly(List.of(REPORT, STATUS), List.of(COUNTERS));
   }
 }

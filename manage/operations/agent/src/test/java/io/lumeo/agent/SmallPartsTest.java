@@ -136,7 +136,7 @@ class SmallPartsTest {
   void aLaneThatIsInterruptedEnds() throws Exception {
     var rounds = new AtomicInteger();
     var succeeded = new AtomicInteger();
-    var lane =
+    var loop =
         new WorkLoop(
             new ManualTime(Workplace.START),
             () -> {
@@ -156,9 +156,9 @@ class SmallPartsTest {
               }
             },
             Duration.ofHours(1));
-    var thread = Thread.ofVirtual().start(lane);
+    var thread = Thread.ofVirtual().start(loop);
     await().until(() -> rounds.get() == 1);
-    lane.ring();
+    loop.ring();
     await().until(() -> rounds.get() == 2);
     thread.interrupt();
     assertThat(thread.join(Duration.ofMinutes(1))).isTrue();

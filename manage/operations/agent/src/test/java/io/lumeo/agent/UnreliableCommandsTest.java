@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -97,6 +98,7 @@ class UnreliableCommandsTest {
     private final List<List<String>> unrecorded = new ArrayList<>();
     private final Random random;
     private Caretaker agent;
+    private int kills;
 
     Story(Random random) throws IOException {
       this.random = random;
@@ -133,6 +135,7 @@ class UnreliableCommandsTest {
         assertThat(agent.round())
             .allSatisfy(failed -> assertThat(failed).hasMessageNotContaining("null"));
       } catch (SimulatedHost.Killed killed) {
+        kills++;
         place.restart();
         agent = agent();
       }
@@ -194,7 +197,12 @@ class UnreliableCommandsTest {
 
   private static void checkRecord(Story story) throws IOException {
     var records = story.place.records();
-    assertThat(hashes(records, false)).containsAll(hashes(records, true));
+    var unended = new HashSet<>(hashes(records, true));
+    unended.removeAll(hashes(records, false));
+    // A hook's line is closed once its process is gone, and a kill that is only played ends none.
+    assertThat(unended)
+        .allMatch(hash -> hash.startsWith("process-"))
+        .hasSizeLessThanOrEqualTo(story.kills);
     assertThat(story.place.ledger().open("host")).isEmpty();
     assertThat(story.place.troubles().of("host"))
         .noneMatch(trouble -> trouble.kind() == Trouble.Kind.PLAN_UNFINISHED);

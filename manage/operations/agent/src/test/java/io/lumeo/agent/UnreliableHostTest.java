@@ -3,7 +3,6 @@ package io.lumeo.agent;
 import static io.lumeo.agent.Workplace.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.runs.GrowthItem;
 import io.lumeo.agent.runs.GrowthRun;
 import io.lumeo.agent.runs.PolicyTerms;
 import io.lumeo.agent.runs.Protection;
@@ -78,7 +77,7 @@ class UnreliableHostTest {
     private final List<String> written;
     private final List<PolicyTerms> policies;
     private boolean isInDoubt;
-    private PlanRecovery settlement;
+    private PlanRecovery recovery;
     private Protection protection;
     private GrowthRun growth;
 
@@ -106,7 +105,7 @@ class UnreliableHostTest {
       var changes = place.changes();
       isInDoubt = true;
       changes.subscribe((_, doubt) -> isInDoubt |= doubt);
-      settlement =
+      recovery =
           new PlanRecovery(host, place.changes(), place.ledger(), place.troubles(), place.time);
       protection =
           new Protection(
@@ -130,27 +129,20 @@ class UnreliableHostTest {
               ForecastSource.none());
     }
 
-    /// What the lanes of an agent do, in a row. A crash is a restart.
+    /// What the loops of an agent do, in a row. A crash is a restart.
     void round() throws IOException, InterruptedException {
       try {
         if (isInDoubt) {
           isInDoubt = false;
-          if (!settlement.settle()) {
+          if (!recovery.settle()) {
             isInDoubt = true;
           }
         }
         var inventory = system.inventory();
-        growth.run(
-            GrowthItem.of(
-                "host",
-                inventory,
-                place.state().configuration().get().growth(),
-                ForecastSource.none()),
-            inventory,
-            place.time.instant());
+        growth.run(place.state().configuration().get().growth(), inventory, place.time.instant());
         protection.round(policies);
       } catch (StorageFailure | IllegalStateException failed) {
-        // As a lane does: the next round comes all the same. Whether it was settled is not known.
+        // As a loop does: the next round comes all the same. Whether it was settled is not known.
         isInDoubt = true;
       } catch (MemorySystem.Crash crash) {
         place.restart();

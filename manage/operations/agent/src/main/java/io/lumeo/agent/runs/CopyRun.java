@@ -1,8 +1,8 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.Author;
 import io.lumeo.agent.ChangeService;
-import io.lumeo.agent.Failures;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
 import io.lumeo.agent.Ledger;
@@ -43,7 +43,7 @@ public final class CopyRun {
   /// One copy that is wanted.
   ///
   /// @param name of the snapshot, for people: `vg0/home-monday`
-  public record Errand(HostSetup from, String name, CopyTarget to, CopyRequest request) {
+  public record Job(HostSetup from, String name, CopyTarget to, CopyRequest request) {
 
     /// A copy of a snapshot.
     ///
@@ -52,7 +52,7 @@ public final class CopyRun {
     /// @param tags what it is to carry
     /// @param holder in whose name the snapshot is held until the next one is copied
     /// @throws Refused if it would lie beside the snapshot
-    public static Errand of(
+    public static Job of(
         HostSetup from,
         Inventory inventory,
         Volume snapshot,
@@ -69,7 +69,7 @@ public final class CopyRun {
       }
       var all = new TreeSet<>(tags);
       all.add(SnapshotTags.from(from.name(), volumeOf(inventory, snapshot)));
-      return new Errand(
+      return new Job(
           from, name, to, new CopyRequest(snapshot.uuid(), to.pool().uuid(), called, all, holder));
     }
 
@@ -87,11 +87,10 @@ public final class CopyRun {
   /// Says what copying would take. What would be refused is refused.
   ///
   /// @throws IOException if it cannot be recorded that this was asked
-  public CopyProposal rehearse(Errand errand) throws StorageFailure, IOException {
-    checkWithinReach(errand);
-    var proposal = copier(errand).rehearse(errand.request());
-    ledger.note(
-        intent(errand), AuditResult.DRY_RUN, "%s: %s".formatted(errand.title(), words(proposal)));
+  public CopyProposal rehearse(Job job) throws StorageFailure, IOException {
+    checkWithinReach(job);
+    var proposal = copier(job).rehearse(job.request());
+    ledger.note(intent(job), AuditResult.DRY_RUN, "%s: %s".formatted(job.title(), words(proposal)));
     return proposal;
   }
 
@@ -109,9 +108,8 @@ public final class CopyRun {
   }
 
   /// What was done.
-  public static String words(Errand errand, Copied copied) {
-    var place =
-        "on %s as %s".formatted(errand.to().host().name(), errand.to().nameOf(copied.name()));
+  public static String words(Job job, Copied copied) {
+    var place = "on %s as %s".formatted(job.to().host().name(), job.to().nameOf(copied.name()));
     var bytes = Words.bytes(copied.carriedBytes());
     return copied.unchanged()
         ? "unchanged: it is %s already".formatted(place)
@@ -125,43 +123,42 @@ public final class CopyRun {
   ///
   /// @throws StorageFailure if it cannot be, with what to do; the next attempt goes on from there
   /// @throws IOException if it cannot be recorded
-  public Copied copy(Errand errand, Progress progress) throws StorageFailure, IOException {
-    var intent = intent(errand);
-    var open = ledger.beginLook(intent, "copy-" + errand.request().snapshot(), errand.title());
+  public Copied copy(Job job, Progress progress) throws StorageFailure, IOException {
+    var intent = intent(job);
+    var open = ledger.beginLook(intent, "copy-" + job.request().snapshot(), job.title());
     try {
-      checkWithinReach(errand);
-      var copied = copier(errand).copy(errand.request(), progress);
-      ledger.endLook(
-          open, AuditResult.DONE, "%s %s".formatted(errand.name(), words(errand, copied)));
+      checkWithinReach(job);
+      var copied = copier(job).copy(job.request(), progress);
+      ledger.endLook(open, AuditResult.DONE, "%s %s".formatted(job.name(), words(job, copied)));
       return copied;
     } catch (StorageFailure failure) {
-      var result = Failures.result(Failures.beforeTheChange(failure));
-      ledger.endLook(open, result, "%s: %s".formatted(errand.title(), failure.getMessage()));
+      var result = ActionResult.notBegun(failure).auditResult();
+      ledger.endLook(open, result, "%s: %s".formatted(job.title(), failure.getMessage()));
       throw failure;
     } catch (RuntimeException bug) {
-      ledger.endLook(open, AuditResult.FAILED, "%s: %s".formatted(errand.title(), bug));
+      ledger.endLook(open, AuditResult.FAILED, "%s: %s".formatted(job.title(), bug));
       throw bug;
     }
   }
 
-  private Intent intent(Errand errand) {
+  private Intent intent(Job job) {
     return new Intent(
         author.actor(),
         author.source(),
         VERB,
-        errand.from().name(),
-        List.of(errand.request().snapshot()));
+        job.from().name(),
+        List.of(job.request().snapshot()));
   }
 
-  private SnapshotCopier copier(Errand errand) {
+  private SnapshotCopier copier(Job job) {
     return new SnapshotCopier(
-        errand.from().system(),
-        errand.to().host().system(),
+        job.from().system(),
+        job.to().host().system(),
         (system, change) -> changes.change(system, author, change));
   }
 
-  private static void checkWithinReach(Errand errand) throws Refused {
-    for (var host : List.of(errand.from(), errand.to().host())) {
+  private static void checkWithinReach(Job job) throws Refused {
+    for (var host : List.of(job.from(), job.to().host())) {
       if (host.throughHelper()) {
         throw new Refused(
             "what the volumes of %s hold is out of reach: this process is not root, and root's helper does not changes it out; run it as root, or reach the host by ssh"

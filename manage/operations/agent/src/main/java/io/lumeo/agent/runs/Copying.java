@@ -2,7 +2,6 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.Author;
 import io.lumeo.agent.ChangeService;
-import io.lumeo.agent.Failures;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
 import io.lumeo.agent.Ledger;
@@ -60,7 +59,7 @@ public final class Copying {
   private final Hosts hosts;
   private final ChangeService changes;
   private final Ledger ledger;
-  private final RunHistory book;
+  private final RunHistory history;
   private final Troubles troubles;
   private final TimeSource time;
   private final Supplier<Configuration> configuration;
@@ -90,7 +89,7 @@ public final class Copying {
       Hosts hosts,
       ChangeService changes,
       Ledger ledger,
-      RunHistory book,
+      RunHistory history,
       Troubles troubles,
       TimeSource time,
       Supplier<Configuration> configuration,
@@ -100,7 +99,7 @@ public final class Copying {
     this.hosts = hosts;
     this.changes = changes;
     this.ledger = ledger;
-    this.book = book;
+    this.history = history;
     this.troubles = troubles;
     this.time = time;
     this.configuration = configuration;
@@ -189,12 +188,12 @@ public final class Copying {
 
   private void remove(HostSetup from, String copies, Volume half, String reason)
       throws IOException {
-    new Removal(changes)
-        .purge(
-            from,
-            actor(copies),
-            half.uuid(),
-            "%s is half a copy, and %s".formatted(half.name(), reason));
+    TrashRun.purge(
+        changes,
+        from,
+        actor(copies),
+        half.uuid(),
+        "%s is half a copy, and %s".formatted(half.name(), reason));
   }
 
   // --- what is missing
@@ -222,7 +221,7 @@ public final class Copying {
         tell();
         return Instant.MAX;
       }
-      if (book.firstSeen(Task.copy(copies.id()), host.name()).isEmpty()) {
+      if (history.firstSeen(Task.copy(copies.id()), host.name()).isEmpty()) {
         note(Optional.empty()); // or nobody would hear of a host that is never reached
       }
       var pause = attempts.pause(WAY);
@@ -233,7 +232,7 @@ public final class Copying {
           tell();
           return next;
         } catch (StorageFailure failure) {
-          attempts.failed(WAY, Failures.words(failure));
+          attempts.failed(WAY, failure.getMessage());
           tell();
         }
       }
@@ -288,13 +287,13 @@ public final class Copying {
         if (stop != null) {
           throw new Refused(stop);
         }
-        var errand = errand(snapshot, there);
-        var copied = new CopyRun(changes, ledger, author()).copy(errand, new Line());
+        var job = job(snapshot, there);
+        var copied = new CopyRun(changes, ledger, author()).copy(job, new Line());
         attempts.succeeded(volume);
-        return Optional.of("%s %s".formatted(name, CopyRun.words(errand, copied)));
+        return Optional.of("%s %s".formatted(name, CopyRun.words(job, copied)));
       } catch (StorageFailure failure) {
         if (!isOver() && !isGone(failure, snapshot)) {
-          attempts.failed(volume, "%s: %s".formatted(name, Failures.words(failure)));
+          attempts.failed(volume, "%s: %s".formatted(name, failure.getMessage()));
         }
       } catch (RuntimeException bug) {
         // Whatever a driver throws, the other volumes have their turn.
@@ -304,9 +303,9 @@ public final class Copying {
       return Optional.empty();
     }
 
-    private CopyRun.Errand errand(Volume snapshot, CopyTarget there) throws Refused {
+    private CopyRun.Job job(Volume snapshot, CopyTarget there) throws Refused {
       var run = Objects.requireNonNull(SnapshotTags.run(snapshot.tags()));
-      return CopyRun.Errand.of(
+      return CopyRun.Job.of(
           host,
           here,
           snapshot,
@@ -390,10 +389,10 @@ public final class Copying {
     private void note(Optional<Instant> reached) {
       var task = Task.copy(copies.id());
       var now = time.instant();
-      var known = book.handledUpTo(task, host.name(), now);
+      var known = history.handledUpTo(task, host.name(), now);
       var upTo = reached.orElse(NEVER);
       if (!known.equals(upTo)) {
-        book.settle(task, host.name(), upTo, List.of());
+        history.settle(task, host.name(), upTo, List.of());
       }
     }
 

@@ -22,11 +22,11 @@ import java.util.SortedSet;
 /// Which runs of a host are due, with their beginning noted before anybody hears of them: a run
 /// that was handed out once is never handed out again.
 final class DueRuns {
-  private final RunHistory book;
+  private final RunHistory history;
   private final Ledger ledger;
 
-  DueRuns(RunHistory book, Ledger ledger) {
-    this.book = book;
+  DueRuns(RunHistory history, Ledger ledger) {
+    this.history = history;
     this.ledger = ledger;
   }
 
@@ -48,20 +48,21 @@ final class DueRuns {
       SortedSet<String> volumes,
       Instant now)
       throws IOException {
-    var handledUpTo = book.handledUpTo(task, host, now);
-    var facts = new RunFacts(handledUpTo, at -> book.isBegun(task, host, at), volumes, Set.of());
+    var handledUpTo = history.handledUpTo(task, host, now);
+    var facts = new RunFacts(handledUpTo, at -> history.isBegun(task, host, at), volumes, Set.of());
     var plan = RunPlanner.plan(timetable, facts, now);
     note(task, host, actor, plan.skips());
     if (!plan.skips().isEmpty() || !plan.handledUpTo().equals(handledUpTo)) {
       // Before the run is begun, so that a crash between the two loses none.
-      book.settle(
+      history.settle(
           task,
           host,
           plan.run() == null ? plan.handledUpTo() : earlier(handledUpTo, plan.handledUpTo()),
           plan.skips());
     }
     var run = plan.run();
-    if (run == null || !book.begin(task, host, run.key().scheduledAt(), now, plan.handledUpTo())) {
+    if (run == null
+        || !history.begin(task, host, run.key().scheduledAt(), now, plan.handledUpTo())) {
       return new Due(Optional.empty(), volumes, plan.lookAgainAt());
     }
     var begun = new RunRecord(task, host, run.key().scheduledAt(), now, Optional.empty());

@@ -12,6 +12,7 @@ import io.lumeo.policies.SnapshotAdmission;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Layout;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
@@ -46,16 +47,16 @@ public record GrowthItem(
 
   /// Everything on a host that a rule is for. Of several rules for one thing the first holds.
   public static List<GrowthItem> of(
-      String host, Inventory inventory, List<GrowthSettings> settings, ForecastSource foresight) {
+      String host, Inventory inventory, List<GrowthSettings> settings, ForecastSource forecasts) {
     var items = new ArrayList<GrowthItem>();
     for (var pool : inventory.pools()) {
       if (pool.isThin()) {
-        pool(host, inventory, pool, settings, foresight, items);
+        pool(host, inventory, pool, settings, forecasts, items);
       }
     }
     for (var volume : inventory.volumes()) {
-      if (!TrashTags.isTrashed(volume.tags())) {
-        volume(host, inventory, volume, settings, foresight, items);
+      if (!OwnTags.isInTrash(volume.tags())) {
+        volume(host, inventory, volume, settings, forecasts, items);
       }
     }
     return List.copyOf(items);
@@ -82,14 +83,14 @@ public record GrowthItem(
       Inventory inventory,
       Pool pool,
       List<GrowthSettings> settings,
-      ForecastSource foresight,
+      ForecastSource forecasts,
       List<GrowthItem> items) {
-    var name = Holdings.name(inventory, pool);
+    var name = inventory.nameOf(pool);
     var rule = first(host, name, settings, target -> target instanceof GrowthSettings.Pools);
     if (rule == null) {
       return;
     }
-    var group = Holdings.group(inventory, pool);
+    var group = inventory.outermost(pool);
     items.add(
         new GrowthItem(
             rule,
@@ -105,7 +106,7 @@ public record GrowthItem(
                 pool.data(),
                 null,
                 room(pool, group, pool.layout(), 0),
-                foresight,
+                forecasts,
                 pool)));
     var metadata = pool.metadata();
     if (metadata != null) {
@@ -125,7 +126,7 @@ public record GrowthItem(
                   pool.traits().metadataLimitBytes(),
                   // The spare for repairs is as large as what it is for.
                   room(pool, group, Layout.PLAIN, metadata.sizeBytes()),
-                  foresight,
+                  forecasts,
                   pool)));
     }
   }
@@ -201,9 +202,9 @@ public record GrowthItem(
       Usage usage,
       @Nullable Long limitBytes,
       GrowthFacts.Room room,
-      ForecastSource foresight,
+      ForecastSource forecasts,
       Pool pool) {
-    var rate = foresight.fillBytesPerHour(host, uuid, target);
+    var rate = forecasts.fillBytesPerHour(host, uuid, target);
     return new GrowthFacts(
         target,
         name,
@@ -213,7 +214,7 @@ public record GrowthItem(
         room,
         null,
         rate.isPresent() ? Long.valueOf(rate.getAsLong()) : null,
-        foresight.timeToFull(host, uuid, target).orElse(null),
+        forecasts.timeToFull(host, uuid, target).orElse(null),
         pool.selfExtension(),
         pool.health(),
         null);
@@ -226,9 +227,9 @@ public record GrowthItem(
       Inventory inventory,
       Volume volume,
       List<GrowthSettings> settings,
-      ForecastSource foresight,
+      ForecastSource forecasts,
       List<GrowthItem> items) {
-    var name = Holdings.name(inventory, volume);
+    var name = inventory.nameOf(volume);
     var pool = inventory.pool(volume.pool());
     if (pool.isEmpty()) {
       return;
@@ -251,7 +252,7 @@ public record GrowthItem(
                 store.sizeBytes(),
                 store,
                 limit,
-                foresight));
+                forecasts));
       }
       return;
     }
@@ -270,7 +271,7 @@ public record GrowthItem(
               volume.sizeBytes(),
               usage,
               null,
-              foresight));
+              forecasts));
     }
   }
 
@@ -292,18 +293,16 @@ public record GrowthItem(
       long sizeBytes,
       Usage usage,
       @Nullable Long limitBytes,
-      ForecastSource foresight) {
-    var rate = foresight.fillBytesPerHour(host, volume.uuid(), target);
+      ForecastSource forecasts) {
+    var rate = forecasts.fillBytesPerHour(host, volume.uuid(), target);
     var isThin = pool.isThin();
     var room =
-        isThin
-            ? unlimited(Holdings.group(inventory, pool).unitBytes())
-            : room(pool, volume.layout(), 0);
+        isThin ? unlimited(inventory.outermost(pool).unitBytes()) : room(pool, volume.layout(), 0);
     return new GrowthItem(
         settings,
         rule(settings, room.sizeBytes()),
         volume.uuid(),
-        Holdings.group(inventory, pool).uuid(),
+        inventory.outermost(pool).uuid(),
         new GrowthFacts(
             target,
             name,
@@ -313,7 +312,7 @@ public record GrowthItem(
             room,
             null,
             rate.isPresent() ? Long.valueOf(rate.getAsLong()) : null,
-            foresight.timeToFull(host, volume.uuid(), target).orElse(null),
+            forecasts.timeToFull(host, volume.uuid(), target).orElse(null),
             null,
             volume.health(),
             target == GrowthTarget.FILE_SYSTEM

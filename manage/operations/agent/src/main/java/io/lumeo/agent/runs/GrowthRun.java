@@ -2,7 +2,6 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.ChangeService;
-import io.lumeo.agent.Failures;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
@@ -12,10 +11,8 @@ import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.configuration.GrowthSettings;
 import io.lumeo.policies.GrowthDecision;
-import io.lumeo.policies.GrowthFacts;
 import io.lumeo.policies.GrowthTarget;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
@@ -24,31 +21,24 @@ import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Lets what fills grow before it is full, on one host. For one thread.
+/// Extends the pools, volumes and snapshot stores of one host before they are full, by the rules of
+/// the configuration. For one thread.
 ///
-/// It is asked at every poll, so what stands in the way of something is recorded when it is first
-/// met and once an hour from then on, and what has failed is tried again after a while that
-/// doubles.
+/// It runs at every poll. So an obstacle is recorded when it is first met and then once an hour,
+/// and a failed extension is tried again after a pause that doubles.
 public final class GrowthRun {
   private static final Duration FIRST_PAUSE = Duration.ofMinutes(1);
   private static final Duration LONGEST_PAUSE = Duration.ofMinutes(10);
-  private static final Duration RECORD_EVERY = Duration.ofHours(1);
-
-  /// How long it is believed that a spare cannot be taken.
-  private static final Duration OBSTACLES_FOR = Duration.ofMinutes(1);
 
   /// A file system that is smaller than its volume by more than this part of it may have been left
   /// so by a growth that was cut. File systems use less than that for themselves.
@@ -68,15 +58,15 @@ public final class GrowthRun {
   private final ChangeService changes;
   private final AuditIndex audit;
   private final Troubles troubles;
-  private final ForecastSource foresight;
+  private final ForecastSource forecasts;
 
   private final Map<String, Pause> pauses = new HashMap<>();
-  private final Map<String, Instant> recorded = new HashMap<>();
-  private final Map<String, Obstacle> obstacles = new HashMap<>();
-  private final Map<String, Instant> suspected = new HashMap<>();
+  private final SpareDevices spares;
+  private final Throttle recorded = new Throttle();
+  private final Throttle suspected = new Throttle();
 
-  /// When the system of a pool was last told to extend it, by the pool's uuid.
-  private final Map<String, Instant> told = new HashMap<>();
+  /// Telling a pool's system to extend it, by the pool's uuid.
+  private final Throttle told = new Throttle();
 
   /// The uuids of the stores that are known to be left to their system.
   private final Set<String> left = new HashSet<>();
@@ -90,34 +80,27 @@ public final class GrowthRun {
   /// How long something that has failed is left alone.
   private record Pause(Instant until, Duration length) {}
 
-  /// Why a spare could not be taken then.
-  private record Obstacle(String why, Instant seenAt) {
-    boolean stillHolds(Instant now) {
-      return !now.isBefore(seenAt) && now.isBefore(seenAt.plus(OBSTACLES_FOR));
-    }
-  }
-
-  /// @param foresight what the items that it is asked about were made with
   public GrowthRun(
       HostSetup host,
       ChangeService changes,
       AuditIndex audit,
       Troubles troubles,
-      ForecastSource foresight) {
+      ForecastSource forecasts) {
     this.host = host;
     this.changes = changes;
     this.audit = audit;
     this.troubles = troubles;
-    this.foresight = foresight;
+    this.forecasts = forecasts;
+    this.spares = new SpareDevices(host);
   }
 
   /// Lets everything grow that has to.
   ///
-  /// @param items all there is, from the latest figures; what is not among them is no trouble any
-  ///   more
+  /// @param inventory with the latest usage
   /// @throws IOException if something cannot be recorded; it is not done then
-  public RunReport run(List<GrowthItem> items, Inventory inventory, Instant now)
+  public RunReport run(List<GrowthSettings> rules, Inventory inventory, Instant now)
       throws IOException, InterruptedException {
+    var items = GrowthItem.of(host.name(), inventory, rules, forecasts);
     var report = new RunReport.Builder();
     forbidden = 0;
     for (var item : items) {
@@ -143,27 +126,35 @@ public final class GrowthRun {
     if (isPaused(item, now)) {
       return;
     }
-    var first = item.decide(now);
-    var isToBeChanged =
-        first instanceof GrowthDecision.Grow || first instanceof GrowthDecision.AddDevices;
-    if (changes.isDry() || isAtRest(first) || !(isToBeChanged || report.build().mayHaveChanged())) {
-      runNow(item, inventory, now, report);
+    var polled = item.decide(now);
+    if (polled instanceof GrowthDecision.Nothing || polled instanceof GrowthDecision.Delegated) {
+      carryOut(item, polled, now, report);
       return;
     }
-    // What grew before it in this run took from the group, and perhaps a spare of its; and somebody
-    // may have told LVM to extend it by itself since the last whole look.
-    try {
-      var fresh = host.system().inventory();
-      var again = again(item, fresh);
-      if (again.isPresent()) {
-        runNow(again.get(), fresh, now, report);
+    var current = inventory;
+    var found = Optional.of(item);
+    var hasChanged = report.build().mayHaveChanged();
+    if (!changes.isDry() && (hasChanged || !(polled instanceof GrowthDecision.Blocked))) {
+      // A poll has only the usage. The group's free space may be minutes old, and somebody may
+      // have told the system to extend the pool by itself since.
+      try {
+        current = host.system().inventory();
+        found = again(item, current);
+      } catch (StorageFailure failure) {
+        if (hasChanged) {
+          report.add(item.name(), new ActionResult.Failed(failure.getMessage(), false));
+          return;
+        }
+        // It goes on with the poll's figures: its plan then says in the record what is wrong.
       }
-    } catch (StorageFailure failure) {
-      if (report.build().mayHaveChanged()) {
-        report.add(item.name(), new ActionResult.Failed(Failures.words(failure), false));
-      } else {
-        runNow(item, inventory, now, report); // its plan says in the record what is wrong
-      }
+    }
+    if (found.isPresent()) {
+      var lastGrownAt = lastGrownAt(item);
+      var decision =
+          item.settings().spareDevices().isEmpty()
+              ? found.get().knowing(lastGrownAt, List.of()).decide(now)
+              : spares.decide(found.get(), current, lastGrownAt, now);
+      carryOut(found.get(), decision, now, report);
     }
   }
 
@@ -174,21 +165,15 @@ public final class GrowthRun {
         && !pause.until().isAfter(now.plus(LONGEST_PAUSE));
   }
 
-  private static boolean isAtRest(GrowthDecision decision) {
-    return switch (decision) {
-      case GrowthDecision.Nothing _, GrowthDecision.Delegated _ -> true;
-      case GrowthDecision.Grow _, GrowthDecision.AddDevices _, GrowthDecision.Blocked _ -> false;
-    };
-  }
-
-  private void runNow(GrowthItem item, Inventory inventory, Instant now, RunReport.Builder report)
-      throws IOException, InterruptedException {
-    switch (decide(item, inventory, now)) {
+  private void carryOut(
+      GrowthItem item, GrowthDecision decision, Instant now, RunReport.Builder report)
+      throws IOException {
+    switch (decision) {
       case GrowthDecision.Nothing _ -> {
         troubles.clear(host.name(), Trouble.Kind.AUTOEXTEND_MISCONFIGURED, item.name());
         troubles.clear(host.name(), Trouble.Kind.SELF_EXTENSION_BEYOND_LIMIT, item.name());
         pauses.remove(item.name());
-        recorded.remove(item.name());
+        recorded.reset(item.name());
         judgeRoom(item, now);
         finishFileSystem(item, now, report);
         if (!halfGrown.contains(item.name())) {
@@ -200,77 +185,6 @@ public final class GrowthRun {
       case GrowthDecision.Blocked blocked -> blocked(item, blocked, now, report);
       case GrowthDecision.Delegated delegated -> delegated(item, delegated, now, report);
     }
-  }
-
-  /// Decides with what is cheap to know, and again with the rest if something is to be done.
-  private GrowthDecision decide(GrowthItem item, Inventory inventory, Instant now)
-      throws InterruptedException {
-    var first = item.decide(now);
-    return isAtRest(first) ? first : decideWithSpares(item, inventory, now);
-  }
-
-  /// Whether its system would take a spare is asked when it is wanted. One that it would not take
-  /// is none: others may do, and people must know why that one did not.
-  private GrowthDecision decideWithSpares(GrowthItem item, Inventory inventory, Instant now)
-      throws InterruptedException {
-    var lastGrownAt = lastGrownAt(item);
-    var spares = spareDevices(item, inventory);
-    var refused = new TreeMap<String, String>();
-    while (true) {
-      var decision = item.knowing(lastGrownAt, spares).decide(now);
-      if (!(decision instanceof GrowthDecision.AddDevices add)) {
-        return saying(refused.values(), decision);
-      }
-      for (var device : add.devices()) {
-        obstacle(item, device, now).ifPresent(why -> refused.put(device, why));
-      }
-      if (!spares.removeIf(spare -> refused.containsKey(spare.path()))) {
-        return decision;
-      }
-    }
-  }
-
-  private Optional<String> obstacle(GrowthItem item, String device, Instant now) {
-    var key = item.group() + " " + device;
-    var known = obstacles.get(key);
-    if (known != null && known.stillHolds(now)) {
-      return Optional.of(known.why());
-    }
-    var why = obstacle(item, device);
-    obstacles.remove(key);
-    why.ifPresent(text -> obstacles.put(key, new Obstacle(text, now)));
-    return why;
-  }
-
-  /// Why the group cannot be given that device, if it cannot.
-  private Optional<String> obstacle(GrowthItem item, String device) {
-    try {
-      var plan = host.system().plan(new Change.AddDevices(item.group(), List.of(device)));
-      return plan.isEmpty()
-          ? Optional.of("the group has its spare %s already".formatted(device))
-          : Optional.empty();
-    } catch (StorageFailure.Refused | StorageFailure.NotFound refusal) {
-      return Optional.of(
-          "its spare %s cannot be taken: %s".formatted(device, refusal.getMessage()));
-    } catch (StorageFailure unanswered) {
-      // What fails now may do when it is taken, and is told of then if it does not.
-      return Optional.empty();
-    }
-  }
-
-  private static GrowthDecision saying(Collection<String> refused, GrowthDecision decision) {
-    if (refused.isEmpty()) {
-      return decision;
-    }
-    var why = "; " + String.join("; ", refused);
-    return switch (decision) {
-      case GrowthDecision.Grow(var from, var to, var taken, var reason) ->
-          new GrowthDecision.Grow(from, to, taken, reason + why);
-      case GrowthDecision.Blocked(var missing, var reason, var help) ->
-          new GrowthDecision.Blocked(missing, reason + why, help);
-      case GrowthDecision.Nothing _, GrowthDecision.AddDevices _, GrowthDecision.Delegated _ ->
-          decision;
-    };
   }
 
   private @Nullable Instant lastGrownAt(GrowthItem item) {
@@ -290,36 +204,6 @@ public final class GrowthRun {
                 1))
         .stream()
         .findFirst();
-  }
-
-  /// The spare devices of its rule that no group has yet, with their sizes.
-  private List<GrowthFacts.SpareDevice> spareDevices(GrowthItem item, Inventory inventory)
-      throws InterruptedException {
-    var spares = new ArrayList<GrowthFacts.SpareDevice>();
-    for (var path : item.settings().spareDevices()) {
-      if (isFree(inventory, path)) {
-        sizeBytes(path).ifPresent(size -> spares.add(new GrowthFacts.SpareDevice(path, size)));
-      }
-    }
-    return spares;
-  }
-
-  private static boolean isFree(Inventory inventory, String path) {
-    return inventory.devices().stream()
-        .noneMatch(device -> device.path().equals(path) && !device.pool().isEmpty());
-  }
-
-  private Optional<Long> sizeBytes(String path) throws InterruptedException {
-    try {
-      var answer = host.commands().run(Command.of("blockdev", "--getsize64", path));
-      var size = answer.stdout().strip();
-      return answer.succeeded() && size.matches("[0-9]{1,18}")
-          ? Optional.of(Long.valueOf(size))
-          : Optional.empty();
-    } catch (CommandFailure notThere) {
-      // A spare that cannot be looked at is none; what is missing is then said in its place.
-      return Optional.empty();
-    }
   }
 
   /// What its file system does not fill yet is not extended: a file system that cannot grow would
@@ -349,9 +233,9 @@ public final class GrowthRun {
   private ActionResult act(
       GrowthItem item, Change change, String reason, Instant now, RunReport.Builder report)
       throws IOException {
-    var upshot =
+    var result =
         report.add(item.name(), changes.attempt(host.system(), intent(item), change, reason));
-    if (upshot.isGood()) {
+    if (result.isGood()) {
       pauses.remove(item.name());
       troubles.clear(host.name(), Trouble.Kind.EXTENSION_FAILED, item.name());
     } else {
@@ -360,10 +244,10 @@ public final class GrowthRun {
           host.name(),
           Trouble.Kind.EXTENSION_FAILED,
           item.name(),
-          "%s; %s".formatted(reason, upshot.words()),
+          "%s; %s".formatted(reason, result.words()),
           now);
     }
-    return upshot;
+    return result;
   }
 
   private Intent intent(GrowthItem item) {
@@ -385,7 +269,7 @@ public final class GrowthRun {
   /// Gives the group its spare devices, and decides again with what the host has then.
   private void addDevices(
       GrowthItem item, GrowthDecision.AddDevices add, Instant now, RunReport.Builder report)
-      throws IOException, InterruptedException {
+      throws IOException {
     var added =
         act(item, new Change.AddDevices(item.group(), add.devices()), add.reason(), now, report);
     if (!added.isGood() || changes.isDry()) {
@@ -398,12 +282,12 @@ public final class GrowthRun {
         extend(again.get(), grow, now, report);
       }
     } catch (StorageFailure failure) {
-      report.add(item.name(), new ActionResult.Failed(Failures.words(failure), false));
+      report.add(item.name(), new ActionResult.Failed(failure.getMessage(), false));
     }
   }
 
   private Optional<GrowthItem> again(GrowthItem item, Inventory inventory) {
-    return GrowthItem.of(host.name(), inventory, List.of(item.settings()), foresight).stream()
+    return GrowthItem.of(host.name(), inventory, List.of(item.settings()), forecasts).stream()
         .filter(other -> other.name().equals(item.name()))
         .findFirst();
   }
@@ -414,7 +298,7 @@ public final class GrowthRun {
     forbidden += blocked.missingBytes() == 0 ? 1 : 0;
     var reason = sentence(blocked.reason(), blocked.help());
     troubles.report(host.name(), Trouble.Kind.EXTENSION_FAILED, item.name(), reason, now);
-    if (isToBeRecorded(item, now)) {
+    if (recorded.tryAcquire(item.name(), now)) {
       report.add(item.name(), changes.refuse(intent(item), reason));
     } else {
       report.add(item.name(), new ActionResult.Refused(reason));
@@ -423,15 +307,6 @@ public final class GrowthRun {
 
   private static String sentence(String reason, List<String> help) {
     return help.isEmpty() ? reason : reason + "; " + String.join(", or ", help);
-  }
-
-  private boolean isToBeRecorded(GrowthItem item, Instant now) {
-    var last = recorded.get(item.name());
-    if (last != null && !now.isBefore(last) && now.isBefore(last.plus(RECORD_EVERY))) {
-      return false;
-    }
-    recorded.put(item.name(), now);
-    return true;
   }
 
   /// What its system extends is only looked after, once that system was told how.
@@ -445,19 +320,20 @@ public final class GrowthRun {
       leave(item, delegated);
       return;
     }
-    if (delegated.tell() != null && isToBeTold(item, now)) {
+    // A system that does not seem to have heard is told again, but not at every poll.
+    if (delegated.tell() != null && told.tryAcquire(item.uuid(), now)) {
       tell(item, delegated, delegated.tell(), now, report);
       return;
     }
-    if (now.equals(told.get(item.uuid()))) {
+    if (told.wasAcquiredAt(item.uuid(), now)) {
       return; // what is known of its pool is from before it was told
     }
     judge(item, Trouble.Kind.AUTOEXTEND_MISCONFIGURED, delegated, delegated.warnings(), now);
     judge(item, Trouble.Kind.SELF_EXTENSION_BEYOND_LIMIT, delegated, delegated.beyond(), now);
     var wrong = Stream.concat(delegated.warnings().stream(), delegated.beyond().stream()).toList();
     if (wrong.isEmpty()) {
-      recorded.remove(item.name());
-    } else if (isToBeRecorded(item, now)) {
+      recorded.reset(item.name());
+    } else if (recorded.tryAcquire(item.name(), now)) {
       changes.refuse(intent(item), sentence(delegated, wrong));
     }
   }
@@ -469,12 +345,6 @@ public final class GrowthRun {
     }
   }
 
-  /// A system that was told and does not seem to have heard is told again, but not at every poll.
-  private boolean isToBeTold(GrowthItem item, Instant now) {
-    var last = told.get(item.uuid());
-    return last == null || now.isBefore(last) || !now.isBefore(last.plus(RECORD_EVERY));
-  }
-
   private void tell(
       GrowthItem item,
       GrowthDecision.Delegated delegated,
@@ -482,8 +352,8 @@ public final class GrowthRun {
       Instant now,
       RunReport.Builder report)
       throws IOException {
-    told.put(item.uuid(), now);
-    var upshot =
+
+    var result =
         report.add(
             item.name(),
             changes.attempt(
@@ -492,13 +362,13 @@ public final class GrowthRun {
                 new Change.SetSelfExtension(item.uuid(), rule),
                 "its rule leaves it to its system, which is to extend it by %d %% when it is %d %% full"
                     .formatted(rule.stepPercent(), rule.thresholdPercent())));
-    if (upshot.isGood()) {
+    if (result.isGood()) {
       pauses.remove(item.name());
       judge(item, Trouble.Kind.AUTOEXTEND_MISCONFIGURED, delegated, List.of(), now);
     } else {
-      told.remove(item.uuid()); // it is told again after a while, as whatever has failed
+      told.reset(item.uuid()); // it is told again after a while, as whatever has failed
       pause(item, now);
-      judge(item, Trouble.Kind.AUTOEXTEND_MISCONFIGURED, delegated, List.of(upshot.words()), now);
+      judge(item, Trouble.Kind.AUTOEXTEND_MISCONFIGURED, delegated, List.of(result.words()), now);
     }
   }
 
@@ -543,7 +413,7 @@ public final class GrowthRun {
       halfGrown.remove(item.name());
       return;
     }
-    if (!isSuspectedNow(item, now)) {
+    if (!suspected.tryAcquire(item.name(), now)) {
       return;
     }
     try {
@@ -577,14 +447,5 @@ public final class GrowthRun {
 
   private static String reasonToFinish(GrowthItem item) {
     return item.name() + " is larger than its file system";
-  }
-
-  private boolean isSuspectedNow(GrowthItem item, Instant now) {
-    var last = suspected.get(item.name());
-    if (last != null && !now.isBefore(last) && now.isBefore(last.plus(RECORD_EVERY))) {
-      return false;
-    }
-    suspected.put(item.name(), now);
-    return true;
   }
 }

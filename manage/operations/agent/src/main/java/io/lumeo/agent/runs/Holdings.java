@@ -6,7 +6,6 @@ import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -17,9 +16,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/// What an inventory holds, as policies ask for it. Pure functions.
+/// Selects the volumes and snapshots of an inventory that policies are about. Pure functions.
 public final class Holdings {
-  private static final String VERIFY = "lumeo.verify";
 
   private Holdings() {}
 
@@ -37,21 +35,6 @@ public final class Holdings {
     return pool.parent() == null ? Optional.empty() : inventory.pool(pool.parent());
   }
 
-  /// The pool whose free space a pool grows into: its volume group, or itself.
-  static Pool group(Inventory inventory, Pool pool) {
-    return parent(inventory, pool).orElse(pool);
-  }
-
-  /// As people name a volume: `vg0/home`.
-  public static String name(Inventory inventory, Volume volume) {
-    return inventory.nameOf(volume);
-  }
-
-  /// As people name a pool: `vg0/thin`, or `images`.
-  public static String name(Inventory inventory, Pool pool) {
-    return inventory.nameOf(pool);
-  }
-
   /// The volumes that any of `selectors` means and none of `except` does, by their names: what
   /// people have, and neither snapshots nor what Lumeo keeps for a while.
   public static List<Volume> selected(
@@ -66,9 +49,9 @@ public final class Holdings {
 
   private static boolean isPeoples(Volume volume) {
     return (volume.kind() == Volume.Kind.THICK || volume.kind() == Volume.Kind.THIN)
-        && !TrashTags.isTrashed(volume.tags())
+        && !OwnTags.isInTrash(volume.tags())
         && !OwnTags.isArriving(volume.tags())
-        && !volume.tags().contains(VERIFY);
+        && !volume.tags().contains(OwnTags.VERIFY);
   }
 
   private static boolean anyMatches(
@@ -97,18 +80,13 @@ public final class Holdings {
     return inventory.volumes().stream()
         .filter(volume ->
             volume.isSnapshot()
-                && !TrashTags.isTrashed(volume.tags())
+                && !OwnTags.isInTrash(volume.tags())
                 && !OwnTags.isArriving(volume.tags())
-                && !volume.tags().contains(VERIFY));
+                && !volume.tags().contains(OwnTags.VERIFY));
   }
 
   /// What nothing can be done with belongs to a merge, or to a group that takes no changes.
   static SnapshotFacts facts(Volume snapshot, boolean inspected) {
     return SnapshotTags.read(snapshot, snapshot.capabilities().isEmpty(), inspected);
-  }
-
-  /// How full what the volume's snapshots draw from is.
-  static Usage room(Inventory inventory, Volume volume) {
-    return inventory.pool(volume.pool()).map(Pool::data).orElse(new Usage(0, 0));
   }
 }

@@ -35,9 +35,9 @@ final class Hooks {
     for (var hook : terms.settings().before()) {
       var intent = Intent.scheduled(terms.actor(), "hook.before", host.name(), key.policy());
       var pending = ledger.announce(intent, "hook " + hook.command().getFirst());
-      var upshot = run(host, key, hook, intent, outcome -> pending.end(List.of(outcome)));
-      if (!upshot.isGood()) {
-        return upshot;
+      var result = run(host, key, hook, intent, outcome -> pending.end(List.of(outcome)));
+      if (!result.isGood()) {
+        return result;
       }
     }
     return good("all hooks ran");
@@ -53,8 +53,8 @@ final class Hooks {
     for (var hook : terms.settings().after()) {
       try {
         var intent = Intent.scheduled(terms.actor(), "hook.after", host.name(), key.policy());
-        var upshot = run(host, key, hook, intent, announcedIfPossible(intent, hook));
-        first = first.isGood() ? upshot : first;
+        var result = run(host, key, hook, intent, announcedIfPossible(intent, hook));
+        first = first.isGood() ? result : first;
       } catch (IOException e) {
         // The others must run all the same: somebody may be waiting for them.
         notRecorded = notRecorded == null ? e : notRecorded;
@@ -94,20 +94,20 @@ final class Hooks {
             .with("LUMEO_SCHEDULED", key.scheduledAt().toString());
     var exit = -1;
     var took = Duration.ZERO;
-    ActionResult upshot;
+    ActionResult result;
     try {
-      var result = host.commands().run(command);
-      exit = result.exit();
-      took = result.duration();
-      upshot =
-          result.succeeded()
+      var answer = host.commands().run(command);
+      exit = answer.exit();
+      took = answer.duration();
+      result =
+          answer.succeeded()
               ? good("%s ran".formatted(command.program()))
               : new ActionResult.Failed(
                   "hook %s ended with status %d: %s"
-                      .formatted(command.program(), exit, result.complaint()),
+                      .formatted(command.program(), exit, answer.complaint()),
                   false);
     } catch (CommandFailure failure) {
-      upshot = new ActionResult.Failed("hook: " + failure.getMessage(), false);
+      result = new ActionResult.Failed("hook: " + failure.getMessage(), false);
     } catch (InterruptedException stopped) {
       ending.record(
           ledger.line(
@@ -116,9 +116,9 @@ final class Hooks {
     }
     ending.record(
         ledger
-            .line(intent, upshot.isGood() ? AuditResult.DONE : AuditResult.FAILED, upshot.words())
+            .line(intent, result.isGood() ? AuditResult.DONE : AuditResult.FAILED, result.words())
             .ran(List.of(new Executed(command.arguments(), exit, took)), took, Optional.empty()));
-    return upshot;
+    return result;
   }
 
   private static ActionResult good(String words) {

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Keeps one host's snapshots as its policies want them: makes what is due, deletes what is no
 /// longer kept, empties the trash. For one thread.
@@ -38,7 +39,7 @@ public final class Protection {
   private static final Duration CLOCK_LIMIT = Duration.ofHours(1);
 
   private final HostSetup host;
-  private final RunHistory book;
+  private final RunHistory history;
   private final Troubles troubles;
   private final InstantSource clock;
   private final Supplier<Duration> clockMoved;
@@ -52,6 +53,9 @@ public final class Protection {
   /// The interrupted runs whose hooks that come after have run already.
   private final Set<RunKey> released = new HashSet<>();
 
+  /// The look that this round began with, until the round changes something.
+  private @Nullable Inventory current;
+
   /// The snapshots of one host.
   ///
   /// @param clockMoved by how much the clock was set lately
@@ -62,22 +66,22 @@ public final class Protection {
       HostSetup host,
       ChangeService changes,
       Ledger ledger,
-      RunHistory book,
+      RunHistory history,
       Troubles troubles,
-      ForecastSource foresight,
+      ForecastSource forecasts,
       InstantSource clock,
       Supplier<Duration> clockMoved,
       Set<String> inspected,
       Supplier<TrashSettings> trashed,
       BooleanSupplier stopping) {
     this.host = host;
-    this.book = book;
+    this.history = history;
     this.troubles = troubles;
     this.clock = clock;
     this.clockMoved = clockMoved;
     this.inspected = inspected;
-    this.dueRuns = new DueRuns(book, ledger);
-    this.snapshots = new SnapshotRun(changes, ledger, foresight, trashed, clock);
+    this.dueRuns = new DueRuns(history, ledger);
+    this.snapshots = new SnapshotRun(changes, ledger, forecasts, trashed, clock);
     this.retention = new RetentionRun(changes, trashed, stopping);
     this.trash = new TrashRun(changes, trashed, stopping);
   }
@@ -90,7 +94,13 @@ public final class Protection {
   /// @throws IOException if something cannot be recorded; what was begun is gone on with next time
   public Instant round(List<PolicyTerms> policies)
       throws StorageFailure, IOException, InterruptedException {
-    return round(policies, host.system().outline());
+    var seen = host.system().outline();
+    current = seen;
+    try {
+      return round(policies, seen);
+    } finally {
+      current = null;
+    }
   }
 
   /// The same for whoever has just looked at the host. Before anything is made or deleted it is
@@ -142,7 +152,7 @@ public final class Protection {
   private void judge(RunReport emptied, Inventory inventory, List<PolicyTerms> policies) {
     var stuck = new HashMap<String, String>();
     for (var line : emptied.lines()) {
-      if (!line.upshot().isGood()) {
+      if (!line.result().isGood()) {
         inventory
             .volume(line.object())
             .map(volume -> Holdings.facts(volume, false))
@@ -150,7 +160,7 @@ public final class Protection {
             .ifPresent(owner ->
                 stuck.merge(
                     owner,
-                    line.object() + ": " + line.upshot().words(),
+                    line.object() + ": " + line.result().words(),
                     (one, other) -> one + "; " + other));
       }
     }
@@ -171,7 +181,7 @@ public final class Protection {
   private boolean goOn(List<PolicyTerms> policies)
       throws StorageFailure, IOException, InterruptedException {
     var any = false;
-    for (var run : book.underWay(host.name())) {
+    for (var run : history.underWay(host.name())) {
       if (run.task().kind() == Task.Kind.SNAPSHOT) {
         var terms =
             policies.stream().filter(policy -> policy.id().equals(run.task().id())).findFirst();
@@ -188,6 +198,7 @@ public final class Protection {
 
   private void goOn(RunRecord run, PolicyTerms terms)
       throws StorageFailure, IOException, InterruptedException {
+    current = null;
     // Whoever was stopped for this run is still waiting, whether the host's storage answers or not.
     if (!released.contains(key(run)) && snapshots.runHooksAfter(host, terms, key(run)).isGood()) {
       released.add(key(run));
@@ -209,7 +220,7 @@ public final class Protection {
       throws StorageFailure, IOException, InterruptedException {
     var volumes = Holdings.uuids(terms.volumes(host.name(), inventory));
     var task = Task.snapshot(terms.id());
-    book.selected(task, host.name(), volumes.size());
+    history.selected(task, host.name(), volumes.size());
     if (volumes.isEmpty()) {
       retainWhatIsLeft(terms, inventory);
       return Instant.MAX;
@@ -241,7 +252,9 @@ public final class Protection {
 
   private void make(RunRecord run, PolicyTerms terms, Collection<String> volumes)
       throws StorageFailure, IOException, InterruptedException {
-    var report = snapshots.run(host, terms, key(run), volumes);
+    var inventory = current != null ? current : host.system().outline();
+    current = null;
+    var report = snapshots.run(host, terms, key(run), volumes, inventory);
     end(run, report.result(), report.detail());
   }
 
@@ -252,7 +265,7 @@ public final class Protection {
   private void end(RunRecord run, RunRecord.Result result, String detail) {
     released.remove(key(run));
     var now = clock.instant();
-    book.end(run, new RunRecord.End(now, result, detail));
+    history.end(run, new RunRecord.End(now, result, detail));
     if (result == RunRecord.Result.DONE) {
       troubles.clear(host.name(), Trouble.Kind.SNAPSHOT_FAILED, run.task().id());
     } else {
@@ -280,17 +293,18 @@ public final class Protection {
   private void retain(PolicyTerms terms) throws StorageFailure, IOException {
     var now = clock.instant();
     retainedAt.put(terms.id(), now);
+    current = null;
     var report = retention.run(host, terms, inspected, now, clockMoved.get());
     if (report.lines().isEmpty()) {
       troubles.clear(host.name(), Trouble.Kind.CLEAN_UP_FAILED, terms.id());
       return;
     }
-    book.add(
+    history.add(
         Task.retention(terms.id()),
         host.name(),
         now,
         new RunRecord.End(clock.instant(), report.result(), report.detail()));
-    if (report.lines().stream().map(RunReport.Line::upshot).allMatch(ActionResult::isGood)) {
+    if (report.lines().stream().map(RunReport.Line::result).allMatch(ActionResult::isGood)) {
       troubles.clear(host.name(), Trouble.Kind.CLEAN_UP_FAILED, terms.id());
     } else {
       troubles.report(host.name(), Trouble.Kind.CLEAN_UP_FAILED, terms.id(), report.detail(), now);

@@ -69,7 +69,7 @@ public record RetentionExplanation(List<Line> lines, List<String> warnings) {
         inventory.system(),
         inventory
             .volume(snapshot.volume())
-            .map(volume -> Holdings.name(inventory, volume))
+            .map(volume -> inventory.nameOf(volume))
             .or(() -> volumeElsewhere(inventory, snapshot))
             .orElse(snapshot.volume()),
         snapshot.name(),

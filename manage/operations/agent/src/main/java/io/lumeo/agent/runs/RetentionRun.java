@@ -3,6 +3,7 @@ package io.lumeo.agent.runs;
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.Intent;
 import io.lumeo.configuration.TrashSettings;
 import io.lumeo.policies.Retention;
 import io.lumeo.policies.RetentionPlan;
@@ -29,7 +30,7 @@ import java.util.function.Supplier;
 public final class RetentionRun {
   private static final Set<SnapshotFacts.State> LOST = Set.of(SnapshotFacts.State.INVALID);
 
-  private final Removal removal;
+  private final ChangeService changes;
   private final Supplier<TrashSettings> trash;
   private final BooleanSupplier stopping;
 
@@ -40,7 +41,7 @@ public final class RetentionRun {
 
   /// @param stopping whether the agent is about to end: then the rest is left for the next
   RetentionRun(ChangeService changes, Supplier<TrashSettings> trash, BooleanSupplier stopping) {
-    this.removal = new Removal(changes);
+    this.changes = changes;
     this.trash = trash;
     this.stopping = stopping;
   }
@@ -90,12 +91,7 @@ public final class RetentionRun {
       if (LOST.containsAll(snapshot.states())) {
         report.add(
             snapshot.name(),
-            removal.trash(
-                host,
-                "policy:" + snapshot.owner(),
-                snapshot.uuid(),
-                timeToLive(inventory, snapshot),
-                "%s: its policy is gone".formatted(snapshot.name())));
+            delete(host, inventory, snapshot, "policy:" + snapshot.owner(), "its policy is gone"));
       }
     }
     return report.build();
@@ -118,7 +114,7 @@ public final class RetentionRun {
     var inventory = host.system().outline();
     var snapshots = new ArrayList<>(Holdings.snapshots(inventory, inspected));
     for (var line : made.lines()) {
-      if (line.upshot() instanceof ActionResult.Would(var plan)
+      if (line.result() instanceof ActionResult.Would(var plan)
           && plan.change() instanceof Change.CreateSnapshot change) {
         snapshots.add(wouldBe(terms, change, now));
       }
@@ -151,25 +147,30 @@ public final class RetentionRun {
       if (!verdict.keep() && !stopping.getAsBoolean()) {
         report.add(
             verdict.snapshot().name(),
-            removal.trash(
+            delete(
                 host,
+                inventory,
+                verdict.snapshot(),
                 terms.actor(),
-                verdict.snapshot().uuid(),
-                timeToLive(inventory, verdict.snapshot()),
-                "%s: %s"
-                    .formatted(verdict.snapshot().name(), String.join("; ", verdict.reasons()))));
+                String.join("; ", verdict.reasons())));
       }
     }
     return report.build();
   }
 
-  private Duration timeToLive(Inventory inventory, SnapshotFacts snapshot) {
+  private ActionResult delete(
+      HostSetup host, Inventory inventory, SnapshotFacts snapshot, String actor, String reason)
+      throws IOException {
     var classic =
         inventory
             .volume(snapshot.uuid())
             .map(volume -> volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT)
             .orElse(false);
-    return classic ? trash.get().classic() : trash.get().thin();
+    return changes.attempt(
+        host.system(),
+        Intent.scheduled(actor, "snapshot.delete", host.name(), snapshot.uuid()),
+        new Change.Trash(snapshot.uuid(), classic ? trash.get().classic() : trash.get().thin()),
+        "%s: %s".formatted(snapshot.name(), reason));
   }
 
   /// Looks at the host and deletes what is not kept.

@@ -26,13 +26,13 @@ import java.util.stream.Stream;
 /// snapshots, and then its retention. What is decided is what the agent would decide.
 ///
 /// @param changes a dry one decides the same and does nothing
-/// @param foresight what is known of the future of a host that was just looked at
+/// @param forecasts what is known of the future of a host that was just looked at
 /// @param trash how long what is deleted can be taken back
 public record RunNow(
     ChangeService changes,
     Ledger ledger,
     RunHistory runs,
-    Foreseeing foresight,
+    Foreseeing forecasts,
     Supplier<TrashSettings> trash,
     InstantSource clock) {
 
@@ -79,12 +79,13 @@ public record RunNow(
     var began = clock.instant().truncatedTo(ChronoUnit.SECONDS);
     var made =
         new SnapshotRun(
-                changes, ledger, foresight.of(host, inventory, clock.instant()), trash, clock)
+                changes, ledger, forecasts.of(host, inventory, clock.instant()), trash, clock)
             .run(
                 host,
                 terms,
                 new RunKey(terms.id(), began),
-                volumes.stream().map(Volume::uuid).toList());
+                volumes.stream().map(Volume::uuid).toList(),
+                inventory);
     if (!changes.isDry()) {
       runs.add(
           Task.snapshot(terms.id()),

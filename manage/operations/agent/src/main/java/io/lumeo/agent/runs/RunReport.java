@@ -11,7 +11,7 @@ public record RunReport(List<Line> lines) {
   /// One thing that was to be done.
   ///
   /// @param object what it is about, as people name it
-  public record Line(String object, ActionResult upshot) {}
+  public record Line(String object, ActionResult result) {}
 
   public RunReport {
     lines = List.copyOf(lines);
@@ -21,9 +21,9 @@ public record RunReport(List<Line> lines) {
   static final class Builder {
     private final List<Line> lines = new ArrayList<>();
 
-    ActionResult add(String object, ActionResult upshot) {
-      lines.add(new Line(object, upshot));
-      return upshot;
+    ActionResult add(String object, ActionResult result) {
+      lines.add(new Line(object, result));
+      return result;
     }
 
     RunReport build() {
@@ -35,41 +35,41 @@ public record RunReport(List<Line> lines) {
   public RunRecord.Result result() {
     var tried =
         lines.stream()
-            .filter(line -> !(line.upshot() instanceof ActionResult.Unsupported))
+            .filter(line -> !(line.result() instanceof ActionResult.Unsupported))
             .toList();
     if (tried.isEmpty() && !lines.isEmpty()) {
       return RunRecord.Result.REFUSED;
     }
-    var good = tried.stream().filter(line -> line.upshot().isGood()).count();
+    var good = tried.stream().filter(line -> line.result().isGood()).count();
     if (good == tried.size()) {
       return RunRecord.Result.DONE;
     }
     if (good > 0) {
       return RunRecord.Result.PARTIAL;
     }
-    return tried.stream().allMatch(line -> line.upshot() instanceof ActionResult.Refused)
+    return tried.stream().allMatch(line -> line.result() instanceof ActionResult.Refused)
         ? RunRecord.Result.REFUSED
         : RunRecord.Result.FAILED;
   }
 
   /// Whether anything may be different than before: something was done, or tried.
   public boolean mayHaveChanged() {
-    return lines.stream().anyMatch(line -> !(line.upshot() instanceof ActionResult.Refused));
+    return lines.stream().anyMatch(line -> !(line.result() instanceof ActionResult.Refused));
   }
 
   /// In one sentence: what did not go well, or how much was done.
   public String detail() {
     var bad =
         lines.stream()
-            .filter(line -> !line.upshot().isGood())
-            .map(line -> line.object() + ": " + line.upshot().words())
+            .filter(line -> !line.result().isGood())
+            .map(line -> line.object() + ": " + line.result().words())
             .toList();
     if (!bad.isEmpty()) {
       return String.join("; ", bad);
     }
     return switch (lines.size()) {
       case 0 -> "there was nothing to do";
-      case 1 -> lines.getFirst().object() + ": " + lines.getFirst().upshot().words();
+      case 1 -> lines.getFirst().object() + ": " + lines.getFirst().result().words();
       default -> "%d done".formatted(lines.size());
     };
   }
@@ -78,6 +78,6 @@ public record RunReport(List<Line> lines) {
   public boolean isUncertain() {
     return lines.stream()
         .anyMatch(
-            line -> line.upshot() instanceof ActionResult.Failed failed && failed.uncertain());
+            line -> line.result() instanceof ActionResult.Failed failed && failed.uncertain());
   }
 }

@@ -32,7 +32,7 @@ public final class ScheduledMaintenance {
 
   private final HostSetup host;
   private final Ledger ledger;
-  private final RunHistory book;
+  private final RunHistory history;
   private final TimeSource time;
   private final BooleanSupplier stopping;
   private final DueRuns dueRuns;
@@ -45,16 +45,16 @@ public final class ScheduledMaintenance {
       HostSetup host,
       ChangeService changes,
       Ledger ledger,
-      RunHistory book,
+      RunHistory history,
       TimeSource time,
       Set<String> inspected,
       BooleanSupplier stopping) {
     this.host = host;
     this.ledger = ledger;
-    this.book = book;
+    this.history = history;
     this.time = time;
     this.stopping = stopping;
-    this.dueRuns = new DueRuns(book, ledger);
+    this.dueRuns = new DueRuns(history, ledger);
     this.verification = new VerificationRun(ledger, inspected);
     this.trim = new TrimRun(changes, time, stopping);
   }
@@ -92,7 +92,7 @@ public final class ScheduledMaintenance {
 
   /// These change nothing that must be gone on with; the next of them is as good.
   private void giveUpInterrupted() throws IOException {
-    for (var run : book.underWay(host.name())) {
+    for (var run : history.underWay(host.name())) {
       switch (run.task().kind()) {
         case VERIFICATION, TRIM -> {
           ledger.note(
@@ -113,7 +113,8 @@ public final class ScheduledMaintenance {
     var task = Task.verification(terms.id());
     var volumes = terms.volumes(host.name(), inventory);
     if (!volumes.isEmpty()) {
-      book.handledUpTo(task, host.name(), time.instant()); // its schedule begins now at the latest
+      history.handledUpTo(
+          task, host.name(), time.instant()); // its schedule begins now at the latest
     }
     var due =
         due(
@@ -139,7 +140,7 @@ public final class ScheduledMaintenance {
     }
     var made = terms.timetable().newestDue(time.instant().minus(MAKING));
     var hasRun =
-        book.firstSeen(Task.snapshot(terms.id()), host.name()).filter(made::isBefore).isEmpty();
+        history.firstSeen(Task.snapshot(terms.id()), host.name()).filter(made::isBefore).isEmpty();
     return Holdings.uuids(
         volumes.stream()
             .filter(volume ->
@@ -183,6 +184,6 @@ public final class ScheduledMaintenance {
   }
 
   private void end(RunRecord run, RunRecord.Result result, String detail) {
-    book.end(run, new RunRecord.End(time.instant(), result, detail));
+    history.end(run, new RunRecord.End(time.instant(), result, detail));
   }
 }

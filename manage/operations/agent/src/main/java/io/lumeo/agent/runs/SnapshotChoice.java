@@ -202,7 +202,7 @@ sealed interface SnapshotChoice {
       return question.inventory().volumes().stream()
           .filter(other ->
               other.pool().equals(volume.pool())
-                  && TrashTags.isOfPolicy(other, question.trash(), question.now()))
+                  && TrashRun.isOfPolicy(other, question.trash(), question.now()))
           .map(other -> Holdings.facts(other, false))
           .toList();
     }

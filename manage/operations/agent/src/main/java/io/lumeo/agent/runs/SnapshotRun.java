@@ -30,25 +30,23 @@ import java.util.stream.Collectors;
 /// that come before were begun, those that come after run, whatever happened.
 public final class SnapshotRun {
   private final ChangeService changes;
-  private final ForecastSource foresight;
+  private final ForecastSource forecasts;
   private final Supplier<TrashSettings> trash;
   private final InstantSource clock;
   private final Hooks hooks;
-  private final Removal removal;
 
   /// @param trash how long what policies delete can be taken back
   public SnapshotRun(
       ChangeService changes,
       Ledger ledger,
-      ForecastSource foresight,
+      ForecastSource forecasts,
       Supplier<TrashSettings> trash,
       InstantSource clock) {
     this.changes = changes;
-    this.foresight = foresight;
+    this.forecasts = forecasts;
     this.trash = trash;
     this.clock = clock;
     this.hooks = new Hooks(ledger);
-    this.removal = new Removal(changes);
   }
 
   /// A snapshot that is to be made.
@@ -81,12 +79,14 @@ public final class SnapshotRun {
   /// they are half of a group, so it may be called again for a run that was interrupted.
   ///
   /// @param volumes the uuids of the volumes
-  /// @throws StorageFailure if the host cannot be looked at; nothing was done then
+  /// @param current a look at the host that no change has followed
+  /// @throws StorageFailure if the host cannot be looked at
   /// @throws IOException if it cannot be recorded
-  public RunReport run(HostSetup host, PolicyTerms terms, RunKey key, Collection<String> volumes)
+  public RunReport run(
+      HostSetup host, PolicyTerms terms, RunKey key, Collection<String> volumes, Inventory current)
       throws StorageFailure, IOException, InterruptedException {
     var report = new RunReport.Builder();
-    var inventory = host.system().outline();
+    var inventory = current;
     if (terms.settings().together()) {
       var made = made(inventory, key);
       if (SnapshotTags.isWholeGroup(made.stream().map(Volume::tags).toList())) {
@@ -154,13 +154,14 @@ public final class SnapshotRun {
     }
     for (var snapshot : made) {
       var removed =
-          removal.removeNow(
+          TrashRun.removeNow(
+              changes,
               host,
               terms.actor(),
               snapshot.uuid(),
               "its run was interrupted before its group was complete, which is taken anew");
       if (!removed.isGood()) {
-        report.add(Holdings.name(inventory, snapshot), removed);
+        report.add(inventory.nameOf(snapshot), removed);
       }
     }
     return host.system().outline();
@@ -180,7 +181,7 @@ public final class SnapshotRun {
       throws StorageFailure, IOException {
     var sight = before;
     while (true) {
-      var name = Holdings.name(sight.inventory(), volume);
+      var name = sight.inventory().nameOf(volume);
       switch (choice(host, terms, key, sight, volume, wanted)) {
         case SnapshotChoice.Make make -> {
           wanted.add(new Wanted(volume, make));
@@ -194,7 +195,7 @@ public final class SnapshotRun {
           return sight;
         }
         case SnapshotChoice.DeleteFirst(var snapshot, var reason) -> {
-          var removed = removal.removeNow(host, terms.actor(), snapshot.uuid(), reason);
+          var removed = TrashRun.removeNow(changes, host, terms.actor(), snapshot.uuid(), reason);
           if (changes.isDry() || !removed.isGood()) {
             report.add(name, removed);
             return sight;
@@ -223,7 +224,7 @@ public final class SnapshotRun {
                 .filter(other -> other.volume().pool().equals(volume.pool()))
                 .mapToLong(Wanted::storeBytes)
                 .sum(),
-            foresight.changedBytesPerHour(host.name(), volume.uuid()),
+            forecasts.changedBytesPerHour(host.name(), volume.uuid()),
             trash.get(),
             clock.instant()));
   }
@@ -247,7 +248,7 @@ public final class SnapshotRun {
       throws IOException {
     for (var one : wanted) {
       report.add(
-          Holdings.name(inventory, one.volume()),
+          inventory.nameOf(one.volume()),
           refuse(
               host,
               terms,
@@ -309,18 +310,18 @@ public final class SnapshotRun {
     var made = new ArrayList<Change.CreateSnapshot>();
     Optional<String> trouble = Optional.empty();
     for (var one : wanted) {
-      var name = Holdings.name(inventory, one.volume());
-      var upshot =
+      var name = inventory.nameOf(one.volume());
+      var result =
           changes.attempt(
               host.system(),
               intent(host, terms, "snapshot.create", one.volume().uuid()),
               one.choice().change(),
               one.choice().reason());
-      report.add(name, upshot);
-      if (upshot.isGood()) {
+      report.add(name, result);
+      if (result.isGood()) {
         made.add(one.choice().change());
       } else if (terms.settings().together()) {
-        trouble = Optional.of("%s failed: %s".formatted(name, upshot.words()));
+        trouble = Optional.of("%s failed: %s".formatted(name, result.words()));
         break;
       }
     }
@@ -343,10 +344,14 @@ public final class SnapshotRun {
         for (var snapshot : inventory.volumes()) {
           if (snapshot.isSnapshot() && snapshot.tags().containsAll(change.tags())) {
             var removed =
-                removal.removeNow(
-                    host, terms.actor(), snapshot.uuid(), "its group is not complete: " + reason);
+                TrashRun.removeNow(
+                    changes,
+                    host,
+                    terms.actor(),
+                    snapshot.uuid(),
+                    "its group is not complete: " + reason);
             if (!removed.isGood()) {
-              report.add(Holdings.name(inventory, snapshot), removed);
+              report.add(inventory.nameOf(snapshot), removed);
             }
           }
         }

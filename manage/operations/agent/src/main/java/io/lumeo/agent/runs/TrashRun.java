@@ -2,11 +2,12 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.ChangeService;
-import io.lumeo.agent.Failures;
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.Intent;
 import io.lumeo.configuration.TrashSettings;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Usage;
@@ -34,7 +35,7 @@ public final class TrashRun {
   /// From here on a pool has no room for what policies have thrown away.
   private static final double CROWDED = 0.95;
 
-  private final Removal removal;
+  private final ChangeService changes;
   private final Supplier<TrashSettings> given;
   private final BooleanSupplier stopping;
 
@@ -42,7 +43,7 @@ public final class TrashRun {
   private final Map<String, Stuck> stuck = new HashMap<>();
 
   /// What came of it, and when that was recorded.
-  private record Stuck(ActionResult upshot, Instant recordedAt) {
+  private record Stuck(ActionResult result, Instant recordedAt) {
     boolean isRecent(Instant now) {
       return !now.isBefore(recordedAt) && now.isBefore(recordedAt.plus(RECORD_EVERY));
     }
@@ -51,7 +52,7 @@ public final class TrashRun {
   /// @param given how long policies let things be taken back
   /// @param stopping whether the agent is about to end: then the rest is left for the next
   TrashRun(ChangeService changes, Supplier<TrashSettings> given, BooleanSupplier stopping) {
-    this.removal = new Removal(changes);
+    this.changes = changes;
     this.given = given;
     this.stopping = stopping;
   }
@@ -60,9 +61,11 @@ public final class TrashRun {
   public static List<Volume> expired(Inventory inventory, Instant now) {
     return inventory.volumes().stream()
         .filter(volume ->
-            TrashTags.isTrashed(volume.tags())
-                && !TrashTags.isHeld(volume.tags())
-                && TrashTags.until(volume.tags()).filter(until -> !until.isAfter(now)).isPresent())
+            OwnTags.isInTrash(volume.tags())
+                && !OwnTags.isHeld(volume.tags())
+                && OwnTags.trashedUntilIn(volume.tags())
+                    .filter(until -> !until.isAfter(now))
+                    .isPresent())
         .toList();
   }
 
@@ -71,11 +74,22 @@ public final class TrashRun {
   List<Volume> inTheWay(Inventory inventory, Instant now) {
     return inventory.volumes().stream()
         .filter(volume ->
-            TrashTags.isOfPolicy(volume, given.get(), now)
-                && !TrashTags.isHeld(volume.tags())
+            isOfPolicy(volume, given.get(), now)
+                && !OwnTags.isHeld(volume.tags())
                 && isCrowded(inventory, volume))
-        .sorted(Comparator.comparing(volume -> TrashTags.until(volume.tags()).orElseThrow()))
+        .sorted(Comparator.comparing(volume -> OwnTags.trashedUntilIn(volume.tags()).orElseThrow()))
         .toList();
+  }
+
+  /// Whether a policy has put it in the trash, so that it may go early when room is needed. What a
+  /// person has deleted stays longer than policies allow, and that person was promised the time.
+  static boolean isOfPolicy(Volume volume, TrashSettings given, Instant now) {
+    var longest = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT ? given.classic() : given.thin();
+    return OwnTags.isInTrash(volume.tags())
+        && OwnTags.isOfPolicy(volume.tags())
+        && OwnTags.trashedUntilIn(volume.tags())
+            .filter(until -> !until.isAfter(now.plus(longest)))
+            .isPresent();
   }
 
   private static boolean isCrowded(Inventory inventory, Volume volume) {
@@ -105,13 +119,13 @@ public final class TrashRun {
         .retainAll(Holdings.uuids(Stream.of(expired, inTheWay).flatMap(List::stream).toList()));
     for (var volume : expired) {
       if (!stopping.getAsBoolean()) {
-        report.add(Holdings.name(inventory, volume), remove(host, volume, now));
+        report.add(inventory.nameOf(volume), remove(host, volume, now));
       }
     }
     var seen = expired.isEmpty() || inTheWay.isEmpty() ? inventory : host.system().outline();
     for (var volume : inTheWay) {
       if (!stopping.getAsBoolean() && !expired.contains(volume) && isCrowded(seen, volume)) {
-        report.add(Holdings.name(inventory, volume), removeEarly(host, volume, now));
+        report.add(inventory.nameOf(volume), removeEarly(host, volume, now));
         seen = host.system().outline();
       }
     }
@@ -120,24 +134,29 @@ public final class TrashRun {
 
   private ActionResult remove(HostSetup host, Volume volume, Instant now) throws IOException {
     var known = stuck.get(volume.uuid());
-    if (known != null && known.isRecent(now) && known.upshot().equals(obstacle(host, volume))) {
-      return known.upshot();
+    if (known != null && known.isRecent(now) && known.result().equals(obstacle(host, volume))) {
+      return known.result();
     }
     return noted(
         volume,
         now,
-        removal.purge(
-            host, "agent", volume.uuid(), volume.name() + " has had its time in the trash"));
+        purge(
+            changes,
+            host,
+            "agent",
+            volume.uuid(),
+            volume.name() + " has had its time in the trash"));
   }
 
   private ActionResult removeEarly(HostSetup host, Volume volume, Instant now) throws IOException {
     var known = stuck.get(volume.uuid());
     return known != null && known.isRecent(now)
-        ? known.upshot()
+        ? known.result()
         : noted(
             volume,
             now,
-            removal.removeNow(
+            removeNow(
+                changes,
                 host,
                 "agent",
                 volume.uuid(),
@@ -145,13 +164,33 @@ public final class TrashRun {
                     .formatted(volume.name())));
   }
 
-  private ActionResult noted(Volume volume, Instant now, ActionResult upshot) {
-    if (upshot.isGood()) {
+  /// Removes for good what is in the trash.
+  static ActionResult purge(
+      ChangeService changes, HostSetup host, String actor, String uuid, String reason)
+      throws IOException {
+    var intent = Intent.scheduled(actor, "trash.purge", host.name(), uuid);
+    return changes.attempt(host.system(), intent, new Change.Purge(uuid), reason);
+  }
+
+  /// Removes a snapshot for good, through the trash. A dry run says only the first half.
+  static ActionResult removeNow(
+      ChangeService changes, HostSetup host, String actor, String uuid, String reason)
+      throws IOException {
+    var intent = Intent.scheduled(actor, "snapshot.delete", host.name(), uuid);
+    var trashed =
+        changes.attempt(host.system(), intent, new Change.Trash(uuid, Duration.ZERO), reason);
+    return changes.isDry() || !trashed.isGood()
+        ? trashed
+        : purge(changes, host, actor, uuid, reason);
+  }
+
+  private ActionResult noted(Volume volume, Instant now, ActionResult result) {
+    if (result.isGood()) {
       stuck.remove(volume.uuid());
     } else {
-      stuck.put(volume.uuid(), new Stuck(upshot, now));
+      stuck.put(volume.uuid(), new Stuck(result, now));
     }
-    return upshot;
+    return result;
   }
 
   /// What still stands in the way, or null when nothing does. It is only asked, and not recorded.
@@ -160,7 +199,7 @@ public final class TrashRun {
       host.system().plan(new Change.Purge(volume.uuid()));
       return null;
     } catch (StorageFailure failure) {
-      return Failures.beforeTheChange(failure);
+      return ActionResult.notBegun(failure);
     }
   }
 }

@@ -70,7 +70,7 @@ public final class TrimRun {
         var intent = Intent.scheduled("trim:" + settings.name(), "volume.trim", host.name(), uuid);
         var degraded = degraded(before, volume.get());
         report.add(
-            Holdings.name(before, volume.get()),
+            before.nameOf(volume.get()),
             degraded.isPresent()
                 ? changes.refuse(
                     intent, "it waits until this is mended: " + degraded.get().reason())
@@ -97,9 +97,9 @@ public final class TrimRun {
   private static OptionalLong reclaimed(RunReport report) {
     var known =
         report.lines().stream()
-            .map(RunReport.Line::upshot)
-            .flatMap(upshot ->
-                upshot instanceof ActionResult.Done(_, var bytes) && bytes.isPresent()
+            .map(RunReport.Line::result)
+            .flatMap(result ->
+                result instanceof ActionResult.Done(_, var bytes) && bytes.isPresent()
                     ? Stream.of(bytes.getAsLong())
                     : Stream.of())
             .toList();

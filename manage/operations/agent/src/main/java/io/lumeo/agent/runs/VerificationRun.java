@@ -1,7 +1,6 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ActionResult;
-import io.lumeo.agent.Failures;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
 import io.lumeo.agent.Ledger;
@@ -88,7 +87,7 @@ public final class VerificationRun {
       var name =
           inventory
               .volume(uuid)
-              .map(volume -> Holdings.name(inventory, volume))
+              .map(volume -> inventory.nameOf(volume))
               .or(() -> snapshot.map(SnapshotFacts::name)) // of a volume that another host has
               .orElse(uuid);
       if (snapshot.isEmpty()) {
@@ -128,22 +127,22 @@ public final class VerificationRun {
     var intent = Intent.scheduled(actor, "snapshot.verify", host.name(), uuid);
     var look = ledger.beginLook(intent, uuid, "looking into " + name);
     inspected.add(uuid);
-    ActionResult upshot;
+    ActionResult result;
     try {
-      upshot = looked(host, uuid, name, sentinels, manifest, progress);
+      result = looked(host, uuid, name, sentinels, manifest, progress);
     } catch (StorageFailure.Unsupported cannotLook) {
-      upshot = notVerifiable(name, Failures.words(cannotLook));
+      result = notVerifiable(name, cannotLook.getMessage());
     } catch (StorageFailure | RuntimeException failure) {
       // Whatever a driver throws, the record says that nothing was proven.
-      upshot = new ActionResult.Failed("%s: %s".formatted(name, failure.getMessage()), false);
+      result = new ActionResult.Failed("%s: %s".formatted(name, failure.getMessage()), false);
     } catch (InterruptedException stopped) {
       ledger.endLook(look, AuditResult.FAILED, name + ": it was interrupted");
       throw stopped;
     } finally {
       inspected.remove(uuid);
     }
-    ledger.endLook(look, Failures.result(upshot), upshot.words());
-    return upshot;
+    ledger.endLook(look, result.auditResult(), result.words());
+    return result;
   }
 
   private ActionResult looked(
@@ -161,7 +160,7 @@ public final class VerificationRun {
         sums = Manifest.read(copiedOut(host, uuid, manifest.get(), progress));
       } catch (StorageFailure.Unsupported cannotLook) {
         findings.add(
-            new Finding("read the manifest", Verdict.NOT_VERIFIABLE, Failures.words(cannotLook)));
+            new Finding("read the manifest", Verdict.NOT_VERIFIABLE, cannotLook.getMessage()));
       } catch (IllegalArgumentException noManifest) {
         return new ActionResult.Failed(
             "%s: its manifest %s proves nothing: %s"
@@ -306,7 +305,7 @@ public final class VerificationRun {
       }
       return result.stdout();
     } catch (CommandFailure failure) {
-      throw new StorageFailure.CommandFailed(Failures.words(failure), failure);
+      throw new StorageFailure.CommandFailed(String.valueOf(failure.getMessage()), failure);
     }
   }
 }

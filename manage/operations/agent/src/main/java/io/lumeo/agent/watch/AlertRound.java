@@ -5,7 +5,6 @@ import io.lumeo.agent.PollResult;
 import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.Trouble;
 import io.lumeo.agent.Troubles;
-import io.lumeo.agent.runs.UsageOverlay;
 import io.lumeo.alerts.Alerting;
 import io.lumeo.alerts.MetricsPage;
 import io.lumeo.alerts.Observation;
@@ -114,7 +113,7 @@ final class AlertRound implements PeriodicJob {
     }
     return Optional.of(
         seen.host()
-            .advisor(UsageOverlay.of(seen.inventory(), seen.usage()), List.of("--host", host))
+            .advisor(seen.inventory().withUsage(seen.usage()), List.of("--host", host))
             .withSpaces(sight.forecasts().outlook(host).map(HostOutlook::spaces).orElse(Map.of())));
   }
 

@@ -2,7 +2,6 @@ package io.lumeo.agent.watch;
 
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.Trouble;
-import io.lumeo.agent.runs.TrashTags;
 import io.lumeo.alerts.Observation;
 import io.lumeo.alerts.Observations;
 import io.lumeo.configuration.GrowthSettings;
@@ -13,6 +12,7 @@ import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.policies.MetadataNeed;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
 import java.time.Duration;
@@ -178,7 +178,7 @@ final class HostObservations {
   private static Optional<Filling> filling(Inventory inventory, Volume volume) {
     var labels = Names.labels(inventory, volume);
     if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT) {
-      return volume.health().state() == Health.State.INVALID || TrashTags.isTrashed(volume.tags())
+      return volume.health().state() == Health.State.INVALID || OwnTags.isInTrash(volume.tags())
           ? Optional.empty()
           : Optional.of(new Filling("snapshot_cow", labels));
     }

@@ -58,7 +58,7 @@ final class Monitors implements PollListener {
   }
 
   @Override
-  public Prefetch errand(HostSetup host, boolean anew) {
+  public Prefetch prefetch(HostSetup host, boolean anew) {
     return new Prefetch(disks.questions(host, anew));
   }
 

@@ -6,7 +6,6 @@ import io.lumeo.agent.Task;
 import io.lumeo.agent.Trouble;
 import io.lumeo.agent.runs.CopyStatus;
 import io.lumeo.agent.runs.RetentionRun;
-import io.lumeo.agent.runs.TrashTags;
 import io.lumeo.alerts.Observation;
 import io.lumeo.alerts.Observations;
 import io.lumeo.configuration.CopySettings;
@@ -139,7 +138,7 @@ record PolicyObservations(RunHistory runs, List<PolicySettings> policies) {
           return run != null
               && run.policy().equals(policy)
               && !OwnTags.isArriving(volume.tags())
-              && !TrashTags.isTrashed(volume.tags());
+              && !OwnTags.isInTrash(volume.tags());
         });
   }
 

@@ -159,7 +159,7 @@ public final class Watch implements Monitoring {
     return state -> open(state, version);
   }
 
-  /// Makes the lookout of an agent.
+  /// Makes the monitoring of an agent.
   ///
   /// @param version of this program
   /// @throws IOException if what it remembers cannot be read
@@ -238,8 +238,8 @@ public final class Watch implements Monitoring {
   }
 
   @Override
-  public Prefetch errand(HostSetup host, boolean anew) {
-    return monitors.errand(host, anew);
+  public Prefetch prefetch(HostSetup host, boolean anew) {
+    return monitors.prefetch(host, anew);
   }
 
   @Override

@@ -66,14 +66,14 @@ class CopyRunTest {
     return new CopyRun(place.changes(), place.ledger(), Author.byHand("uid:0", "anna", "local"));
   }
 
-  private CopyRun.Errand errand(Volume snapshot) throws StorageFailure {
-    return errand(Workplace.host(alpha), snapshot, Workplace.host(backup));
+  private CopyRun.Job job(Volume snapshot) throws StorageFailure {
+    return job(Workplace.host(alpha), snapshot, Workplace.host(backup));
   }
 
-  private static CopyRun.Errand errand(HostSetup from, Volume snapshot, HostSetup to)
+  private static CopyRun.Job job(HostSetup from, Volume snapshot, HostSetup to)
       throws StorageFailure {
     var there = CopyTarget.on(to, Optional.empty());
-    return CopyRun.Errand.of(
+    return CopyRun.Job.of(
         from,
         from.system().inventory(),
         snapshot,
@@ -84,7 +84,7 @@ class CopyRunTest {
   }
 
   private Copied copy(Volume snapshot) throws StorageFailure, IOException {
-    return run().copy(errand(snapshot), Progress.none());
+    return run().copy(job(snapshot), Progress.none());
   }
 
   @Test
@@ -101,11 +101,11 @@ class CopyRunTest {
     place.time.pass(Duration.ofDays(1));
     alpha.overwrite(home, new Extent(MIB, MIB));
     var tuesday = snapshot("tuesday");
-    var errand = errand(tuesday);
-    assertThat(CopyRun.words(run().rehearse(errand)))
+    var job = job(tuesday);
+    assertThat(CopyRun.words(run().rehearse(job)))
         .isEqualTo("carry 1 MiB, what differs from monday");
     var second = copy(tuesday);
-    assertThat(CopyRun.words(errand, second))
+    assertThat(CopyRun.words(job, second))
         .isEqualTo("on backup as vg1/alpha.tuesday: 1 MiB carried, what differs from monday");
     assertThat(alpha.holdsSame(tuesday.uuid(), backup, second.volume())).isTrue();
     assertThat(alpha.holdsSame(monday.uuid(), backup, first.volume())).isTrue();
@@ -131,11 +131,11 @@ class CopyRunTest {
     var monday = snapshot("monday");
     var first = copy(monday);
     var applied = backup.applied().size();
-    var errand = errand(monday);
-    assertThat(CopyRun.words(run().rehearse(errand))).contains("it is there already");
-    var again = run().copy(errand, Progress.none());
+    var job = job(monday);
+    assertThat(CopyRun.words(run().rehearse(job))).contains("it is there already");
+    var again = run().copy(job, Progress.none());
     assertThat(again.volume()).isEqualTo(first.volume());
-    assertThat(CopyRun.words(errand, again))
+    assertThat(CopyRun.words(job, again))
         .isEqualTo("unchanged: it is on backup as vg1/alpha.monday already");
     assertThat(backup.applied()).hasSize(applied);
   }
@@ -145,7 +145,7 @@ class CopyRunTest {
     var monday = snapshot("monday");
     copy(monday);
     var copy = backup.contents().volume("vg1/alpha.monday").orElseThrow();
-    var home = errand(Workplace.host(backup), copy, Workplace.host(alpha));
+    var home = job(Workplace.host(backup), copy, Workplace.host(alpha));
     assertThat(run().copy(home, Progress.none()).volume()).isEqualTo(monday.uuid());
     assertThat(copy.tags()).contains("lumeo.from=alpha:vg0/home");
   }
@@ -167,7 +167,7 @@ class CopyRunTest {
             return isHalf;
           }
         };
-    assertThatThrownBy(() -> run().copy(errand(monday), stopped))
+    assertThatThrownBy(() -> run().copy(job(monday), stopped))
         .isInstanceOf(StorageFailure.Cancelled.class)
         .hasMessageContaining("the next attempt goes on from there");
     assertThat(place.results("snapshot.copy")).containsExactly(AuditResult.FAILED);
@@ -180,17 +180,17 @@ class CopyRunTest {
   @Test
   void whatCannotBeIsRefusedByADryRunToo() throws StorageFailure, IOException {
     alpha.overwrite(home, new Extent(0, 21 * MIB));
-    var large = errand(snapshot("large"));
+    var large = job(snapshot("large"));
     assertThatThrownBy(() -> run().rehearse(large)).hasMessageContaining("1 MiB more is needed");
     assertThatThrownBy(() -> run().copy(large, Progress.none()))
         .isInstanceOf(StorageFailure.OutOfSpace.class);
     var monday = snapshot("monday");
-    assertThatThrownBy(() -> errand(Workplace.host(alpha), monday, Workplace.host(alpha)))
+    assertThatThrownBy(() -> job(Workplace.host(alpha), monday, Workplace.host(alpha)))
         .hasMessageContaining("name another pool");
     var host = Workplace.host(backup);
     var helped =
         new HostSetup(host.settings(), host.system(), host.commands(), true, host.blockDevices());
-    var throughHelper = errand(Workplace.host(alpha), monday, helped);
+    var throughHelper = job(Workplace.host(alpha), monday, helped);
     assertThatThrownBy(() -> run().rehearse(throughHelper))
         .hasMessageContaining("what the volumes of backup hold is out of reach")
         .hasMessageContaining("run it as root, or reach the host by ssh");
@@ -214,8 +214,8 @@ class CopyRunTest {
     assertThat(slow.freeName("a b", "home@monday")).isEqualTo("a_b.home_monday");
     backup.thinVolume("slow", "a.x", GIB);
     assertThat(CopyTarget.on(host, Optional.of("vg1/slow")).freeName("a", "x")).isEqualTo("a.x.2");
-    assertThat(slow.freeName("a".repeat(100), "home-20260301T120000Z"))
-        .hasSizeLessThan(100)
+    assertThat(slow.freeName("a".repeat(200), "home-20260301T120000Z"))
+        .hasSizeLessThan(127)
         .endsWith("a.home-20260301T120000Z");
   }
 }

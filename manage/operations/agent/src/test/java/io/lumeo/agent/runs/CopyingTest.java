@@ -387,7 +387,7 @@ class CopyingTest {
       place.restart();
       start();
     } catch (StorageFailure | RuntimeException failure) {
-      assertThat(failure).hasMessageNotContaining("null"); // the lane tells it
+      assertThat(failure).hasMessageNotContaining("null"); // the loop tells it
     } finally {
       source.reliable();
       backup.reliable();

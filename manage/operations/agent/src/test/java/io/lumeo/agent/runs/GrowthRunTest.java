@@ -45,7 +45,7 @@ class GrowthRunTest {
   private MemorySystem system;
   private String home;
   private GrowthRun growth;
-  private ForecastSource foresight = ForecastSource.none();
+  private ForecastSource forecasts = ForecastSource.none();
 
   @BeforeEach
   void open() throws IOException {
@@ -86,11 +86,11 @@ class GrowthRunTest {
   private RunReport grow(GrowthRun with, String rules) throws Exception {
     var settings = place.configure("growth:\n" + rules).growth();
     var inventory = system.inventory();
-    return with.run(items(settings), inventory, place.time.instant());
+    return with.run(settings, inventory, place.time.instant());
   }
 
   private List<GrowthItem> items(List<GrowthSettings> settings) throws StorageFailure {
-    return GrowthItem.of("host", system.inventory(), settings, foresight);
+    return GrowthItem.of("host", system.inventory(), settings, forecasts);
   }
 
   private Pool thin() throws StorageFailure {
@@ -122,7 +122,7 @@ class GrowthRunTest {
         .singleElement()
         .satisfies(line -> {
           assertThat(line.object()).isEqualTo("vg0/thin data");
-          assertThat(line.upshot().isGood()).isTrue();
+          assertThat(line.result().isGood()).isTrue();
         });
     assertThat(thin().data().sizeBytes()).isEqualTo(12 * GIB);
     assertThat(place.records("grow.pool-data").getFirst().entry())
@@ -240,17 +240,17 @@ class GrowthRunTest {
   private final class Foreseeing implements ForecastSource {
     @Override
     public OptionalLong fillBytesPerHour(String system, String uuid, GrowthTarget target) {
-      return foresight.fillBytesPerHour(system, uuid, target);
+      return forecasts.fillBytesPerHour(system, uuid, target);
     }
 
     @Override
     public Optional<Duration> timeToFull(String system, String uuid, GrowthTarget target) {
-      return foresight.timeToFull(system, uuid, target);
+      return forecasts.timeToFull(system, uuid, target);
     }
 
     @Override
     public OptionalLong changedBytesPerHour(String system, String uuid) {
-      return foresight.changedBytesPerHour(system, uuid);
+      return forecasts.changedBytesPerHour(system, uuid);
     }
   }
 
@@ -262,7 +262,7 @@ class GrowthRunTest {
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     home = system.thinVolume("thin", "home", 20 * GIB);
     growth = growth(place.changes());
-    foresight = dataFullInTwoHours();
+    forecasts = dataFullInTwoHours();
     system.write(home, 5 * GIB);
 
     grow(POOLS + "    leadTime: 3h\n    spareDevices: [/dev/spare]\n");
@@ -274,7 +274,7 @@ class GrowthRunTest {
   @Test
   void itGrowsBelowItsThresholdWhenTheForecastSaysSo() throws Exception {
     system.write(home, 5 * GIB);
-    foresight = dataFullInTwoHours();
+    forecasts = dataFullInTwoHours();
     grow(POOLS + "    leadTime: 3h\n");
 
     assertThat(thin().data().sizeBytes()).isEqualTo(12 * GIB);
@@ -409,7 +409,7 @@ class GrowthRunTest {
         new Inventory(
             seen.system(), seen.takenAt(), seen.pools(), List.of(laid), List.of(), List.of());
     return (GrowthDecision.Grow)
-        GrowthItem.of("host", inventory, rules, foresight).getFirst().decide(place.time.instant());
+        GrowthItem.of("host", inventory, rules, forecasts).getFirst().decide(place.time.instant());
   }
 
   @Test
@@ -438,7 +438,7 @@ class GrowthRunTest {
     system.write(home, 9 * GIB);
     assertThat(grow(DELEGATED).lines())
         .singleElement()
-        .satisfies(line -> assertThat(line.upshot().isGood()).isTrue());
+        .satisfies(line -> assertThat(line.result().isGood()).isTrue());
 
     assertThat(system.applied())
         .singleElement()
@@ -482,10 +482,10 @@ class GrowthRunTest {
   @Test
   void aSystemThatTakesNoOrdersIsTrouble() throws Exception {
     var settings = place.configure("growth:\n" + DELEGATED).growth();
-    var seen = items(settings);
+
     var inventory = system.inventory();
     system.unreliable(new Random(1), 1, EnumSet.of(Mishap.FAILS));
-    growth.run(seen, inventory, place.time.instant());
+    growth.run(settings, inventory, place.time.instant());
     assertThat(troubles()).containsOnly(Trouble.Kind.AUTOEXTEND_MISCONFIGURED);
     assertThat(place.results("grow.delegate")).containsExactly(AuditResult.FAILED);
 
@@ -574,18 +574,18 @@ class GrowthRunTest {
         Progress.none());
     var settings = place.configure("growth:\n" + HOME).growth();
     var inventory = system.inventory();
-    var seen = items(settings);
+
     system.unreliable(new Random(1), 1, EnumSet.of(Mishap.FAILS));
-    growth.run(seen, inventory, place.time.instant());
+    growth.run(settings, inventory, place.time.instant());
     assertThat(troubles()).contains(Trouble.Kind.EXTENSION_FAILED);
     place.time.pass(Duration.ofSeconds(15));
-    growth.run(seen, inventory, place.time.instant());
+    growth.run(settings, inventory, place.time.instant());
     assertThat(troubles()).contains(Trouble.Kind.EXTENSION_FAILED);
 
     system.reliable();
     place.time.pass(Duration.ofHours(1));
-    growth.run(seen, inventory, place.time.instant());
-    growth.run(items(settings), system.inventory(), place.time.instant());
+    growth.run(settings, inventory, place.time.instant());
+    growth.run(settings, system.inventory(), place.time.instant());
     assertThat(troubles()).isEmpty();
   }
 
@@ -645,11 +645,11 @@ class GrowthRunTest {
   void whatHasFailedIsTriedAgainAfterAWhileThatDoubles() throws Exception {
     system.write(home, 8 * GIB + 1);
     var settings = place.configure("growth:\n" + POOLS).growth();
-    var seen = items(settings);
+
     var inventory = system.inventory();
     system.unreliable(new Random(1), 1, EnumSet.of(Mishap.FAILS));
     for (var poll = 0; poll < 4 * 60; poll++) {
-      growth.run(seen, inventory, place.time.instant());
+      growth.run(settings, inventory, place.time.instant());
       place.time.pass(Duration.ofSeconds(15));
     }
     // In an hour: at 0, 1, 3, 7, 15, 25, 35, 45 and 55 minutes.
@@ -660,7 +660,7 @@ class GrowthRunTest {
 
     system.reliable();
     place.time.pass(Duration.ofMinutes(10));
-    growth.run(seen, inventory, place.time.instant());
+    growth.run(settings, inventory, place.time.instant());
     assertThat(troubles()).isEmpty();
   }
 
@@ -676,7 +676,7 @@ class GrowthRunTest {
     assertThat(report.lines())
         .singleElement()
         .satisfies(
-            line -> assertThat(line.upshot().words()).isEqualTo("would give /dev/spare to vg0"));
+            line -> assertThat(line.result().words()).isEqualTo("would give /dev/spare to vg0"));
     assertThat(system.applied()).isEmpty();
     assertThat(place.results("grow.pool-data")).containsExactly(AuditResult.DRY_RUN);
   }
@@ -696,10 +696,10 @@ class GrowthRunTest {
   void theLatestFiguresCountAndNotTheInventorys() throws Exception {
     var old = system.inventory();
     system.write(home, 9 * GIB);
-    var fresh = UsageOverlay.of(old, system.usage());
+    var fresh = old.withUsage(system.usage());
 
     assertThat(fresh.pool("thin").orElseThrow().data().usedBytes()).isEqualTo(9 * GIB);
     assertThat(fresh.volume(home).orElseThrow().data().usedBytes()).isEqualTo(9 * GIB);
-    assertThat(UsageOverlay.of(old, List.of())).isEqualTo(old);
+    assertThat(old.withUsage(List.of())).isEqualTo(old);
   }
 }

@@ -21,6 +21,7 @@ import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
@@ -207,7 +208,7 @@ class ProtectionTest {
     runNightly(protection, terms, 5);
     var until =
         system.inventory().volumes().stream()
-            .flatMap(volume -> TrashTags.until(volume.tags()).stream())
+            .flatMap(volume -> OwnTags.trashedUntilIn(volume.tags()).stream())
             .toList();
     assertThat(until).containsExactly(Instant.parse("2026-03-05T04:00:00Z"));
   }
@@ -270,7 +271,7 @@ class ProtectionTest {
     assertThat(dry.lines())
         .singleElement()
         .satisfies(line ->
-            assertThat(line.upshot().words())
+            assertThat(line.result().words())
                 .isEqualTo("would take the thin snapshot home-nightly-20260305T010000Z"));
     var gone =
         new RetentionRun(place.changes().dryRun(true), TrashSettings::standard)
@@ -289,7 +290,7 @@ class ProtectionTest {
       throws Exception {
     return new SnapshotRun(
             changes, place.ledger(), ForecastSource.none(), () -> trashed, place.time)
-        .run(host(), terms, key, new TreeSet<>(volumes));
+        .run(host(), terms, key, new TreeSet<>(volumes), system.outline());
   }
 
   @Test
@@ -1058,7 +1059,7 @@ class ProtectionTest {
     }
     var trashed =
         system.inventory().volumes().stream()
-            .filter(volume -> TrashTags.isTrashed(volume.tags()))
+            .filter(volume -> OwnTags.isInTrash(volume.tags()))
             .findFirst()
             .orElseThrow();
     system.apply(
@@ -1083,7 +1084,7 @@ class ProtectionTest {
     runNightly(protection, terms, 5);
     var gone =
         system.inventory().volumes().stream()
-            .filter(volume -> TrashTags.isTrashed(volume.tags()))
+            .filter(volume -> OwnTags.isInTrash(volume.tags()))
             .findFirst()
             .orElseThrow()
             .uuid();

@@ -361,7 +361,7 @@ class ScheduledMaintenanceTest {
     var run = new VerificationRun(place.ledger(), inspected);
     for (var mishap : List.of(Mishap.ANSWERS_GARBAGE, Mishap.IS_NOT_REACHED)) {
       system.unreliable(new Random(1), 1, EnumSet.of(mishap));
-      var upshot =
+      var result =
           run.verify(
               host(),
               "uid:0",
@@ -370,7 +370,7 @@ class ScheduledMaintenanceTest {
               List.of(),
               java.util.Optional.empty(),
               Progress.none());
-      assertThat(upshot.isGood()).isFalse();
+      assertThat(result.isGood()).isFalse();
       system.reliable();
     }
     assertThat(place.results("snapshot.verify")).containsOnly(AuditResult.FAILED).hasSize(2);

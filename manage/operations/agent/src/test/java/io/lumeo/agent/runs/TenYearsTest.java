@@ -247,13 +247,14 @@ class TenYearsTest {
                     history.host,
                     history.terms,
                     new RunKey("p", due),
-                    Holdings.uuids(history.terms.volumes("host", history.system.inventory())));
+                    Holdings.uuids(history.terms.volumes("host", history.system.inventory())),
+                    history.host.system().outline());
     var deleted =
         new RetentionRun(dry, TrashSettings::standard)
             .runAfter(made, history.host, history.terms, Set.of(), now, history.clock.moved());
     var foretold = new TreeSet<String>();
     for (var line : made.lines()) {
-      if (line.upshot() instanceof ActionResult.Would(var plan)
+      if (line.result() instanceof ActionResult.Would(var plan)
           && plan.change() instanceof Change.CreateSnapshot change) {
         foretold.add("+" + change.name());
       }

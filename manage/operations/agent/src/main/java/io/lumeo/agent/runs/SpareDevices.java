@@ -1,0 +1,133 @@
+package io.lumeo.agent.runs;
+
+import io.lumeo.agent.HostSetup;
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandFailure;
+import io.lumeo.policies.GrowthDecision;
+import io.lumeo.policies.GrowthFacts;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageFailure;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// Decides about growth with the spare devices that a rule names. For one thread.
+final class SpareDevices {
+  /// How long it is believed that a spare cannot be taken.
+  private static final Duration OBSTACLES_FOR = Duration.ofMinutes(1);
+
+  private final HostSetup host;
+  private final Map<String, Obstacle> obstacles = new HashMap<>();
+
+  /// Why a spare could not be taken then.
+  private record Obstacle(String why, Instant seenAt) {
+    boolean stillHolds(Instant now) {
+      return !now.isBefore(seenAt) && now.isBefore(seenAt.plus(OBSTACLES_FOR));
+    }
+  }
+
+  SpareDevices(HostSetup host) {
+    this.host = host;
+  }
+
+  /// Decides with the spares that the system would take. The reason says why it took no other.
+  GrowthDecision decide(
+      GrowthItem item, Inventory inventory, @Nullable Instant lastGrownAt, Instant now)
+      throws InterruptedException {
+    var spares = spareDevices(item, inventory);
+    var refused = new TreeMap<String, String>();
+    while (true) {
+      var decision = item.knowing(lastGrownAt, spares).decide(now);
+      if (!(decision instanceof GrowthDecision.AddDevices add)) {
+        return saying(refused.values(), decision);
+      }
+      for (var device : add.devices()) {
+        obstacle(item, device, now).ifPresent(why -> refused.put(device, why));
+      }
+      if (!spares.removeIf(spare -> refused.containsKey(spare.path()))) {
+        return decision;
+      }
+    }
+  }
+
+  private Optional<String> obstacle(GrowthItem item, String device, Instant now) {
+    var key = item.group() + " " + device;
+    var known = obstacles.get(key);
+    if (known != null && known.stillHolds(now)) {
+      return Optional.of(known.why());
+    }
+    var why = obstacle(item, device);
+    obstacles.remove(key);
+    why.ifPresent(text -> obstacles.put(key, new Obstacle(text, now)));
+    return why;
+  }
+
+  /// Why the group cannot be given that device, if it cannot.
+  private Optional<String> obstacle(GrowthItem item, String device) {
+    try {
+      var plan = host.system().plan(new Change.AddDevices(item.group(), List.of(device)));
+      return plan.isEmpty()
+          ? Optional.of("the group has its spare %s already".formatted(device))
+          : Optional.empty();
+    } catch (StorageFailure.Refused | StorageFailure.NotFound refusal) {
+      return Optional.of(
+          "its spare %s cannot be taken: %s".formatted(device, refusal.getMessage()));
+    } catch (StorageFailure unanswered) {
+      // What fails now may do when it is taken, and is told of then if it does not.
+      return Optional.empty();
+    }
+  }
+
+  private static GrowthDecision saying(Collection<String> refused, GrowthDecision decision) {
+    if (refused.isEmpty()) {
+      return decision;
+    }
+    var why = "; " + String.join("; ", refused);
+    return switch (decision) {
+      case GrowthDecision.Grow(var from, var to, var taken, var reason) ->
+          new GrowthDecision.Grow(from, to, taken, reason + why);
+      case GrowthDecision.Blocked(var missing, var reason, var help) ->
+          new GrowthDecision.Blocked(missing, reason + why, help);
+      case GrowthDecision.Nothing _, GrowthDecision.AddDevices _, GrowthDecision.Delegated _ ->
+          decision;
+    };
+  }
+
+  /// The spare devices of its rule that no group has yet, with their sizes.
+  private List<GrowthFacts.SpareDevice> spareDevices(GrowthItem item, Inventory inventory)
+      throws InterruptedException {
+    var spares = new ArrayList<GrowthFacts.SpareDevice>();
+    for (var path : item.settings().spareDevices()) {
+      if (isFree(inventory, path)) {
+        sizeBytes(path).ifPresent(size -> spares.add(new GrowthFacts.SpareDevice(path, size)));
+      }
+    }
+    return spares;
+  }
+
+  private static boolean isFree(Inventory inventory, String path) {
+    return inventory.devices().stream()
+        .noneMatch(device -> device.path().equals(path) && !device.pool().isEmpty());
+  }
+
+  private Optional<Long> sizeBytes(String path) throws InterruptedException {
+    try {
+      var answer = host.commands().run(Command.of("blockdev", "--getsize64", path));
+      var size = answer.stdout().strip();
+      return answer.succeeded() && size.matches("[0-9]{1,18}")
+          ? Optional.of(Long.valueOf(size))
+          : Optional.empty();
+    } catch (CommandFailure notThere) {
+      // A spare that cannot be looked at is none; what is missing is then said in its place.
+      return Optional.empty();
+    }
+  }
+}
