@@ -6,11 +6,13 @@ import io.lumeo.accounts.Role;
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.AgentState;
 import io.lumeo.agent.EmbeddedAgent;
+import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Monitoring;
 import io.lumeo.agent.watch.Watch;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Version;
 import io.lumeo.cli.operations.ConfiguredHosts;
+import io.lumeo.cli.operations.PoolConfiguration;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationFolder;
@@ -28,6 +30,7 @@ import io.lumeo.rest.operations.AuditLogWriter;
 import io.lumeo.rest.operations.EventPublisher;
 import io.lumeo.rest.operations.ManagedSystems;
 import io.lumeo.rest.operations.OperationsResources;
+import io.lumeo.rest.operations.ServedSystems;
 import io.lumeo.state.Database;
 import java.io.Closeable;
 import java.io.IOException;
@@ -145,13 +148,28 @@ final class Operations implements Closeable {
     var tasks = Tasks.open(state.database(), events, state.time());
     known.set(new Watching(watch, tasks));
     return new EventPublisher(
-        watch, state, events, tasks, pool.map(served -> served.volumes().lend()));
+        watch,
+        state,
+        events,
+        tasks,
+        pool.map(served -> served.volumes().lend()),
+        host ->
+            pool.isPresent()
+                && host.location().directory().filter(pool.get()::isServedFrom).isPresent());
   }
 
   private static PoolAccess access(Path folder, Optional<ServedPool> pool) {
     return pool.filter(served -> served.isServedFrom(folder))
         .<PoolAccess>map(served -> new Lent(served, folder))
         .orElseGet(() -> new DirectoryPool(folder));
+  }
+
+  /// The served pool as a system that no configuration names. Its plans are kept in its folder.
+  static HostSetup unconfigured(String name, Path directory, ServedPool pool) {
+    var folder = directory.toAbsolutePath().normalize();
+    return new ConfiguredHosts(ProcessEnvironment.real(), _ -> new Lent(pool, folder))
+        .ofAgent()
+        .open(ConfiguredHosts.inFolder(name, folder), folder.resolve(PoolConfiguration.STATE));
   }
 
   /// The pool of this process, without the way through its own doors: these open later and close
@@ -175,10 +193,14 @@ final class Operations implements Closeable {
   }
 
   /// Lets them be asked over HTTP: by those who have accounts here, each by his role.
-  void attach(RestServer.Builder http) throws IOException {
+  ///
+  /// @param pool that the server serves
+  /// @return the systems of the server
+  ServedSystems attach(RestServer.Builder http, Optional<HostSetup> pool) throws IOException {
     var state = agent.state();
     var clock = state.time();
     var estate = new ManagedSystems(agent, watch, new ConfigurationFolder(file));
+    var systems = new ServedSystems(Optional.of(estate), pool);
     var told = state.configuration().get().server();
     http.events(events)
         .names(told.names())
@@ -188,13 +210,14 @@ final class Operations implements Closeable {
         .state(state.database(), clock)
         .witness(new AuditLogWriter(state.audit(), clock))
         .metrics(out -> watch.metrics(out, Set.of("lumeo_build_info")))
-        .resources(new OperationsResources(estate, Version.current()));
+        .resources(new OperationsResources(estate, systems, Version.current()));
     told.oidc().ifPresent(provider -> vouchedBy(provider, http));
     if (isOpen && told.tls().isPresent()) {
       var tls = told.tls().get();
       var address = ServerOptions.address(told.listen().toString());
       http.openToOthers(address, tls.certificate(), tls.key());
     }
+    return systems;
   }
 
   private void vouchedBy(ProviderSettings told, RestServer.Builder http) {

@@ -9,6 +9,8 @@ import io.lumeo.rest.Route;
 import io.lumeo.rest.RunningServer;
 import io.lumeo.rest.ServedFrom;
 import io.lumeo.rest.Token;
+import io.lumeo.rest.operations.ServedSystems;
+import io.lumeo.rest.operations.StorageResources;
 import io.lumeo.thin.PoolFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -147,9 +149,14 @@ public final class Server implements AutoCloseable {
   private RestServer startRest(InetSocketAddress address, String instance) throws IOException {
     var http = RestServer.builder(address, token(), instance, Version.current());
     pool.ifPresent(served -> http.pool(served.volumes()));
-    if (operations.isPresent()) {
-      operations.get().attach(http);
-    }
+    // A configuration that does not name the pool may call another system 'local'.
+    var name = operations.isPresent() ? "served" : "local";
+    var own = pool.map(served -> Operations.unconfigured(name, directory, served));
+    var systems =
+        operations.isPresent()
+            ? operations.get().attach(http, own)
+            : new ServedSystems(Optional.empty(), own);
+    http.resources(new StorageResources(systems, pool.map(ServedPool::volumes)));
     full.ifPresent(http::witness);
     return http.start();
   }

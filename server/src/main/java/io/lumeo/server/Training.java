@@ -81,9 +81,9 @@ final class Training {
     var stream = ask("/api/v1/events").getInputStream();
     try (var lines = new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8))) {
       useCommands();
-      for (var line = ""; !"event: volume".equals(line); line = lines.readLine()) {
+      for (var line = ""; !"event: audit".equals(line); line = lines.readLine()) {
         if (line == null) {
-          throw new IOException("the events ended before the new volume was told");
+          throw new IOException("the events ended before the new volume was recorded");
         }
       }
     }

@@ -3,7 +3,6 @@ package io.lumeo.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.operations.ProcessEnvironment;
-import io.lumeo.pools.VolumeRequest;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.URI;
@@ -37,7 +36,11 @@ class EarlyEventsTest {
           new BufferedReader(
               new InputStreamReader(events.getInputStream(), StandardCharsets.UTF_8))) {
         assertThat(lines.readLine()).as("somebody watches").startsWith("retry:");
-        server.volumes().create(VolumeRequest.empty("early", 1 << 20));
+        try (var api =
+            new ApiClient("http://127.0.0.1:" + server.restAddress().getPort(), folder)) {
+          api.ask(
+              "POST", "/systems/local/volumes", "{\"name\": \"early\", \"sizeBytes\": 1048576}");
+        }
         server.begin();
         var isTold =
             lines

@@ -2,7 +2,6 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.lumeo.accounts.Caller;
 import io.lumeo.accounts.Role;
@@ -41,6 +40,8 @@ import org.junit.jupiter.api.io.TempDir;
 class FullStateDiskTest {
   private static final String VOLUME = "{\"name\": \"new\", \"sizeBytes\": 1048576}";
 
+  private static final String LOCAL = "/systems/local";
+
   @TempDir Path folder;
 
   private Server start() throws IOException {
@@ -71,27 +72,18 @@ class FullStateDiskTest {
             api.ask("POST", "/tokens", "{\"name\": \"t\", \"role\": \"operator\"}").get("secret");
         other =
             api.ask("POST", "/tokens", "{\"name\": \"u\", \"role\": \"operator\"}").get("secret");
-        api.send("POST", "/snapshots", "[{\"name\": \"d\", \"origin\": \"vol0\"}]");
-        api.send(
-            "POST",
-            "/snapshots",
-            "[{\"name\": \"a\", \"origin\": \"vol0\"}, {\"name\": \"b\", \"origin\": \"vol0\"}]");
-        await()
-            .until(() ->
-                api.send(
-                            "POST",
-                            "/systems/local/snapshots",
-                            "{\"name\": \"c\", \"origin\": \"vol0\"}")
-                        .statusCode()
-                    == 200);
+        api.ask("POST", LOCAL + "/snapshots", "[{\"name\": \"d\", \"origin\": \"vol0\"}]");
         for (var name : List.of("a", "b", "c")) {
+          api.ask(
+              "POST",
+              LOCAL + "/snapshots",
+              "{\"name\": \"%s\", \"origin\": \"vol0\"}".formatted(name));
           var uuid = server.volumes().get(name).uuid();
           assertThat(api.list("/audit?verb=snapshot.create&text=" + uuid))
               .extracting(line -> String.valueOf(line.get("after")))
-              .filteredOn(after -> after.contains("name="))
               .singleElement()
               .asString()
-              .contains("name=" + name, "origin=", "uuid=" + uuid);
+              .contains("name=" + name, "volume=", uuid);
         }
       }
       disk.fill();
@@ -104,53 +96,57 @@ class FullStateDiskTest {
             .contains(disk.folder() + " is full", "only deleting and extending");
         var reserve = disk.folder().resolve("audit.reserve");
         for (var i = 0; i < 100; i++) {
-          assertThat(api.send("POST", "/volumes", VOLUME).statusCode()).isEqualTo(507);
-          assertThat(api.send("DELETE", "/volumes/none", "").statusCode()).isEqualTo(404);
+          assertThat(api.send("POST", LOCAL + "/volumes", VOLUME).statusCode()).isEqualTo(507);
+          assertThat(api.send("DELETE", LOCAL + "/volumes/none", "").statusCode()).isEqualTo(404);
         }
         assertThat(Files.size(reserve)).isGreaterThan(6 << 20);
 
         awaitDone(
             disk,
-            () -> api.send("DELETE", "/snapshots/a", "", "Idempotency-Key", "k").statusCode());
+            () ->
+                api.send("DELETE", LOCAL + "/snapshots/a", "", "Idempotency-Key", "k")
+                    .statusCode());
         awaitDone(
             disk,
-            () -> api.send("PATCH", "/volumes/vol0", "{\"sizeBytes\": 21474836480}").statusCode());
-        awaitDone(disk, () -> api.send("DELETE", "/systems/local/snapshots/c", "").statusCode());
+            () ->
+                api.send("PATCH", LOCAL + "/volumes/vol0", "{\"sizeBytes\": 21474836480}")
+                    .statusCode());
+        awaitDone(disk, () -> api.send("DELETE", LOCAL + "/snapshots/c?now=true", "").statusCode());
         assertThat(api.list("/audit?actor=owner&result=done"))
             .extracting(line -> line.get("verb"))
             .containsSubsequence(
-                "snapshot.delete",
-                "begin.snapshot.delete",
-                "volume.change",
-                "begin.volume.change",
+                "snapshot.purge",
+                "begin.snapshot.purge",
+                "volume.extend",
+                "begin.volume.extend",
                 "snapshot.delete",
                 "begin.snapshot.delete");
 
         for (var i = 0; i < 40; i++) {
           disk.fill();
-          ask(server, "PATCH", "/volumes/vol0", token);
+          ask(server, "PATCH", LOCAL + "/volumes/vol0", token);
         }
         assertThat(Files.size(reserve)).as("left by one who keeps failing").isGreaterThan(3 << 20);
 
         disk.fill();
-        assertThat(ask(server, "DELETE", "/snapshots/b", token)).isEqualTo(507);
+        assertThat(ask(server, "DELETE", LOCAL + "/snapshots/b", token)).isEqualTo(507);
         for (var i = 0; i < 3; i++) {
-          assertThat(ask(server, "POST", "/snapshots", other)).isEqualTo(507);
+          assertThat(ask(server, "POST", LOCAL + "/snapshots", other)).isEqualTo(507);
         }
-        assertThat(ask(server, "DELETE", "/snapshots/b", other))
+        assertThat(ask(server, "DELETE", LOCAL + "/snapshots/b", other))
             .as("by somebody else")
-            .isEqualTo(204);
+            .isEqualTo(200);
 
         disk.fill();
         for (var i = 0; i < 4; i++) {
-          assertThat(api.send("DELETE", "/volumes/none", "").statusCode()).isEqualTo(404);
+          assertThat(api.send("DELETE", LOCAL + "/volumes/none", "").statusCode()).isEqualTo(404);
         }
-        assertThat(api.send("DELETE", "/snapshots/d", "").statusCode())
+        assertThat(api.send("DELETE", LOCAL + "/snapshots/d", "").statusCode())
             .as("by the owner, whatever has failed")
-            .isEqualTo(204);
+            .isEqualTo(200);
 
         disk.free();
-        assertThat(api.send("POST", "/volumes", VOLUME).statusCode()).isEqualTo(201);
+        assertThat(api.send("POST", LOCAL + "/volumes", VOLUME).statusCode()).isEqualTo(200);
         assertThat(reserve).hasSize(8 << 20);
         assertThat(api.ask("POST", "/audit/verify", ""))
             .containsEntry("valid", true)
@@ -171,10 +167,9 @@ class FullStateDiskTest {
     }
   }
 
-  /// The agent may not have looked at the pool yet.
-  private static void awaitDone(SmallDisk disk, Callable<Integer> request) throws IOException {
+  private static void awaitDone(SmallDisk disk, Callable<Integer> request) throws Exception {
     disk.fill();
-    assertThat(await().until(request, status -> status != 503)).isBetween(200, 204);
+    assertThat(request.call()).isEqualTo(200);
   }
 
   @Test
@@ -193,10 +188,10 @@ class FullStateDiskTest {
         volume.write(0, Arena.ofAuto().allocate(4096).fill((byte) 7));
         volume.flush();
 
-        var refused = api.send("POST", "/volumes", VOLUME);
+        var refused = api.send("POST", LOCAL + "/volumes", VOLUME);
         assertThat(refused.statusCode()).isEqualTo(507);
         assertThat(refused.body()).contains(disk.folder() + " is full");
-        assertThat(api.list("/volumes")).hasSize(1);
+        assertThat(api.list(LOCAL + "/volumes")).hasSize(1);
       }
     }
   }

@@ -152,8 +152,9 @@ class HostChangesApiTest {
     rehearsedAndDone("PATCH", HOST + "/volumes/" + part("vg/mail"), "{\"name\": \"post\"}");
     rehearsedAndDone("PATCH", HOST + "/volumes/post", "{\"tags\": [\"old\"]}");
     assertThat(strings(api.ask("GET", HOST + "/volumes/post", "").get("tags")))
-        .contains("old", "lumeo.managed")
-        .doesNotContain("web");
+        .containsExactly("old");
+    api.refused(
+        400, "own records", "PATCH", HOST + "/volumes/post", "{\"tags\": [\"lumeo.policy=p\"]}");
 
     rehearsedAndDone("PATCH", HOST + "/volumes/data", "{\"sizeBytes\": %d}".formatted(240 * MIB));
     assertThat(host.named("data").extents()).isEqualTo(60);
@@ -255,7 +256,8 @@ class HostChangesApiTest {
     var again = api.ask("POST", HOST + "/snapshots", request, "Idempotency-Key", "k");
 
     assertThat(again).isEqualTo(first);
-    api.refused(422, "once", "POST", HOST + "/snapshots", request);
+    assertThat(api.send("POST", HOST + "/snapshots", request).body())
+        .contains("once", "urn:lumeo:problem:");
   }
 
   @Test
@@ -285,15 +287,30 @@ class HostChangesApiTest {
     api.ask("POST", HOST + "/snapshots", "{\"name\": \"home-now\", \"origin\": \"home\"}");
 
     assertThat(api.list("/audit?verb=snapshot.create"))
-        .anySatisfy(
-            line -> assertThat(line).containsEntry("object", "systems/db1/snapshots/home-now"));
-    assertThat(api.list("/audit?verb=volume.trim"))
-        .filteredOn(line -> String.valueOf(line.get("commands")).contains("fstrim"))
         .singleElement()
-        .satisfies(line ->
-            assertThat(line).containsEntry("actor", "owner").containsEntry("via", "127.0.0.1"));
+        .satisfies(line -> assertThat(line).containsEntry("object", "home-now"));
     assertThat(api.list("/audit?verb=volume.trim"))
-        .anySatisfy(line -> assertThat(line).containsEntry("object", "systems/db1/volumes/home"));
+        .singleElement()
+        .satisfies(line -> {
+          assertThat(line)
+              .containsEntry("actor", "owner")
+              .containsEntry("via", "127.0.0.1")
+              .containsEntry("object", "home");
+          assertThat(String.valueOf(line.get("commands"))).contains("fstrim");
+        });
+
+    api.ask("PATCH", HOST + "/volumes/home", "{\"name\": \"house\"}");
+    assertThat(api.list("/audit?verb=volume.rename"))
+        .singleElement()
+        .satisfies(line -> {
+          assertThat(object(line.get("before"))).containsEntry("name", "home");
+          assertThat(object(line.get("after"))).containsEntry("newName", "house");
+        });
+    api.refused(404, "none", "DELETE", HOST + "/volumes/none", "");
+    assertThat(api.list("/audit?verb=volume.delete"))
+        .singleElement()
+        .satisfies(line -> assertThat(line).containsEntry("result", "refused"));
+    assertThat(api.list("/audit?verb=volume.change")).isEmpty();
   }
 
   @Test
@@ -352,6 +369,50 @@ class HostChangesApiTest {
     assertThat(api.list(own + "/trash"))
         .anySatisfy(item -> assertThat(item).containsEntry("was", "web-1"));
     api.ask("POST", own + "/trash/web-1/restore", "");
-    assertThat(api.ask("GET", "/snapshots/web-1", "")).containsEntry("origin", "web");
+    assertThat(api.ask("GET", own + "/snapshots/web-1", "")).containsEntry("origin", "web");
+  }
+
+  @Test
+  void aPoolOfLumeosOwnCanMoreAndSaysSo() throws Exception {
+    var own = "/systems/_own";
+    var made =
+        api.ask(
+            "POST",
+            own + "/volumes",
+            "{\"name\": \"web\", \"sizeBytes\": 8388608, \"quotaBytes\": 1048576}");
+    var uuid = strings(made.get("created")).getFirst();
+    var web = own + "/volumes/" + uuid;
+    api.refused(400, "is not made smaller", "PATCH", web, "{\"sizeBytes\": 4194304}");
+    api.ask("PATCH", web, "{\"sizeBytes\": 4194304, \"shrink\": true}");
+    api.ask("PATCH", web, "{\"quotaBytes\": 2097152}");
+    assertThat(api.ask("GET", web, "")).containsEntry("exclusiveBytes", null);
+    assertThat(api.ask("GET", web + "?usage=true", ""))
+        .containsEntry("system", "own")
+        .containsEntry("sizeBytes", 4 * MIB)
+        .containsEntry("quotaBytes", 2 * MIB)
+        .containsEntry("tags", List.of())
+        .containsEntry("address", server.socketUri("web").orElseThrow())
+        .hasEntrySatisfying(
+            "capabilities", can -> assertThat(strings(can)).contains("shrink", "quota"));
+    assertThat(api.list(own + "/volumes?limit=1&after=pool/w").getFirst())
+        .containsEntry("exclusiveBytes", 0L)
+        .doesNotContainEntry("countedAt", null);
+
+    api.ask(
+        "POST",
+        own + "/snapshots",
+        "[{\"name\": \"a\", \"origin\": \"web\"}, {\"name\": \"b\", \"origin\": \"web\"}]");
+    assertThat(api.list(own + "/snapshots?originUuid=" + uuid)).hasSize(2);
+    api.ask("DELETE", own + "/snapshots/a?now=true", "");
+    api.ask("DELETE", own + "/snapshots/b", "");
+    assertThat(api.list(own + "/snapshots")).isEmpty();
+    api.ask("DELETE", own + "/trash/b?now=true", "");
+    assertThat(api.list(own + "/trash")).isEmpty();
+
+    api.ask(
+        "PATCH", own + "/pools/pool", "{\"commitPeriodSeconds\": 30, \"zeroNewBlocks\": false}");
+    assertThat(object(api.ask("GET", own + "/pools/pool", "").get("options")))
+        .containsEntry("commitPeriodSeconds", 30L);
+    api.refused(404, "only the pool that this server serves", "GET", HOST + "/exports", "");
   }
 }

@@ -237,16 +237,18 @@ final class SmallServer implements AutoCloseable {
   /// @return what stands for `{…}` in paths
   Map<String, String> furnish() throws IOException, InterruptedException {
     var pool = String.valueOf(first(awaitSome("/api/v1/systems/local/pools")).get("name"));
-    makeVolume("db");
+    var uuid = makeVolume("db");
     makeVolume("old");
     make("DELETE", "/api/v1/systems/local/volumes/old", "");
-    make("POST", "/api/v1/snapshots", "{\"name\": \"db-empty\", \"origin\": \"db\"}");
+    make("POST", "/api/v1/systems/local/snapshots", "{\"name\": \"db-empty\", \"origin\": \"db\"}");
     fill("db", 4096);
     make(
-        "POST", "/api/v1/systems/local/snapshots", "{\"name\": \"db-before\", \"origin\": \"db\"}");
+        "POST",
+        "/api/v1/systems/local/snapshots",
+        "{\"name\": \"db-before\", \"origin\": \"db\", \"tags\": [\"office\"]}");
     make(
         "POST",
-        "/api/v1/volumes",
+        "/api/v1/systems/local/volumes",
         "{\"name\": \"large\", \"sizeBytes\": %d}".formatted(LARGE_BYTES));
     fill("large", LARGE_BYTES);
     make("POST", "/api/v1/policies/nightly/run", "");
@@ -265,6 +267,7 @@ final class SmallServer implements AutoCloseable {
     names.put("pool", pool);
     names.put("object", pool);
     names.put("volume", "db");
+    names.put("uuid", uuid);
     names.put("removed", "old");
     names.put("export", "db");
     names.put("snapshot", "db-before");
@@ -323,12 +326,14 @@ final class SmallServer implements AutoCloseable {
     }
   }
 
-  /// Makes a volume that Lumeo may remove.
-  private void makeVolume(String name) throws IOException, InterruptedException {
-    make(
-        "POST",
-        "/api/v1/systems/local/volumes",
-        "{\"name\": \"%s\", \"pool\": \"pool\", \"sizeBytes\": 1048576}".formatted(name));
+  /// Makes a volume, and returns its uuid.
+  private String makeVolume(String name) throws IOException, InterruptedException {
+    var made =
+        make(
+            "POST",
+            "/api/v1/systems/local/volumes",
+            "{\"name\": \"%s\", \"sizeBytes\": 1048576, \"tags\": [\"office\"]}".formatted(name));
+    return String.valueOf(((List<?>) object(made.body()).get("created")).getFirst());
   }
 
   /// Puts something into the trash that has had its time there.
@@ -345,7 +350,8 @@ final class SmallServer implements AutoCloseable {
   ///
   /// @return its id
   String beginTask() throws IOException, InterruptedException {
-    return make("POST", "/api/v1/volumes/large/trim", "", "Prefer", "respond-async").field("id");
+    return make("POST", "/api/v1/systems/local/volumes/large/trim", "", "Prefer", "respond-async")
+        .field("id");
   }
 
   @Override

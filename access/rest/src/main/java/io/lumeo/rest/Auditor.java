@@ -27,6 +27,9 @@ public interface Auditor {
     return Ending.withoutIntent(this);
   }
 
+  /// Counts a change of storage, which has recorded itself, towards the limits of its caller.
+  default void count(AuditEvent deed) {}
+
   /// Takes the outcome of one change.
   @FunctionalInterface
   interface Ending {

@@ -8,6 +8,7 @@ import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// One request, as the resources see it.
 ///
@@ -17,13 +18,26 @@ import java.util.Optional;
 /// @param headers by their names
 /// @param body the whole body; empty when there is none
 /// @param progress told how far long work is, for a client that watches
+/// @param isRecorded see [#markRecorded]
 public record Call(
     Caller caller,
     Map<String, String> path,
     Map<String, String> query,
     Headers headers,
     Body body,
-    Progress progress) {
+    Progress progress,
+    AtomicBoolean isRecorded) {
+
+  Call(
+      Caller caller,
+      Map<String, String> path,
+      Map<String, String> query,
+      Headers headers,
+      Body body,
+      Progress progress) {
+    this(caller, path, query, headers, body, progress, new AtomicBoolean());
+  }
+
   /// Reads the body when a resource asks for it, and only then.
   @FunctionalInterface
   public interface Body {
@@ -38,7 +52,13 @@ public record Call(
 
   /// The same, of which somebody else hears how far it is.
   Call watchedBy(Progress watcher) {
-    return new Call(caller, path, query, headers, body, watcher);
+    return new Call(caller, path, query, headers, body, watcher, isRecorded);
+  }
+
+  /// Says whether `ChangeService` records the outcome from here on, so that a failure is not
+  /// recorded twice.
+  public void markRecorded(boolean recorded) {
+    isRecorded.set(recorded);
   }
 
   /// Tells how far it is.

@@ -6,7 +6,6 @@ import io.lumeo.block.StorageException;
 import io.lumeo.thin.Progress;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -131,7 +130,7 @@ final class ChangeRequests {
       return witnessed(route, call, request, match, start);
     }
     request.body().raw(); // or whoever sends slowly would keep the others waiting
-    var object = Router.decode(route.pathOfObject(request.rawPath())); // however it is written
+    var object = identity(route, request, call.caller());
     var lock = locks.get(Math.floorMod(object.hashCode(), LOCKS));
     awaitTurn(lock, route);
     try {
@@ -139,6 +138,15 @@ final class ChangeRequests {
     } finally {
       lock.unlock();
     }
+  }
+
+  /// The same however the path is written, and whether it has a name or a uuid.
+  private Object identity(Route route, Request request, Caller caller) throws StorageException {
+    return route.isStorageChange()
+            && look(route, request, caller).tree() instanceof Map<?, ?> fields
+            && fields.get("uuid") instanceof String uuid
+        ? uuid
+        : Router.decode(route.pathOfObject(request.rawPath()));
   }
 
   private static void awaitTurn(ReentrantLock lock, Route route) throws IOException {
@@ -156,41 +164,36 @@ final class ChangeRequests {
       throws IOException {
     var deed = testimony.begin(route, request, call.caller());
     try {
-      var before = look(route, request, call.caller());
+      var isNeeded = match.isPresent() || !route.isStorageChange();
+      var before = isNeeded ? look(route, request, call.caller()) : Look.NOTHING;
       if (match.isPresent()) {
         requireVersion(match.get(), before, request);
       }
       requireSomethingToDelete(route, before);
       start.allow();
+      if (route.isStorageChange()) {
+        var answer = route.action().answer(call);
+        deed.doneElsewhere();
+        return answer;
+      }
       deed.intend(before.tree());
       var answer = route.action().answer(call);
-      deed.done(answer, before.tree(), after(route, request, call.caller(), deed.wantedNames()));
+      deed.done(answer, before.tree(), look(route, request, call.caller()).tree());
       return answer;
     } catch (IOException | RuntimeException e) {
+      if (call.isRecorded().get()) {
+        deed.recordedElsewhere();
+      }
       deed.failed(e);
       throw e;
     }
   }
 
-  /// Refuses before an intent takes room. What is shown of a system may be out of date, so there
-  /// the change itself decides.
+  /// Refuses before an intent takes room.
   private static void requireSomethingToDelete(Route route, Look now) throws StorageException {
-    if (now.absence() != null && route.method().equals("DELETE") && !isOfSystem(route)) {
+    if (now.absence() != null && route.method().equals("DELETE")) {
       throw now.absence();
     }
-  }
-
-  private static boolean isOfSystem(Route route) {
-    return route.template().contains("{system}");
-  }
-
-  /// The object after a change. A system answers with its plan, so what it has made is looked up.
-  private @Nullable Object after(Route route, Request request, Caller caller, List<String> made) {
-    if (made.isEmpty() || !isOfSystem(route)) {
-      return look(route, request, caller).tree();
-    }
-    var name = URLEncoder.encode(made.getFirst(), StandardCharsets.UTF_8);
-    return look(request.rawPath() + "/" + name, caller).tree();
   }
 
   private static void requireVersion(String match, Look now, Request request) throws HttpProblem {

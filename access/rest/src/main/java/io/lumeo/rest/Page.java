@@ -42,13 +42,14 @@ public final class Page {
 
   /// Reads so many items that come after a place, or after the beginning if that is empty.
   @FunctionalInterface
-  interface Reader<T> {
+  public interface Reader<T> {
     List<T> read(Optional<String> after, int limit) throws IOException;
   }
 
   /// The piece that a call asks for of a list that is never whole in memory: where it names no
   /// limit, as much as one can ask for.
-  static <T> Answer read(Call call, Function<T, String> key, Reader<T> reader) throws IOException {
+  public static <T> Answer read(Call call, Function<T, String> key, Reader<T> reader)
+      throws IOException {
     int limit = Math.min(limit(call), LARGEST);
     return of(call, reader.read(call.query("after"), limit + 1), key, limit);
   }

@@ -3,7 +3,9 @@ package io.lumeo.rest;
 import io.lumeo.block.StorageException;
 import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import org.jspecify.annotations.Nullable;
 
 /// What went wrong, as HTTP says it: RFC 9457, `application/problem+json`.
@@ -26,6 +28,10 @@ public record Problem(String type, String title, int status, String detail) {
     DENIED(403, "Not permitted"),
     READ_ONLY(409, "Takes no writes"),
     UNSUPPORTED(422, "Not possible here"),
+    REFUSED(422, "Refused by a guard"),
+    MOVED(409, "The pool has changed"),
+    COMMAND_FAILED(503, "The system failed at it"),
+    PARTIAL(503, "Done in part"),
     OUT_OF_SPACE(507, "Out of space"),
     DAMAGED(500, "Damaged"),
     FAILED(503, "Failed or closed"),
@@ -73,7 +79,36 @@ public record Problem(String type, String title, int status, String detail) {
     };
   }
 
-  /// The kind of a failure of storage: the one place that maps them to HTTP.
+  /// What a resource throws for a failure of a system: the same status on every system.
+  public static IOException exception(StorageFailure failure) {
+    var detail = String.valueOf(failure.getMessage());
+    var kind =
+        switch (failure) {
+          case StorageFailure.AlreadyExists _ -> Kind.ALREADY_EXISTS;
+          case StorageFailure.InvalidArgument _ -> Kind.INVALID_ARGUMENT;
+          case StorageFailure.ReadOnly _ -> Kind.READ_ONLY;
+          case StorageFailure.Refused _ -> Kind.REFUSED;
+          case StorageFailure.Unsupported _ -> Kind.UNSUPPORTED;
+          case StorageFailure.NotFound _ -> Kind.NOT_FOUND;
+          case StorageFailure.Busy _ -> Kind.BUSY;
+          case StorageFailure.Moved _ -> Kind.MOVED;
+          case StorageFailure.OutOfSpace _ -> Kind.OUT_OF_SPACE;
+          case StorageFailure.Denied _ -> Kind.DENIED;
+          case StorageFailure.Damaged _ -> Kind.DAMAGED;
+          case StorageFailure.CommandFailed _ -> Kind.COMMAND_FAILED;
+          case StorageFailure.Partial _ -> Kind.PARTIAL;
+          case StorageFailure.TimedOut _,
+              StorageFailure.Unreachable _,
+              StorageFailure.Cancelled _ ->
+              Kind.FAILED;
+        };
+    // Tasks tell a stop from a failure by this type.
+    return failure instanceof StorageFailure.Cancelled
+        ? new InterruptedIOException(detail)
+        : new HttpProblem(kind, detail);
+  }
+
+  /// The kind of a failure that is not a system's: of accounts, of the configuration, of a request.
   public static Kind kind(StorageException failure) {
     return switch (failure) {
       case StorageException.OutOfRange _ -> Kind.OUT_OF_RANGE;
@@ -95,13 +130,13 @@ public record Problem(String type, String title, int status, String detail) {
     return switch (kindOrNull()) {
       case NOT_FOUND -> new StorageException.NotFound(detail);
       case ALREADY_EXISTS -> new StorageException.AlreadyExists(detail);
-      case BUSY -> new StorageException.Busy(detail);
+      case BUSY, MOVED -> new StorageException.Busy(detail);
       case DENIED, UNAUTHORIZED -> new StorageException.Denied(detail);
       case READ_ONLY -> new StorageException.ReadOnly(detail);
-      case UNSUPPORTED -> new StorageException.Unsupported(detail);
+      case UNSUPPORTED, REFUSED -> new StorageException.Unsupported(detail);
       case OUT_OF_SPACE -> new StorageException.OutOfSpace(detail);
       case DAMAGED -> new StorageException.Damaged(detail);
-      case FAILED, STILL_RUNNING -> new StorageException.Failed(detail);
+      case FAILED, STILL_RUNNING, COMMAND_FAILED, PARTIAL -> new StorageException.Failed(detail);
       case OUT_OF_RANGE, INVALID_ARGUMENT -> new StorageException.InvalidArgument(detail);
       case IO_ERROR,
           INTERNAL,

@@ -66,6 +66,17 @@ final class RequestAudit {
       this.begunNanos = begunNanos;
     }
 
+    /// A change of storage has recorded itself: its outcome is only counted.
+    void recordedElsewhere() {
+      ending = deeds -> deeds.forEach(witness::count);
+    }
+
+    /// The same of one that was made.
+    void doneElsewhere() {
+      witness.count(
+          deed(caller, object(route, request), null, Difference.NONE, AuditEvent.Outcome.DONE, ""));
+    }
+
     /// It is about to be done. Sessions have no intent: strangers must not be able to write one,
     /// and nothing may keep somebody from logging out.
     ///

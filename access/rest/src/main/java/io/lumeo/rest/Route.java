@@ -89,6 +89,35 @@ public record Route(
     return with(Role.VIEWER, false).within(USUAL_DEADLINE);
   }
 
+  /// The same of a change of storage. `ChangeService` records that, so the request itself is
+  /// recorded only if it is refused [before][Call#markRecorded].
+  public Route changingStorage() {
+    return new Route(
+        method,
+        template,
+        summary,
+        role,
+        isChange,
+        versionedBy,
+        queries,
+        takes,
+        status,
+        gives,
+        deadline,
+        new StorageChange(action));
+  }
+
+  private record StorageChange(Action action) implements Action {
+    @Override
+    public Answer answer(Call call) throws IOException {
+      return action.answer(call);
+    }
+  }
+
+  boolean isStorageChange() {
+    return action instanceof StorageChange;
+  }
+
   /// The same with another deadline.
   public Route within(Duration limit) {
     return new Route(

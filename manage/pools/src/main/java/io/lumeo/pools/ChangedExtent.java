@@ -1,5 +1,11 @@
 package io.lumeo.pools;
 
+import io.lumeo.storage.Delta;
+import io.lumeo.storage.Extent;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
 /// Where a snapshot may hold something else than another one, in bytes.
 ///
 /// @param kind what has become of it
@@ -16,5 +22,29 @@ public record ChangedExtent(long offset, long lengthBytes, Kind kind) {
   /// The first byte behind it.
   public long end() {
     return offset + lengthBytes;
+  }
+
+  /// The extents of a delta, in ascending order.
+  public static List<ChangedExtent> of(Delta delta) {
+    return Stream.concat(of(delta.written(), Kind.WRITTEN), of(delta.emptied(), Kind.EMPTIED))
+        .sorted(Comparator.comparingLong(ChangedExtent::offset))
+        .toList();
+  }
+
+  private static Stream<ChangedExtent> of(List<Extent> extents, Kind kind) {
+    return extents.stream()
+        .map(extent -> new ChangedExtent(extent.offset(), extent.lengthBytes(), kind));
+  }
+
+  /// The reverse of [#of(Delta)].
+  public static Delta delta(List<ChangedExtent> changes) {
+    return new Delta(extents(changes, Kind.WRITTEN), extents(changes, Kind.EMPTIED));
+  }
+
+  private static List<Extent> extents(List<ChangedExtent> changes, Kind kind) {
+    return changes.stream()
+        .filter(change -> change.kind() == kind)
+        .map(change -> new Extent(change.offset(), change.lengthBytes()))
+        .toList();
   }
 }

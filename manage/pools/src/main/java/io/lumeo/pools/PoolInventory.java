@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -102,7 +103,16 @@ final class PoolInventory {
           case NO_PASSDOWN -> "nopassdown";
           case PASSDOWN -> "passdown";
         };
-    return new Pool.Options(discards, pool.zeroNewBlocks(), pool.errorIfNoSpace());
+    return new Pool.Options(
+        discards,
+        pool.zeroNewBlocks(),
+        pool.errorIfNoSpace(),
+        pool.lowWaterBytes(),
+        pool.readOnly(),
+        pool.noSpaceTimeoutSeconds(),
+        Objects.requireNonNullElse(pool.autoExtendStepBytes(), 0L),
+        pool.autoExtendMaximumBytes(),
+        pool.commitPeriodSeconds());
   }
 
   private static Usage data(PoolView pool) {
@@ -144,6 +154,8 @@ final class PoolInventory {
             Capability.THIN_SNAPSHOT,
             Capability.EXTEND_DATA,
             Capability.EXTEND_METADATA,
+            Capability.QUOTA,
+            Capability.EXTERNAL_ORIGIN,
             Capability.EXTENDS_ITSELF);
     if (state.pool().discard() != DiscardMode.IGNORE) {
       can.add(Capability.TRIM);
@@ -201,6 +213,8 @@ final class PoolInventory {
     var can = EnumSet.of(Capability.THIN_SNAPSHOT, Capability.CLONE, Capability.TRASH);
     if (!volume.isSnapshot()) {
       can.add(Capability.EXTEND_ONLINE);
+      can.add(Capability.SHRINK);
+      can.add(Capability.QUOTA);
       can.add(Capability.TRIM);
     } else if (state.origin(volume) != null && OwnTags.copiedIn(volume.tags()).isEmpty()) {
       can.add(Capability.ROLL_BACK);

@@ -171,28 +171,22 @@ public final class PoolSystem implements StorageSystem {
 
   @Override
   public Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
+    return delta(snapshot, base, 0, Integer.MAX_VALUE);
+  }
+
+  @Override
+  public Delta delta(String snapshot, @Nullable String base, long begin, int limit)
+      throws StorageFailure {
     return with(pool -> {
       var state = look(pool);
       var newer = PoolGuards.volume(state, snapshot).name();
       var older = base == null ? null : PoolGuards.volume(state, base).name();
       try {
-        return delta(pool.changes(newer, older));
+        return ChangedExtent.delta(pool.changes(newer, older, begin, limit));
       } catch (IOException e) {
         throw PoolFailures.of("tell what '%s' holds".formatted(newer), e);
       }
     });
-  }
-
-  private static Delta delta(List<ChangedExtent> changes) {
-    return new Delta(
-        extents(changes, ChangedExtent.Kind.WRITTEN), extents(changes, ChangedExtent.Kind.EMPTIED));
-  }
-
-  private static List<Extent> extents(List<ChangedExtent> changes, ChangedExtent.Kind kind) {
-    return changes.stream()
-        .filter(change -> change.kind() == kind)
-        .map(change -> new Extent(change.offset(), change.lengthBytes()))
-        .toList();
   }
 
   /// As long as they are open, so is a pool that nobody serves, and other processes do not get it.

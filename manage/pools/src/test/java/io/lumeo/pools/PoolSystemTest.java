@@ -550,7 +550,9 @@ class PoolSystemTest {
     assertThat(undo(plan, 0)).startsWith("lumeo", "pool", "set", "--error-if-no-space", "true");
     pool.apply(plan);
     assertThat(pool.system.inventory().pools().getFirst().options())
-        .isEqualTo(new Pool.Options("passdown", true, false));
+        .extracting(
+            Pool.Options::discards, Pool.Options::zeroNewBlocks, Pool.Options::errorIfNoSpace)
+        .containsExactly("passdown", true, false);
     assertThat(pool.system.plan(change).isEmpty()).isTrue();
   }
 

@@ -22,6 +22,12 @@ public enum Capability {
   TRIM,
   /// What is removed is kept for a while.
   TRASH,
+  /// The volume can be made smaller.
+  SHRINK,
+  /// What a volume takes of its pool can be limited.
+  QUOTA,
+  /// A new volume of the pool can read a file or device where it has not been written.
+  EXTERNAL_ORIGIN,
   /// The system can extend the pool itself, by its own rules.
   EXTENDS_ITSELF
 }

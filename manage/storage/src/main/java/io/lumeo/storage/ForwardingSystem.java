@@ -56,6 +56,12 @@ public abstract class ForwardingSystem implements StorageSystem {
   }
 
   @Override
+  public Delta delta(String snapshot, @Nullable String base, long begin, int limit)
+      throws StorageFailure {
+    return system.delta(snapshot, base, begin, limit);
+  }
+
+  @Override
   public VolumeParts open(String volume, List<Extent> parts, boolean writable)
       throws StorageFailure {
     return system.open(volume, parts, writable);

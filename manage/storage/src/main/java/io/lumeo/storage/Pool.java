@@ -74,13 +74,29 @@ public record Pool(
   public record SelfExtension(
       int thresholdPercent, int stepPercent, boolean watched, @Nullable Long maximumBytes) {}
 
-  /// The features of dm-thin that a pool is set to.
+  /// The settings of a thin pool. One that its system does not have is null; see
+  /// [Change.SetPoolOptions] for their meaning.
   ///
   /// @param discards `ignore`, `nopassdown` or `passdown`
   /// @param zeroNewBlocks whether a block is zeroed before a volume gets it
   /// @param errorIfNoSpace whether a write that finds the pool full fails at once, and does not
   ///   wait
-  public record Options(String discards, boolean zeroNewBlocks, boolean errorIfNoSpace) {}
+  public record Options(
+      String discards,
+      boolean zeroNewBlocks,
+      boolean errorIfNoSpace,
+      @Nullable Long lowWaterBytes,
+      @Nullable Boolean readOnly,
+      @Nullable Long noSpaceTimeoutSeconds,
+      @Nullable Long autoExtendStepBytes,
+      @Nullable Long autoExtendMaximumBytes,
+      @Nullable Long commitPeriodSeconds) {
+
+    /// Only the features of dm-thin.
+    public Options(String discards, boolean zeroNewBlocks, boolean errorIfNoSpace) {
+      this(discards, zeroNewBlocks, errorIfNoSpace, null, null, null, null, null, null);
+    }
+  }
 
   /// Whether its volumes take space when they are written, not when they are created.
   public boolean isThin() {

@@ -1,8 +1,11 @@
 package io.lumeo.storage;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// One machine's storage of one kind: the LVM of a host, or Lumeo's own pools. What looks after
@@ -60,6 +63,21 @@ public interface StorageSystem {
   default Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
     throw new StorageFailure.Unsupported(
         "%s cannot tell what has changed between snapshots".formatted(name()));
+  }
+
+  /// One page of [#delta]: its first `limit` extents that end after byte `begin`.
+  default Delta delta(String snapshot, @Nullable String base, long begin, int limit)
+      throws StorageFailure {
+    var all = delta(snapshot, base);
+    var page =
+        Stream.concat(all.written().stream(), all.emptied().stream())
+            .filter(extent -> extent.end() > begin)
+            .sorted(Comparator.comparingLong(Extent::offset))
+            .limit(limit)
+            .collect(Collectors.toSet());
+    return new Delta(
+        all.written().stream().filter(page::contains).toList(),
+        all.emptied().stream().filter(page::contains).toList());
   }
 
   /// Opens parts of a volume to carry them from or to another system. Until it is closed the volume

@@ -152,7 +152,7 @@ public final class ConfiguredHosts implements HostSystems {
   }
 
   /// The settings of a pool that is named by its folder and not by a configuration.
-  static HostSettings inFolder(String name, Path folder) {
+  public static HostSettings inFolder(String name, Path folder) {
     return new HostSettings(name, new LumeoPool(folder));
   }
 

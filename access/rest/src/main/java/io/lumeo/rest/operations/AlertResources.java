@@ -32,9 +32,11 @@ final class AlertResources implements ResourceGroup {
   private static final String[] NARROWED = {"state", "severity", "system"};
 
   private final ManagedSystems estate;
+  private final ServedSystems systems;
 
-  AlertResources(ManagedSystems estate) {
+  AlertResources(ManagedSystems estate, ServedSystems systems) {
     this.estate = estate;
+    this.systems = systems;
   }
 
   @Override
@@ -50,7 +52,8 @@ final class AlertResources implements ResourceGroup {
                 this::mend)
             .asking(Route.DRY_RUN, "boolean")
             .asking(ChangeResources.SEQUENCE, "integer")
-            .giving(Shape.one(RemedyResult.class)),
+            .giving(Shape.one(RemedyResult.class))
+            .changingStorage(),
         Route.of("GET", SILENCES, "what is not announced for a while", _ -> silences())
             .giving(Shape.many(SilenceView.class)),
         Route.of("POST", SILENCES, "announces nothing that matches for a while", this::silence)
@@ -168,7 +171,7 @@ final class AlertResources implements ResourceGroup {
     var change = remedy.change();
     if (change != null) {
       return Answer.ok(
-          new RemedyResult(new ChangeResources(estate).make(call, system, change), List.of()));
+          new RemedyResult(new ChangeResources(systems).make(call, system, change), List.of()));
     }
     var policy = Objects.requireNonNull(remedy.policy());
     var runs = new PolicyResources(estate).run(call, policy, List.of(estate.member(system)));

@@ -98,6 +98,11 @@ public final class AuditLogWriter implements Auditor {
     }
   }
 
+  @Override
+  public void count(AuditEvent deed) {
+    refusalsOf(deed.caller()).countAfterIntent(deed, clock.instant());
+  }
+
   private StorageException notDone(IOException e) {
     var message = "nothing was done: " + e.getMessage();
     return audit.reserve().shortage().isPresent()

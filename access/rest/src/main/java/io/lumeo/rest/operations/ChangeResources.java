@@ -1,38 +1,44 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.Author;
+import io.lumeo.accounts.Role;
 import io.lumeo.agent.ChangeRequest;
 import io.lumeo.agent.Gate;
 import io.lumeo.agent.runs.Restores;
-import io.lumeo.agent.watch.OverProvisioningGuard;
 import io.lumeo.block.StorageException;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
+import io.lumeo.rest.PoolMessage;
+import io.lumeo.rest.Problem;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.StoreSize;
 import io.lumeo.storage.Change.WithFileSystem;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Json;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.Words;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Changes of what the systems hold: of a host's LVM as of a pool of Lumeo's own, since both are
-/// changed through the same model. Each is planned, and made in the caller's name and in the
-/// agent's record.
+/// The resources that change pools, volumes, snapshots and the trash of any system. Each request
+/// becomes a [Change], which `ChangeService` plans, makes and records in the caller's name.
 final class ChangeResources implements ResourceGroup {
   private static final String SYSTEM = "/api/v1/systems/{system}";
   private static final String VOLUMES = SYSTEM + "/volumes";
@@ -47,15 +53,18 @@ final class ChangeResources implements ResourceGroup {
 
   private static final String KEEP_HOURS = "keepHours";
 
+  /// Deletes for good and at once.
+  private static final String NOW = "now";
+
   /// How long what is removed by hand can come back, as at the command line.
   private static final Duration USUALLY_KEPT = Duration.ofDays(7);
 
   private static final long MOST_HOURS = 10 * 8760;
 
-  private final ManagedSystems estate;
+  private final ServedSystems systems;
 
-  ChangeResources(ManagedSystems estate) {
-    this.estate = estate;
+  ChangeResources(ServedSystems systems) {
+    this.systems = systems;
   }
 
   /// Builds a change from a request and what the system holds.
@@ -68,19 +77,20 @@ final class ChangeResources implements ResourceGroup {
   public List<Route> routes() {
     return List.of(
         change("POST", VOLUMES, "makes a volume, empty or of a snapshot", ChangeResources::volume)
-            .taking(Shape.one(HeldVolumeRequest.class)),
+            .taking(Shape.one(VolumeRequest.class)),
         change(
                 "PATCH",
                 VOLUME,
-                "renames, extends or tags a volume",
+                "renames, resizes, tags or limits a volume",
                 (named, call) -> changed(named.volume(call.segment("volume")), call))
-            .taking(Shape.one(HeldVolumeChange.class)),
+            .taking(Shape.one(VolumeChange.class)),
         change(
                 "DELETE",
                 VOLUME,
                 "puts a volume into the trash",
                 (named, call) -> trashed(named.volume(call.segment("volume")), call))
-            .asking(KEEP_HOURS, "integer"),
+            .asking(KEEP_HOURS, "integer")
+            .asking(NOW, "boolean"),
         change("POST", VOLUME + "/rollback", "makes it what a snapshot of it is", this::rollBack)
             .taking(Shape.one(RestoreRequest.class)),
         change(
@@ -98,38 +108,53 @@ final class ChangeResources implements ResourceGroup {
             VOLUME + "/lock",
             "ends that what is on an encrypted volume can be read",
             (named, call) -> new Change.Lock(named.volume(call.segment("volume")).uuid())),
-        change("POST", SNAPSHOTS, "takes a snapshot", ChangeResources::snapshot)
-            .taking(Shape.one(HeldSnapshotRequest.class)),
+        change(
+                "POST",
+                SNAPSHOTS,
+                "takes a snapshot, or several at one instant",
+                ChangeResources::snapshots)
+            .taking(Shape.oneOrMany(SnapshotRequest.class)),
         change(
                 "PATCH",
                 SNAPSHOT,
                 "renames or tags a snapshot, or extends its store",
                 (named, call) -> changed(named.snapshot(call.segment("snapshot")), call))
-            .taking(Shape.one(HeldVolumeChange.class)),
+            .taking(Shape.one(VolumeChange.class)),
         change(
                 "DELETE",
                 SNAPSHOT,
                 "puts a snapshot into the trash",
                 (named, call) -> trashed(named.snapshot(call.segment("snapshot")), call))
-            .asking(KEEP_HOURS, "integer"),
+            .asking(KEEP_HOURS, "integer")
+            .asking(NOW, "boolean"),
         change(
                 "PATCH",
                 SYSTEM + "/pools/{pool}",
-                "extends a pool, or sets what it does when full",
-                ChangeResources::changedPool)
-            .taking(Shape.one(HeldPoolChange.class)),
-        Route.of("GET", TRASH, "what was removed and can come back", this::trash)
-            .giving(Shape.many(TrashView.class)),
+                "extends a pool, or changes its settings",
+                (named, call) -> call.body(PoolChange.class).of(pool(named, call)))
+            .taking(Shape.one(PoolChange.class)),
+        change(
+                "POST",
+                SYSTEM + "/pools/{pool}/messages",
+                "sends a pool one of the kernel's messages",
+                (named, call) ->
+                    new Change.SendPoolMessage(
+                        pool(named, call), call.body(PoolMessage.class).message()))
+            .taking(Shape.one(PoolMessage.class)),
         change(
             "POST",
             TRASHED + "/restore",
             "gives something in the trash its name back",
             (named, call) -> new Change.RestoreFromTrash(inTrash(named, call))),
         change(
-            "DELETE",
-            TRASHED,
-            "removes for good what has had its time in the trash",
-            (named, call) -> new Change.Purge(inTrash(named, call))));
+                "DELETE",
+                TRASHED,
+                "removes for good what has had its time in the trash",
+                (named, call) ->
+                    call.flag(NOW)
+                        ? new Change.Delete(inTrash(named, call))
+                        : new Change.Purge(inTrash(named, call)))
+            .asking(NOW, "boolean"));
   }
 
   private Route change(String method, String template, String summary, Wish wish) {
@@ -137,73 +162,132 @@ final class ChangeResources implements ResourceGroup {
             method, template, summary, call -> Answer.ok(make(call, call.segment("system"), wish)))
         .asking(Route.DRY_RUN, "boolean")
         .asking(SEQUENCE, "integer")
-        .giving(Shape.one(ChangeView.class));
+        .giving(Shape.one(ChangeView.class))
+        .changingStorage();
   }
 
   // --- wishes
 
   private static Change volume(NameResolver named, Call call) throws StorageFailure, IOException {
-    var wanted = call.body(HeldVolumeRequest.class);
-    var tags = new TreeSet<>(wanted.tags());
-    return wanted.origin() == null
-        ? new Change.CreateVolume(
-            named.pool(given(wanted.pool())).uuid(),
-            wanted.name(),
-            given(wanted.sizeBytes()),
-            tags,
-            wanted.keyFile())
-        : new Change.CreateClone(
-            named.volumeOrSnapshot(wanted.origin()).uuid(), wanted.name(), true, tags);
+    var wanted = call.body(VolumeRequest.class);
+    var tags = tags(wanted.tags());
+    if (wanted.origin() != null) {
+      return new Change.CreateClone(
+          named.volumeOrSnapshot(wanted.origin()).uuid(),
+          wanted.name(),
+          true,
+          tags,
+          wanted.quotaBytes());
+    }
+    if (wanted.externalOrigin() != null && !call.caller().role().includes(Role.ADMINISTRATOR)) {
+      // Through the volume one reads what the server can, the token of its owner too.
+      throw new StorageException.Denied(
+          "only an administrator makes a volume over a file of the server; leave out externalOrigin, or ask one");
+    }
+    var pool = wanted.pool() == null ? onlyPool(named.inventory()) : named.pool(wanted.pool());
+    return new Change.CreateVolume(
+        pool.uuid(),
+        wanted.name(),
+        given(wanted.sizeBytes()),
+        tags,
+        wanted.keyFile(),
+        wanted.quotaBytes(),
+        wanted.externalOrigin());
+  }
+
+  private static Pool onlyPool(Inventory inventory) throws StorageFailure {
+    var pools = inventory.pools();
+    if (pools.size() != 1) {
+      throw new StorageFailure.InvalidArgument(
+          "%s has %d pools; give 'pool', one of: %s"
+              .formatted(
+                  inventory.system(),
+                  pools.size(),
+                  pools.stream().map(inventory::nameOf).collect(Collectors.joining(", "))));
+    }
+    return pools.getFirst();
+  }
+
+  /// Policies and holds go by Lumeo's own tags, so no request sets one.
+  private static SortedSet<String> tags(Collection<String> wanted) throws StorageFailure {
+    for (var tag : wanted) {
+      if (OwnTags.isRecord(tag)) {
+        throw new StorageFailure.InvalidArgument(
+            "the tag %s is one of Lumeo's own records; choose another that does not begin with lumeo."
+                .formatted(Words.printable(tag)));
+      }
+    }
+    return new TreeSet<>(wanted);
   }
 
   private static <T> T given(@Nullable T checked) {
     return Objects.requireNonNull(checked);
   }
 
-  private static Change snapshot(NameResolver named, Call call) throws StorageFailure, IOException {
-    var wanted = call.body(HeldSnapshotRequest.class);
-    return new Change.CreateSnapshot(
-        named.volume(wanted.origin()).uuid(),
-        wanted.name(),
-        store(wanted),
-        true,
-        Boolean.TRUE.equals(wanted.readOnly()),
-        new TreeSet<>(wanted.tags()));
+  private static Change snapshots(NameResolver named, Call call)
+      throws StorageFailure, IOException {
+    var tree = Json.read(call.body().bytes());
+    var snapshots = new ArrayList<Change.CreateSnapshot>();
+    for (var wanted :
+        Records.listFromTree(
+            tree instanceof List<?> ? tree : Collections.singletonList(tree),
+            SnapshotRequest.class)) {
+      snapshots.add(
+          new Change.CreateSnapshot(
+              named.volumeOrSnapshot(wanted.origin()).uuid(),
+              wanted.name(),
+              store(wanted),
+              true,
+              Boolean.TRUE.equals(wanted.readOnly()),
+              tags(wanted.tags())));
+    }
+    if (snapshots.isEmpty()) {
+      throw new StorageFailure.InvalidArgument("the array is empty; name at least one snapshot");
+    }
+    return snapshots.size() == 1 ? snapshots.getFirst() : new Change.CreateSnapshots(snapshots);
   }
 
-  private static @Nullable StoreSize store(HeldSnapshotRequest wanted) {
+  private static @Nullable StoreSize store(SnapshotRequest wanted) {
     if (wanted.storeSizeBytes() != null) {
       return new StoreSize.Bytes(wanted.storeSizeBytes());
     }
     return wanted.storePercent() == null ? null : new StoreSize.OfOrigin(wanted.storePercent());
   }
 
-  private static Change changed(Volume volume, Call call) throws IOException {
-    var wanted = call.body(HeldVolumeChange.class);
+  private static Change changed(Volume volume, Call call) throws StorageFailure, IOException {
+    var wanted = call.body(VolumeChange.class);
     if (wanted.name() != null) {
       return new Change.Rename(volume.uuid(), wanted.name());
     }
+    if (wanted.quotaBytes() != null) {
+      return new Change.SetQuota(volume.uuid(), wanted.quotaBytes());
+    }
     return wanted.sizeBytes() == null
         ? tagged(volume, given(wanted.tags()))
-        : extended(volume, wanted.sizeBytes(), !Boolean.FALSE.equals(wanted.growFileSystem()));
+        : resized(volume, wanted.sizeBytes(), wanted);
   }
 
-  private static Change extended(Volume volume, long sizeBytes, boolean isWithFileSystem) {
+  private static Change resized(Volume volume, long sizeBytes, VolumeChange wanted) {
+    if (Boolean.TRUE.equals(wanted.shrink())) {
+      return new Change.ShrinkVolume(volume.uuid(), sizeBytes);
+    }
     if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT) {
       return new Change.ExtendSnapshotStore(volume.uuid(), sizeBytes);
     }
+    var grow = wanted.growFileSystem();
     // Who asks for the size that it has wants an extension ended that was cut.
-    return sizeBytes == volume.sizeBytes() && isWithFileSystem
-        ? new Change.GrowFileSystem(volume.uuid())
-        : new Change.ExtendVolume(
-            volume.uuid(),
-            sizeBytes,
-            isWithFileSystem ? WithFileSystem.GROW : WithFileSystem.LEAVE);
+    if (sizeBytes == volume.sizeBytes() && (grow == null ? volume.path() != null : grow)) {
+      return new Change.GrowFileSystem(volume.uuid());
+    }
+    var fileSystem =
+        grow == null
+            ? WithFileSystem.GROW_IF_SEEN
+            : grow ? WithFileSystem.GROW : WithFileSystem.LEAVE;
+    return new Change.ExtendVolume(volume.uuid(), sizeBytes, fileSystem);
   }
 
-  /// Those in which Lumeo records what it made, and who holds it, are nobody's to list.
-  private static Change tagged(Volume volume, Collection<String> wanted) {
-    var add = new TreeSet<>(wanted);
+  private static Change tagged(Volume volume, Collection<String> wanted) throws StorageFailure {
+    var add = tags(wanted);
     add.removeAll(volume.tags());
     var remove = new TreeSet<>(volume.tags());
     remove.removeAll(wanted);
@@ -213,6 +297,13 @@ final class ChangeResources implements ResourceGroup {
 
   private static Change trashed(Volume volume, Call call) throws IOException {
     var hours = number(call, KEEP_HOURS);
+    if (call.flag(NOW)) {
+      if (hours.isPresent()) {
+        throw new StorageException.InvalidArgument(
+            "now=true keeps nothing; leave out either it or keepHours");
+      }
+      return new Change.Delete(volume.uuid());
+    }
     if (hours.orElse(0L) > MOST_HOURS) {
       throw new StorageException.InvalidArgument(
           "nothing lies in the trash for %d hours; ask for %d at most, which are ten years"
@@ -237,27 +328,11 @@ final class ChangeResources implements ResourceGroup {
             : wanted.keepSnapshot(),
         Boolean.FALSE.equals(wanted.keepContent())
             ? null
-            : Restores.safetyName(named.inventory(), volume, estate.now()));
+            : Restores.safetyName(named.inventory(), volume, systems.now()));
   }
 
-  private static Change changedPool(NameResolver named, Call call)
-      throws StorageFailure, IOException {
-    var wanted = call.body(HeldPoolChange.class);
-    Pool pool = named.pool(call.segment("pool"));
-    if (wanted.errorIfNoSpace() != null) {
-      return new Change.SetErrorIfNoSpace(pool.uuid(), wanted.errorIfNoSpace());
-    }
-    if (wanted.dataSizeBytes() != null) {
-      return new Change.ExtendPoolData(pool.uuid(), wanted.dataSizeBytes());
-    }
-    return wanted.metadataSizeBytes() == null
-        ? new Change.AddDevices(pool.uuid(), wanted.devices())
-        : new Change.ExtendPoolMetadata(pool.uuid(), wanted.metadataSizeBytes());
-  }
-
-  private Answer trash(Call call) throws IOException {
-    return Answer.ok(
-        estate.member(call.segment("system")).inventory().map(TrashView::of).orElse(List.of()));
+  private static String pool(NameResolver named, Call call) throws StorageFailure {
+    return named.pool(call.segment("pool")).uuid();
   }
 
   private static Optional<Long> number(Call call, String query) throws StorageException {
@@ -277,40 +352,36 @@ final class ChangeResources implements ResourceGroup {
   }
 
   private ChangeView make(Call call, String system, Wish wish) throws IOException {
-    var host = estate.member(system).setup();
-    var caller = call.caller();
-    var author = Author.byHand(ManagedSystems.actor(caller), caller.name(), caller.from());
+    var host = systems.member(system).setup();
+    ChangeRequest.Wish resolved =
+        seen -> {
+          call.markRecorded(false); // of an earlier plan
+          return wish.of(new NameResolver(seen), call);
+        };
     var request =
-        new ChangeRequest(host.system(), author, seen -> wish.of(new NameResolver(seen), call))
+        new ChangeRequest(host.system(), ManagedSystems.author(call.caller()), resolved)
             .reportingTo(new CallProgress(call))
             .confirmedBy(plan -> {
               call.isDoneBy(plan.id());
+              call.markRecorded(true);
               return false;
             });
     number(call, SEQUENCE).ifPresent(request::atSequence);
-    var changes = estate.state().changes().guardedBy(this::judge).dryRun(call.flag(Route.DRY_RUN));
-    var begun = estate.now();
+    Gate gate =
+        (of, change) -> {
+          var verdict = systems.judge(of, change);
+          call.markRecorded(verdict instanceof Gate.Closed);
+          return verdict;
+        };
+    var begun = systems.now();
     try {
-      var result = changes.change(request);
-      return result
-          .outcome()
-          .map(outcome -> ChangeView.of(result.view(), begun, outcome))
-          .orElseGet(() -> ChangeView.would(result.view()));
-    } catch (StorageFailure.Cancelled stopped) {
-      var interrupted = new InterruptedIOException(stopped.getMessage());
-      interrupted.initCause(stopped);
-      throw interrupted;
+      var result =
+          systems.changes().guardedBy(gate).dryRun(call.flag(Route.DRY_RUN)).change(request);
+      return ChangeView.of(result, begun);
     } catch (StorageFailure failure) {
-      throw Refusal.of(failure);
+      throw Problem.exception(failure);
     } finally {
-      estate.refresh(host.name(), call);
+      systems.refresh(host.name(), call);
     }
-  }
-
-  private Gate.Verdict judge(StorageSystem system, Change change) throws StorageFailure {
-    return OverProvisioningGuard.concern(change)
-        ? new OverProvisioningGuard(estate.configuration(), Optional.of(estate.state().database()))
-            .judge(system.inventory(), change, estate.now())
-        : new Gate.Open();
   }
 }

@@ -1,8 +1,9 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.storage.Outcome;
+import io.lumeo.agent.ChangeResult;
 import io.lumeo.storage.PlanView;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 
 /// What came of a change to a system, or would come of it.
@@ -10,12 +11,14 @@ import java.util.List;
 /// @param plan the steps with their exact commands, what takes them back, and what is lost; the
 ///   same as the command line's `--dry-run` prints
 /// @param volumes the uuids of what was made or changed
+/// @param created those of them that are new
 /// @param effects what is different now
 /// @param pending what will only happen later, and what brings it about
 public record ChangeView(
     PlanView plan,
     Result result,
     List<String> volumes,
+    List<String> created,
     List<String> effects,
     List<String> pending) {
 
@@ -32,11 +35,15 @@ public record ChangeView(
     UNDONE
   }
 
-  static ChangeView would(PlanView plan) {
-    return new ChangeView(plan, Result.WOULD, List.of(), List.of(), List.of());
-  }
-
-  static ChangeView of(PlanView plan, Instant begunAt, Outcome outcome) {
+  static ChangeView of(ChangeResult ended, Instant begunAt) {
+    if (ended.outcome().isEmpty()) {
+      return new ChangeView(ended.view(), Result.WOULD, List.of(), List.of(), List.of(), List.of());
+    }
+    var outcome = ended.outcome().get();
+    var created = new ArrayList<>(outcome.volumes());
+    ended
+        .inventory()
+        .ifPresent(before -> before.volumes().forEach(old -> created.remove(old.uuid())));
     var result =
         switch (outcome.result()) {
           case DONE -> Result.DONE;
@@ -45,6 +52,11 @@ public record ChangeView(
           case UNDONE -> Result.UNDONE;
         };
     return new ChangeView(
-        plan.appliedAt(begunAt), result, outcome.volumes(), outcome.effects(), outcome.pending());
+        ended.view().appliedAt(begunAt),
+        result,
+        outcome.volumes(),
+        created,
+        outcome.effects(),
+        outcome.pending());
   }
 }

@@ -12,6 +12,7 @@ import io.lumeo.configuration.ReadResult;
 import io.lumeo.configuration.SourceText;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
+import io.lumeo.rest.Problem;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
@@ -191,7 +192,7 @@ final class ConfigurationResources implements ResourceGroup {
       apply(call, edited.sources(), "%s policy '%s'".formatted(edited.verb(), edited.policy()));
       return edited.policy();
     } catch (StorageFailure failure) {
-      throw Refusal.of(failure);
+      throw Problem.exception(failure);
     } finally {
       changing.unlock();
     }

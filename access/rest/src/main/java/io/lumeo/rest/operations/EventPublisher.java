@@ -7,45 +7,66 @@ import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.Prefetch;
 import io.lumeo.agent.watch.Watch;
+import io.lumeo.alerts.StatusBoard;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.configuration.HostSettings;
 import io.lumeo.policies.GrowthTarget;
 import io.lumeo.pools.PoolView;
 import io.lumeo.pools.VolumeService;
-import io.lumeo.pools.VolumeView;
 import io.lumeo.rest.Events;
 import io.lumeo.rest.Tasks;
 import io.lumeo.rest.operations.AlertResources.AlertView;
 import io.lumeo.rest.operations.RecordResources.AuditView;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Outcome;
+import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Tells those who watch what changes, by whatever way: each look of the agent, and what a glance
-/// each second finds new in the record, among the alerts and in the pool of this process. So a
-/// change that another process made, or the agent by itself, is told like one that was asked for
-/// here. The same glance sees when the plans end that a process before this one had begun, and so
-/// the tasks that waited for them.
+/// Publishes events, so that a change is told the same way whoever has made it. Each poll of the
+/// agent tells of its system and of the volumes that differ; every change is followed by a poll.
+/// Once a second it tells what is new in the record, among the alerts and in the served pool, and
+/// ends the tasks whose plans an earlier process had begun.
 public final class EventPublisher implements Monitoring {
   private final Watch watch;
   private final Events events;
   private final Glances glances;
+  private final Predicate<HostSettings> isServed;
+
+  /// The volumes of the last poll, by system and uuid. The polls of one system are in order.
+  private final Map<String, Map<String, Version>> volumes = new ConcurrentHashMap<>();
+
+  /// What people change of a volume; how full it is, is no news.
+  private record Version(String name, long sizeBytes, int tags, @Nullable Long quotaBytes) {}
+
+  /// A volume that was deleted or went to the trash.
+  private record Gone(String system, String uuid, String name, boolean gone) {}
 
   /// @param pool that this process has open
+  /// @param isServed whether a host is that pool
   /// @throws IOException if that does not say how it is
   public EventPublisher(
-      Watch watch, AgentState state, Events events, Tasks tasks, Optional<VolumeService> pool)
+      Watch watch,
+      AgentState state,
+      Events events,
+      Tasks tasks,
+      Optional<VolumeService> pool,
+      Predicate<HostSettings> isServed)
       throws IOException {
+    this.isServed = isServed;
     this.watch = watch;
     this.events = events;
     this.glances = new Glances(watch, state, events, tasks, pool);
@@ -54,7 +75,40 @@ public final class EventPublisher implements Monitoring {
   @Override
   public void look(PollResult look) {
     watch.look(look);
-    events.publish(Events.Type.SYSTEM, SystemView.of(look, watch.statuses()));
+    var statuses = watch.statuses();
+    if (look instanceof PollResult.Seen seen) {
+      publishVolumes(seen.inventory(), statuses);
+    }
+    var settings = look.host().settings();
+    var member = new Member(settings, Optional.of(look), look::host, true);
+    events.publish(Events.Type.SYSTEM, SystemView.of(member, statuses, isServed.test(settings)));
+  }
+
+  /// The first poll is no news.
+  private void publishVolumes(Inventory seen, StatusBoard statuses) {
+    var live = seen.volumes().stream().filter(volume -> !NameResolver.isTrashed(volume)).toList();
+    var now = live.stream().collect(Collectors.toMap(Volume::uuid, EventPublisher::version));
+    var before = volumes.put(seen.system(), now);
+    if (before == null || before.equals(now)) {
+      return;
+    }
+    live.stream()
+        .filter(volume -> !version(volume).equals(before.get(volume.uuid())))
+        .map(VolumeView.in(seen, statuses, Map.of()))
+        .forEach(view -> events.publish(Events.Type.VOLUME, view));
+    before.forEach((uuid, was) -> {
+      if (!now.containsKey(uuid)) {
+        events.publish(Events.Type.VOLUME, new Gone(seen.system(), uuid, was.name(), true));
+      }
+    });
+  }
+
+  private static Version version(Volume volume) {
+    return new Version(
+        volume.name(),
+        volume.sizeBytes(),
+        volume.tags().hashCode(),
+        volume.attributes().quotaBytes());
   }
 
   @Override
@@ -104,9 +158,6 @@ public final class EventPublisher implements Monitoring {
     private long told;
     private Map<String, AlertView> alerts;
     private @Nullable PoolView seen;
-
-    /// Null until the first glance: to list very many would hold up the start.
-    private @Nullable Map<String, VolumeView> volumes;
 
     Glances(Watch watch, AgentState state, Events events, Tasks tasks, Optional<VolumeService> pool)
         throws IOException {
@@ -206,37 +257,12 @@ public final class EventPublisher implements Monitoring {
           && java.util.Objects.equals(before.silencedBy(), now.silencedBy());
     }
 
-    /// Its volumes are looked through only when the pool says that something about them has
-    /// changed.
     private void pool(VolumeService service) throws IOException {
       var now = service.pool();
-      var before = seen;
-      if (!now.equals(before)) {
+      if (!now.equals(seen)) {
         events.publish(Events.Type.POOL, now);
       }
-      var isNews = before == null || before.sequence() != now.sequence();
-      if (isNews || volumes == null) {
-        volumes(service, isNews);
-      }
       seen = now;
-    }
-
-    /// Which of them changed before the first glance is not known: then all are told.
-    private void volumes(VolumeService service, boolean isNews) throws IOException {
-      var before = volumes == null ? Map.<String, VolumeView>of() : volumes;
-      var now = new HashMap<String, VolumeView>();
-      for (var volume : service.list()) {
-        now.put(volume.name(), volume);
-        if (isNews && !volume.equals(before.get(volume.name()))) {
-          events.publish(Events.Type.VOLUME, volume);
-        }
-      }
-      if (isNews) {
-        before.keySet().stream()
-            .filter(name -> !now.containsKey(name))
-            .forEach(name -> events.publishGone(Events.Type.VOLUME, name));
-      }
-      volumes = now;
     }
   }
 }

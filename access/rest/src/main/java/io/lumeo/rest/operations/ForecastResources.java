@@ -133,7 +133,7 @@ final class ForecastResources implements ResourceGroup {
       var isTold = needs.stream().anyMatch(need -> need.system().equals(member.name()));
       if (member.look().orElse(null) instanceof PollResult.Missed && !isTold) {
         // Its alert waits for a while before it says so.
-        needs.add(unreachable(SystemView.of(member, statuses), now));
+        needs.add(unreachable(SystemView.of(member, statuses, false), now));
         status = status.or(Status.WARNING);
       }
     }

@@ -10,17 +10,16 @@ public final class OperationsResources implements ResourceGroup {
   private final List<Route> routes;
 
   /// @param version of this program
-  public OperationsResources(ManagedSystems estate, String version) {
+  public OperationsResources(ManagedSystems estate, ServedSystems systems, String version) {
     var configuration = new ConfigurationResources(estate);
     var policies = new PolicyResources(estate);
     this.routes =
         Stream.of(
-                new SystemResources(estate),
-                new ChangeResources(estate),
+                new SnapshotResources(estate, systems),
                 new ForecastResources(estate, version),
                 policies,
                 new PolicyChangeResources(estate, policies, configuration),
-                new AlertResources(estate),
+                new AlertResources(estate, systems),
                 new RecordResources(estate),
                 configuration)
             .flatMap(group -> group.routes().stream())

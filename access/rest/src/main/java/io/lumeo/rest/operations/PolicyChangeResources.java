@@ -12,6 +12,7 @@ import io.lumeo.configuration.PolicySettings;
 import io.lumeo.configuration.Selector;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
+import io.lumeo.rest.Problem;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
@@ -96,7 +97,7 @@ record PolicyChangeResources(
     return Answer.nothing();
   }
 
-  private List<Selector> selectors(PolicyRequest wanted) throws StorageException {
+  private List<Selector> selectors(PolicyRequest wanted) throws IOException {
     var selectors = new ArrayList<Selector>();
     var inventories = new HashMap<String, Inventory>();
     try {
@@ -118,7 +119,7 @@ record PolicyChangeResources(
     } catch (IllegalArgumentException e) {
       throw new StorageException.InvalidArgument(String.valueOf(e.getMessage()));
     } catch (StorageFailure failure) {
-      throw Refusal.of(failure);
+      throw Problem.exception(failure);
     }
     return selectors;
   }

@@ -20,6 +20,7 @@ import io.lumeo.policies.Timetable;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
 import io.lumeo.rest.Page;
+import io.lumeo.rest.Problem;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
@@ -97,15 +98,15 @@ final class PolicyResources implements ResourceGroup {
         estate.configuration().policies().stream().map(PolicyTerms::of).map(this::view).toList());
   }
 
-  private PolicyTerms find(String id) throws StorageException {
+  private PolicyTerms find(String id) throws IOException {
     try {
       return PolicyTerms.of(estate.configuration().policy(id));
     } catch (StorageFailure failure) {
-      throw Refusal.of(failure);
+      throw Problem.exception(failure);
     }
   }
 
-  PolicyView view(String id) throws StorageException {
+  PolicyView view(String id) throws IOException {
     return view(find(id));
   }
 
@@ -271,8 +272,7 @@ final class PolicyResources implements ResourceGroup {
   }
 
   /// Runs a policy on these systems in the caller's name, or says what that would do.
-  List<RunView> run(Call call, String policy, List<ManagedSystems.Member> members)
-      throws IOException {
+  List<RunView> run(Call call, String policy, List<Member> members) throws IOException {
     var terms = find(policy);
     var isDry = call.flag("dryRun");
     var state = estate.state();
@@ -295,7 +295,7 @@ final class PolicyResources implements ResourceGroup {
   }
 
   /// A system that cannot be looked at keeps no other from its turn.
-  private static List<RunView> run(ManagedSystems.Member member, PolicyTerms terms, RunNow now)
+  private static List<RunView> run(Member member, PolicyTerms terms, RunNow now)
       throws IOException {
     try {
       var ended = now.run(member.setup(), terms);

@@ -1,6 +1,7 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.agent.watch.MadeReport;
+import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
@@ -98,7 +99,7 @@ final class RecordResources implements ResourceGroup {
           entry.actor(),
           entry.source(),
           entry.verb(),
-          nameIn(entry.targets()),
+          nameIn(entry),
           entry.result().word(),
           entry.reason(),
           entry.before(),
@@ -109,12 +110,14 @@ final class RecordResources implements ResourceGroup {
     }
   }
 
-  /// People know a thing by its path; the uuid is shown of what has no other name.
-  private static String nameIn(List<String> targets) {
-    return targets.stream()
+  /// People know a thing by its path or name; the uuid is shown of what has neither.
+  private static String nameIn(AuditEntry entry) {
+    return entry.targets().stream()
         .filter(target -> target.contains("/"))
         .findFirst()
-        .orElseGet(() -> String.join(", ", targets));
+        .or(() -> Optional.ofNullable(entry.after().get("name")))
+        .or(() -> Optional.ofNullable(entry.before().get("name")))
+        .orElseGet(() -> String.join(", ", entry.targets()));
   }
 
   /// `after` is the sequence of the last line that the caller has: older ones follow.

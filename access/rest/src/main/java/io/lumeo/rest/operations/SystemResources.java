@@ -1,15 +1,11 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.accounts.Caller;
-import io.lumeo.agent.ActionResult;
-import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.runs.Restores;
-import io.lumeo.agent.runs.VerificationRun;
-import io.lumeo.alerts.StatusBoard;
 import io.lumeo.block.StorageException;
+import io.lumeo.pools.ChangedExtent;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
 import io.lumeo.rest.Page;
+import io.lumeo.rest.Problem;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
@@ -18,228 +14,212 @@ import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
+import java.util.function.Function;
 
-/// The systems that are looked after, and what each holds.
+/// The resources that show systems and their pools, volumes, snapshots and trash.
 final class SystemResources implements ResourceGroup {
-  private static final String SYSTEMS = "/api/v1/systems";
-  private static final String SYSTEM = SYSTEMS + "/{system}";
+  static final String SYSTEM = "/api/v1/systems/{system}";
+
   private static final String SNAPSHOT = SYSTEM + "/snapshots/{snapshot}";
+  private static final String USAGE = "usage";
 
   /// What changes of a volume or snapshot by somebody's wish.
-  private static final String[] VERSION = {"uuid", "name", "sizeBytes", "tags"};
+  private static final String[] VERSION = {"uuid", "name", "sizeBytes", "tags", "quotaBytes"};
 
-  private static final String[] NARROWED = {"kind", "pool", "origin", "policy", "tags"};
+  private static final String[] NARROWED = {
+    "kind", "pool", "origin", "originUuid", "policy", "tags"
+  };
 
-  private final ManagedSystems estate;
+  private final ServedSystems systems;
 
-  SystemResources(ManagedSystems estate) {
-    this.estate = estate;
+  SystemResources(ServedSystems systems) {
+    this.systems = systems;
   }
 
-  /// In whose name a snapshot is held.
-  public record HoldRequest(String by) {}
+  /// What is to be counted.
+  ///
+  /// @param volumes uuids of volumes and snapshots, in the trash or not; none for all
+  public record UsageRequest(List<String> volumes) {}
+
+  /// What was counted.
+  ///
+  /// @param exclusiveBytes what deleting each alone would free, by uuid; without those that are
+  ///   gone or cannot be counted
+  public record UsageView(Map<String, Long> exclusiveBytes) {}
 
   @Override
   public List<Route> routes() {
     return List.of(
-        Route.of("GET", SYSTEMS, "the systems that are looked after", _ -> systems())
+        Route.of(
+                "GET",
+                "/api/v1/systems",
+                "all systems",
+                _ -> Answer.ok(systems.members().stream().map(systems::view).toList()))
             .giving(Shape.many(SystemView.class)),
-        Route.of("GET", SYSTEM, "one system", this::system).giving(Shape.one(SystemView.class)),
+        Route.of("GET", SYSTEM, "one system", call -> Answer.ok(systems.view(systems.member(call))))
+            .giving(Shape.one(SystemView.class)),
         Route.of("GET", SYSTEM + "/pools", "its pools and volume groups", this::pools)
-            .giving(Shape.many(HeldPoolView.class)),
+            .giving(Shape.many(PoolView.class)),
         Route.of("GET", SYSTEM + "/pools/{pool}", "one of them", this::pool)
-            .versionedBy("uuid", "name", "sizeBytes", "metadataSizeBytes", "tags")
-            .giving(Shape.one(HeldPoolView.class)),
-        Route.of("GET", SYSTEM + "/volumes", "its volumes", call -> volumes(call, false))
+            .versionedBy("uuid", "name", "sizeBytes", "metadataSizeBytes", "tags", "options")
+            .giving(Shape.one(PoolView.class)),
+        list(SYSTEM + "/volumes", "its volumes", false),
+        one(
+            SYSTEM + "/volumes/{volume}",
+            "one volume",
+            (named, call) -> named.volume(call.segment("volume"))),
+        list(SYSTEM + "/snapshots", "its snapshots", true),
+        one(SNAPSHOT, "one snapshot", (named, call) -> named.snapshot(call.segment("snapshot"))),
+        Route.of("GET", SNAPSHOT + "/changes", "where it differs from another", this::changes)
+            .asking("since", "string")
+            .within(Route.LONG_DEADLINE)
             .paged()
-            .narrowedBy(NARROWED)
-            .giving(Shape.many(HeldVolumeView.class)),
-        Route.of("GET", SYSTEM + "/volumes/{volume}", "one volume", this::volume)
-            .versionedBy(VERSION)
-            .giving(Shape.one(HeldVolumeView.class)),
-        Route.of("GET", SYSTEM + "/snapshots", "its snapshots", call -> volumes(call, true))
+            .giving(Shape.many(ChangedExtent.class)),
+        Route.of("GET", SYSTEM + "/trash", "what was deleted and can come back", this::trash)
             .paged()
-            .narrowedBy(NARROWED)
-            .giving(Shape.many(HeldVolumeView.class)),
-        Route.of("GET", SNAPSHOT, "one snapshot", this::snapshot)
-            .versionedBy(VERSION)
-            .giving(Shape.one(HeldVolumeView.class)),
-        Route.of("POST", SNAPSHOT + "/holds", "holds a snapshot in somebody's name", this::hold)
-            .taking(Shape.one(HoldRequest.class))
-            .giving(Shape.one(RunView.class)),
-        Route.of("DELETE", SNAPSHOT + "/holds/{by}", "releases a hold", this::release)
-            .giving(Shape.one(RunView.class)),
-        Route.of("POST", SNAPSHOT + "/verify", "proves that it can be read", this::verify)
-            .giving(Shape.one(RunView.class)));
+            .giving(Shape.many(TrashView.class)),
+        Route.of("POST", SYSTEM + "/usage", "counts what deleting would free", this::count)
+            .harmless()
+            .within(Route.LONG_DEADLINE)
+            .taking(Shape.one(UsageRequest.class))
+            .giving(Shape.one(UsageView.class)));
   }
 
-  private Answer systems() {
-    var statuses = statuses();
-    return Answer.ok(
-        estate.members().stream().map(member -> SystemView.of(member, statuses)).toList());
+  private Route list(String template, String summary, boolean snapshots) {
+    return Route.of("GET", template, summary, call -> volumes(call, snapshots))
+        .paged()
+        .narrowedBy(NARROWED)
+        .giving(Shape.many(VolumeView.class));
   }
 
-  private Answer system(Call call) throws IOException {
-    return Answer.ok(SystemView.of(estate.member(call.segment("system")), statuses()));
+  private Route one(String template, String summary, Lookup<Volume> lookup) {
+    return Route.of("GET", template, summary, call -> volume(call, lookup))
+        .versionedBy(VERSION)
+        .asking(USAGE, "boolean")
+        .within(Route.LONG_DEADLINE)
+        .giving(Shape.one(VolumeView.class));
   }
 
   private Answer pools(Call call) throws IOException {
     return Answer.ok(
-        inventory(call).map(seen -> HeldPoolView.of(seen, statuses())).orElse(List.of()));
+        systems
+            .member(call)
+            .inventory()
+            .map(seen -> PoolView.of(seen, systems.statuses()))
+            .orElse(List.of()));
+  }
+
+  private Answer pool(Call call) throws IOException {
+    var seen = systems.member(call).seen();
+    var pool = find(seen, call, (named, _) -> named.pool(call.segment("pool")));
+    return Answer.ok(PoolView.of(seen, pool, systems.statuses()));
   }
 
   private Answer volumes(Call call, boolean snapshots) throws IOException {
+    var member = systems.member(call);
+    var views =
+        member
+            .inventory()
+            .map(seen ->
+                seen.volumes().stream()
+                    .filter(volume ->
+                        volume.isSnapshot() == snapshots && !NameResolver.isTrashed(volume))
+                    .map(views(member, seen))
+                    .toList())
+            .orElse(List.of());
     return Page.of(
         call,
-        Page.narrowed(
-            call,
-            inventory(call)
-                .map(seen -> HeldVolumeView.of(seen, snapshots, statuses()))
-                .orElse(List.of()),
-            NARROWED),
+        Page.narrowed(call, views, NARROWED),
         view -> view.path() + " " + view.uuid(), // two groups of a host may have one name
         Comparator.naturalOrder());
   }
 
-  private Answer pool(Call call) throws IOException {
-    var seen = seen(call);
-    return Answer.ok(
-        HeldPoolView.of(
-            seen, resolve(() -> new NameResolver(seen).pool(call.segment("pool"))), statuses()));
+  private Function<Volume, VolumeView> views(Member member, Inventory seen) {
+    return VolumeView.in(seen, systems.statuses(), systems.counts(member));
   }
 
-  private Answer volume(Call call) throws IOException {
-    var seen = seen(call);
-    return Answer.ok(
-        HeldVolumeView.of(
-            seen,
-            resolve(() -> new NameResolver(seen).volume(call.segment("volume"))),
-            statuses()));
-  }
-
-  private Answer snapshot(Call call) throws IOException {
-    var seen = seen(call);
-    return Answer.ok(
-        HeldVolumeView.of(
-            seen,
-            resolve(() -> new NameResolver(seen).snapshot(call.segment("snapshot"))),
-            statuses()));
-  }
-
-  private StatusBoard statuses() {
-    return estate.watch().statuses();
-  }
-
-  private interface Lookup<T> {
-    T find() throws StorageFailure;
-  }
-
-  private static <T> T resolve(Lookup<T> lookup) throws StorageException {
-    try {
-      return lookup.find();
-    } catch (StorageFailure failure) {
-      throw Refusal.of(failure);
+  private Answer volume(Call call, Lookup<Volume> lookup) throws IOException {
+    var member = systems.member(call);
+    var seen = member.seen();
+    var volume = find(seen, call, lookup);
+    if (call.flag(USAGE)) {
+      systems.count(member, seen, Set.of(volume.uuid()), call);
     }
+    return Answer.ok(views(member, seen).apply(volume));
   }
 
-  private Inventory seen(Call call) throws IOException {
-    return inventory(call)
-        .orElseThrow(() ->
-            new StorageException.Failed(
-                "%s was not looked at yet; try again in a moment"
-                    .formatted(call.segment("system"))));
+  private Answer trash(Call call) throws IOException {
+    var member = systems.member(call);
+    var counts = systems.counts(member);
+    var views =
+        member
+            .inventory()
+            .map(seen ->
+                seen.volumes().stream()
+                    .filter(NameResolver::isTrashed)
+                    .map(volume -> TrashView.of(seen, volume, counts.get(volume.uuid())))
+                    .toList())
+            .orElse(List.of());
+    return Page.of(call, views, view -> view.was() + " " + view.uuid(), Comparator.naturalOrder());
   }
 
-  private Optional<Inventory> inventory(Call call) throws IOException {
-    return estate.member(call.segment("system")).inventory();
+  private Answer count(Call call) throws IOException {
+    var member = systems.member(call);
+    var seen = member.seen();
+    var wanted = call.body(UsageRequest.class).volumes();
+    var uuids = wanted.isEmpty() ? seen.volumes().stream().map(Volume::uuid).toList() : wanted;
+    return Answer.ok(new UsageView(systems.count(member, seen, Set.copyOf(uuids), call)));
   }
 
-  // --- snapshots
+  // --- what has changed between snapshots
 
-  /// A snapshot as it is found before something is done with it.
-  private record Found(HostSetup host, Inventory inventory, Volume snapshot) {
-    String name() {
-      return inventory.nameOf(snapshot);
-    }
-  }
-
-  private Found find(Call call) throws IOException {
-    var host = estate.member(call.segment("system")).setup();
-    try {
-      var inventory = host.system().inventory();
-      return new Found(
-          host, inventory, new NameResolver(inventory).snapshot(call.segment("snapshot")));
-    } catch (StorageFailure failure) {
-      throw Refusal.of(failure);
-    }
-  }
-
-  private Answer hold(Call call) throws IOException {
-    var by = call.body(HoldRequest.class).by();
-    return change(
+  /// A page goes on at the byte where the last one ended.
+  private Answer changes(Call call) throws IOException {
+    var member = systems.member(call);
+    var seen = member.seen();
+    var snapshot = find(seen, call, (named, _) -> named.snapshot(call.segment("snapshot"))).uuid();
+    var since = call.query("since");
+    var base =
+        since.isEmpty() ? null : find(seen, call, (named, _) -> named.snapshot(since.get())).uuid();
+    return Page.read(
         call,
-        "snapshot.hold",
-        found -> restores(call.caller()).hold(found.host(), found.snapshot(), by));
-  }
-
-  private Answer release(Call call) throws IOException {
-    return change(
-        call,
-        "snapshot.release",
-        found ->
-            restores(call.caller()).release(found.host(), found.snapshot(), call.segment("by")));
-  }
-
-  private Restores restores(Caller caller) {
-    var ledger = estate.state().ledger();
-    return new Restores(
-        estate.state().changes(), ledger, ManagedSystems.actor(caller), caller.from());
-  }
-
-  private Answer verify(Call call) throws IOException {
-    var progress = new CallProgress(call);
-    return change(
-        call,
-        "snapshot.verify",
-        found -> {
-          var result =
-              new VerificationRun(estate.state().ledger(), ConcurrentHashMap.newKeySet())
-                  .verify(
-                      found.host(),
-                      ManagedSystems.actor(call.caller()),
-                      found.snapshot().uuid(),
-                      found.name(),
-                      List.of(),
-                      Optional.empty(),
-                      progress);
-          if (!result.isGood() && progress.isCancelled()) {
-            throw new InterruptedIOException(result.words());
+        change -> Long.toString(change.end()),
+        (after, limit) -> {
+          try {
+            return ChangedExtent.of(
+                member.setup().system().delta(snapshot, base, position(after), limit));
+          } catch (StorageFailure failure) {
+            throw Problem.exception(failure);
           }
-          return result;
         });
   }
 
-  @FunctionalInterface
-  private interface Act {
-    ActionResult on(Found found) throws StorageFailure, IOException, InterruptedException;
+  private static long position(Optional<String> after) throws StorageException {
+    try {
+      return Long.parseLong(after.orElse("0"));
+    } catch (NumberFormatException e) {
+      throw new StorageException.InvalidArgument(
+          "there is no byte '%s' to go on after; give the end of the last change"
+              .formatted(after.orElse("")));
+    }
   }
 
-  private Answer change(Call call, String verb, Act act) throws IOException {
-    var found = find(call);
+  /// Finds what a request names.
+  @FunctionalInterface
+  interface Lookup<T> {
+    T in(NameResolver named, Call call) throws StorageFailure;
+  }
+
+  static <T> T find(Inventory seen, Call call, Lookup<T> lookup) throws IOException {
     try {
-      var result = act.on(found);
-      estate.agent().refresh(found.host().name());
-      return Answer.ok(RunView.of(found.host().name(), verb, found.name(), result));
+      return lookup.in(new NameResolver(seen), call);
     } catch (StorageFailure failure) {
-      throw Refusal.of(failure);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("the server is stopping");
+      throw Problem.exception(failure);
     }
   }
 }

@@ -5,11 +5,11 @@ import io.lumeo.alerts.Status;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// A system at a glance.
@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// @param kind as the configuration has it, for display: `lvm`, `pool`
 /// @param where its folder, or how `ssh` calls it; `this machine` for its own volume groups
 /// @param status that of its worst alert; at least a warning while it does not answer
+/// @param served whether it is the pool that this server serves, which has exports and details
 /// @param problem why it could not be looked at, or null
 /// @param lookedAt when it last answered, or null if it never did
 /// @param sizeBytes of its groups, and of its pools that draw from none
@@ -24,6 +25,7 @@ public record SystemView(
     String name,
     String kind,
     String where,
+    boolean served,
     State state,
     Status status,
     @Nullable String problem,
@@ -43,12 +45,7 @@ public record SystemView(
     UNKNOWN
   }
 
-  /// One that was just looked at, or was not.
-  static SystemView of(PollResult look, StatusBoard statuses) {
-    return of(new ManagedSystems.Member(look.host().settings(), Optional.of(look)), statuses);
-  }
-
-  static SystemView of(ManagedSystems.Member member, StatusBoard statuses) {
+  static SystemView of(Member member, StatusBoard statuses, boolean served) {
     var inventory = member.inventory();
     var roots =
         inventory.stream()
@@ -56,7 +53,11 @@ public record SystemView(
             .filter(pool -> pool.parent() == null)
             .map(Pool::data)
             .toList();
-    var volumes = inventory.map(Inventory::volumes).orElse(List.of());
+    var volumes =
+        inventory.stream()
+            .flatMap(seen -> seen.volumes().stream())
+            .filter(volume -> !NameResolver.isTrashed(volume))
+            .toList();
     var snapshots = (int) volumes.stream().filter(Volume::isSnapshot).count();
     var size = roots.stream().mapToLong(usage -> usage.sizeBytes()).sum();
     var used = roots.stream().mapToLong(usage -> usage.usedBytes()).sum();
@@ -64,6 +65,7 @@ public record SystemView(
         member.name(),
         member.settings().location().kind(),
         member.settings().location().where(),
+        served,
         state(member),
         statuses.of(member.name()).or(state(member) == State.FAILING ? Status.WARNING : Status.OK),
         member.look().orElse(null) instanceof PollResult.Missed missed ? missed.reason() : null,
@@ -82,11 +84,11 @@ public record SystemView(
             .toList());
   }
 
-  private static State state(ManagedSystems.Member member) {
+  private static State state(Member member) {
     return switch (member.look().orElse(null)) {
       case PollResult.Seen _ -> State.OK;
       case PollResult.Missed _ -> State.FAILING;
-      case null -> State.UNKNOWN;
+      case null -> member.isPolled() ? State.UNKNOWN : State.OK;
     };
   }
 }

@@ -1,37 +1,42 @@
 package io.lumeo.rest.operations;
 
+import io.lumeo.rest.operations.ServedSystems.Counted;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
 import java.time.Instant;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Something that was removed and can come back.
+/// A volume or snapshot in the trash.
 ///
 /// @param name that it has in the trash
 /// @param was what it was called before
+/// @param pool the name of the pool that it draws from
 /// @param until when it may be removed for good; null when nobody can tell
+/// @param exclusiveBytes what purging it alone would free, as last counted; or null
+/// @param countedAt when that was counted, or null
 public record TrashView(
     String name,
     String was,
     String uuid,
     Volume.Kind kind,
+    String pool,
     long sizeBytes,
-    @Nullable Instant until) {
+    @Nullable Instant until,
+    @Nullable Long exclusiveBytes,
+    @Nullable Instant countedAt) {
 
-  static List<TrashView> of(Inventory inventory) {
-    return inventory.volumes().stream()
-        .filter(NameResolver::isTrashed)
-        .map(volume ->
-            new TrashView(
-                volume.name(),
-                OwnTags.trashedNameIn(volume.tags()).orElseThrow(),
-                volume.uuid(),
-                volume.kind(),
-                volume.sizeBytes(),
-                OwnTags.trashedUntilIn(volume.tags()).orElse(null)))
-        .toList();
+  static TrashView of(Inventory inventory, Volume volume, @Nullable Counted counted) {
+    return new TrashView(
+        volume.name(),
+        OwnTags.trashedNameIn(volume.tags()).orElseThrow(),
+        volume.uuid(),
+        volume.kind(),
+        inventory.pool(volume.pool()).map(Pool::name).orElse(volume.pool()),
+        volume.sizeBytes(),
+        OwnTags.trashedUntilIn(volume.tags()).orElse(null),
+        counted == null ? null : Long.valueOf(counted.bytes()),
+        counted == null ? null : counted.at());
   }
 }

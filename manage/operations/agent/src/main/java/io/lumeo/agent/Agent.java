@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
@@ -81,6 +82,9 @@ public final class Agent implements AutoCloseable {
 
   /// Changed by the thread that runs; others may look one up.
   private final Map<String, Crew> crews = Collections.synchronizedMap(new LinkedHashMap<>());
+
+  /// Each host is opened once, by the agent or by whoever needs it before the agent runs.
+  private final Map<HostSettings, HostSetup> opened = new ConcurrentHashMap<>();
 
   /// A reload that somebody waits for.
   private record Wish(
@@ -364,16 +368,21 @@ public final class Agent implements AutoCloseable {
   private void openHosts(Configuration configuration) {
     for (var settings : configuration.hosts()) {
       if (!crews.containsKey(settings.name())) {
-        var crew = crew(settings, configuration.state());
+        var crew = crew(setup(settings));
         crews.put(settings.name(), crew);
         crew.start(settings.name());
       }
     }
   }
 
-  private Crew crew(HostSettings settings, Path folder) {
+  /// A configured host, also before its first poll. Nothing is asked of it.
+  HostSetup setup(HostSettings settings) {
+    return opened.computeIfAbsent(
+        settings, _ -> installation.own(parts.hosts().open(settings, configuration().state())));
+  }
+
+  private Crew crew(HostSetup host) {
     var dismissed = new AtomicBoolean();
-    var host = installation.own(parts.hosts().open(settings, folder));
     var work =
         new HostWork(
             host, state, monitoring, clock, this::host, () -> dismissed.get() || stopping.get());
@@ -556,6 +565,7 @@ public final class Agent implements AutoCloseable {
                     Optional.of(settings).equals(crew.work.map(work -> work.host().settings()))));
     stop(gone.values());
     crews.keySet().removeAll(gone.keySet());
+    opened.keySet().retainAll(configuration.hosts());
   }
 
   /// Lets the agent end soon, as SIGTERM wants it: what is under way is ended first.

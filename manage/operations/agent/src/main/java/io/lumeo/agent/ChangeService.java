@@ -236,6 +236,9 @@ public final class ChangeService {
     /// What the record says of the latest plan, once its end is written.
     private @Nullable ActionResult recorded;
 
+    /// What the latest plan was made from, if the request has a wish.
+    private Optional<Inventory> seen = Optional.empty();
+
     Execution(ChangeRequest request, @Nullable Intent ofRun) {
       this.request = request;
       this.system = request.system;
@@ -246,7 +249,7 @@ public final class ChangeService {
       for (var attempt = 1; ; attempt++) {
         recorded = null;
         var wish = request.wish;
-        Optional<Inventory> seen = wish == null ? Optional.empty() : Optional.of(system.outline());
+        seen = wish == null ? Optional.empty() : Optional.of(system.outline());
         var change = wish == null ? Objects.requireNonNull(request.change) : wish.of(seen.get());
         var intent =
             ofRun != null ? ofRun : ChangeVerbs.intent(request.author, system.name(), change, seen);
@@ -384,9 +387,16 @@ public final class ChangeService {
                 "%s; %s".formatted(reason(plan), result.words()),
                 page.lines(),
                 Duration.ofNanos(time.nanos() - began),
-                Ledger.Traces.of(result));
+                traces(plan, line.intent(), result));
       }
       recorded = result;
+    }
+
+    private Ledger.Traces traces(Plan plan, Intent intent, ActionResult result) {
+      var traces = Ledger.Traces.of(result);
+      return result instanceof ActionResult.Done && seen.isPresent()
+          ? ChangeFields.addedTo(traces, plan.change(), intent.targets(), seen.get())
+          : traces;
     }
 
     /// A run has said what it does and why; of a person's change the plan's steps say it.

@@ -2,6 +2,7 @@ package io.lumeo.agent;
 
 import io.lumeo.commands.LocalCommands;
 import io.lumeo.configuration.ConfigurationSource;
+import io.lumeo.configuration.HostSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -83,6 +84,11 @@ public final class EmbeddedAgent implements AutoCloseable {
   /// @return what came of it, once it has
   public CompletableFuture<ConfigurationSource.Change> reload(String author, String reason) {
     return agent.reload(author, reason);
+  }
+
+  /// A configured host as the agent has it, also before [#begin].
+  public HostSetup setup(HostSettings settings) {
+    return agent.setup(settings);
   }
 
   /// See [Agent#refresh].

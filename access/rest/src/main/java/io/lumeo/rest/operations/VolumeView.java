@@ -5,10 +5,12 @@ import io.lumeo.alerts.Status;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.alerts.Thresholds;
 import io.lumeo.policies.SnapshotFacts;
+import io.lumeo.rest.operations.ServedSystems.Counted;
+import io.lumeo.storage.Capability;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import java.time.Instant;
@@ -25,6 +27,13 @@ import org.jspecify.annotations.Nullable;
 /// @param pool the name of the pool that it draws from
 /// @param usedBytes of its own space, or null when the system does not say
 /// @param origin the name of what it is a snapshot of, or null
+/// @param originUuid the uuid of the same, also when it is deleted; or null
+/// @param tags without those in which Lumeo keeps its records
+/// @param address where a client reaches it: an NBD URI or a device; or null
+/// @param quotaBytes the most it may take of its pool, or null
+/// @param externalOrigin the file that is read where it has not been written, or null
+/// @param exclusiveBytes what deleting it alone would free, as last counted; or null
+/// @param countedAt when that was counted, or null
 /// @param healthReason what is wrong, or empty
 /// @param status the worst of its health and its alerts
 /// @param thresholds of a classic snapshot's store, or of a mounted file system; else null
@@ -36,17 +45,26 @@ import org.jspecify.annotations.Nullable;
 /// @param mountPoint where its file system is mounted, or null
 /// @param isUnlocked whether what an encrypted volume holds can be read now; null when it is not
 ///   encrypted
-public record HeldVolumeView(
+public record VolumeView(
+    String system,
     String name,
     String path,
     String uuid,
     Volume.Kind kind,
     String pool,
+    String poolUuid,
     long sizeBytes,
     @Nullable Long usedBytes,
     @Nullable String origin,
+    @Nullable String originUuid,
     @Nullable Instant createdAt,
     List<String> tags,
+    @Nullable String address,
+    @Nullable Long quotaBytes,
+    @Nullable String externalOrigin,
+    @Nullable Long exclusiveBytes,
+    @Nullable Instant countedAt,
+    List<Capability> capabilities,
     Health.State health,
     String healthReason,
     Status status,
@@ -61,46 +79,52 @@ public record HeldVolumeView(
     @Nullable Long fileSystemUsedBytes,
     @Nullable Boolean isUnlocked) {
 
-  /// All that a system holds, snapshots or what is none.
-  static List<HeldVolumeView> of(Inventory inventory, boolean snapshots, StatusBoard statuses) {
+  /// Makes the views of the volumes of one inventory.
+  static Function<Volume, VolumeView> in(
+      Inventory inventory, StatusBoard statuses, Map<String, Counted> counts) {
     var facts =
         Holdings.snapshots(inventory, Set.of()).stream()
             .collect(Collectors.toMap(SnapshotFacts::uuid, Function.identity()));
-    var names = inventory.volumes().stream().collect(Collectors.toMap(Volume::uuid, Volume::name));
-    return inventory.volumes().stream()
-        .filter(volume -> volume.isSnapshot() == snapshots && !NameResolver.isTrashed(volume))
-        .map(volume -> of(inventory, volume, facts.get(volume.uuid()), names, statuses))
-        .toList();
+    var names =
+        inventory.volumes().stream()
+            .collect(
+                Collectors.toMap(
+                    Volume::uuid,
+                    volume -> OwnTags.trashedNameIn(volume.tags()).orElse(volume.name())));
+    return volume ->
+        of(inventory, volume, facts.get(volume.uuid()), names, statuses, counts.get(volume.uuid()));
   }
 
-  /// One of them.
-  static HeldVolumeView of(Inventory inventory, Volume volume, StatusBoard statuses) {
-    return of(inventory, volume.isSnapshot(), statuses).stream()
-        .filter(view -> view.uuid().equals(volume.uuid()))
-        .findFirst()
-        .orElseThrow();
-  }
-
-  private static HeldVolumeView of(
+  private static VolumeView of(
       Inventory inventory,
       Volume volume,
       @Nullable SnapshotFacts facts,
       Map<String, String> names,
-      StatusBoard statuses) {
+      StatusBoard statuses,
+      @Nullable Counted counted) {
     var fileSystem = volume.fileSystem();
     var mounted = fileSystem == null ? null : fileSystem.usage();
     var policy = facts == null ? null : facts.owner();
-    return new HeldVolumeView(
+    return new VolumeView(
+        inventory.system(),
         volume.name(),
         inventory.nameOf(volume),
         volume.uuid(),
         volume.kind(),
         inventory.pool(volume.pool()).map(pool -> pool.name()).orElse(volume.pool()),
+        volume.pool(),
         volume.sizeBytes(),
         used(volume.data()),
         volume.origin() == null ? null : names.get(volume.origin()),
+        volume.origin(),
         volume.createdAt(),
-        List.copyOf(volume.tags()),
+        volume.tags().stream().filter(tag -> !OwnTags.isRecord(tag)).toList(),
+        volume.attributes().address(),
+        volume.attributes().quotaBytes(),
+        volume.attributes().externalOrigin(),
+        counted == null ? null : Long.valueOf(counted.bytes()),
+        counted == null ? null : counted.at(),
+        volume.capabilities().stream().sorted().toList(),
         volume.health().state(),
         volume.health().reason(),
         statuses.of(inventory.system(), volume),

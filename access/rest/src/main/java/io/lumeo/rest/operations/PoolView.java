@@ -6,6 +6,7 @@ import io.lumeo.alerts.Thresholds;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -24,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 /// @param healthReason what is wrong, or empty
 /// @param status the worst of its health and its own alerts
 /// @param thresholds of its data; null where being full is no trouble, as in a volume group
-/// @param options how a thin pool treats discards and writes; null for a volume group
-public record HeldPoolView(
+/// @param options the settings of a thin pool; null for a volume group
+public record PoolView(
     String name,
     String path,
     String uuid,
@@ -48,16 +49,16 @@ public record HeldPoolView(
     List<Capability> capabilities,
     Pool.@Nullable Options options) {
 
-  static List<HeldPoolView> of(Inventory inventory, StatusBoard statuses) {
+  static List<PoolView> of(Inventory inventory, StatusBoard statuses) {
     return inventory.pools().stream().map(pool -> of(inventory, pool, statuses)).toList();
   }
 
-  static HeldPoolView of(Inventory inventory, Pool pool, StatusBoard statuses) {
+  static PoolView of(Inventory inventory, Pool pool, StatusBoard statuses) {
     var metadata = pool.metadata();
 
     var volumes =
         inventory.volumes().stream().filter(volume -> volume.pool().equals(pool.uuid())).toList();
-    return new HeldPoolView(
+    return new PoolView(
         pool.name(),
         inventory.nameOf(pool),
         pool.uuid(),
@@ -76,7 +77,7 @@ public record HeldPoolView(
             .filter(volume -> !volume.isSnapshot())
             .mapToLong(volume -> volume.sizeBytes())
             .sum(),
-        List.copyOf(pool.tags()),
+        pool.tags().stream().filter(tag -> !OwnTags.isRecord(tag)).toList(),
         pool.health().state(),
         pool.health().reason(),
         statuses.of(inventory.system(), pool),

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /// @param storeSizeBytes the store of a classic snapshot; a thin one has none
 /// @param storePercent the same as a share of the origin, 1 to 100
 /// @param readOnly whether nobody can write to it; false if it is not said
-public record HeldSnapshotRequest(
+public record SnapshotRequest(
     String name,
     String origin,
     List<String> tags,
@@ -17,7 +17,7 @@ public record HeldSnapshotRequest(
     @Nullable Integer storePercent,
     @Nullable Boolean readOnly) {
 
-  public HeldSnapshotRequest {
+  public SnapshotRequest {
     if (storeSizeBytes != null && storePercent != null) {
       throw new IllegalArgumentException("give the store's size or its share, not both");
     }

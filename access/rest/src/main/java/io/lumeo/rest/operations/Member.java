@@ -1,0 +1,83 @@
+package io.lumeo.rest.operations;
+
+import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.PollResult;
+import io.lumeo.block.StorageException;
+import io.lumeo.configuration.HostSettings;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/// One system of a server.
+///
+/// @param look its latest poll, if there was one
+/// @param opening gives its driver, and asks the system nothing
+/// @param isPolled whether an agent looks after it
+record Member(
+    HostSettings settings,
+    Optional<PollResult> look,
+    Supplier<HostSetup> opening,
+    boolean isPolled) {
+
+  /// @throws StorageException.NotFound if there is none of that name
+  static Member named(String name, List<Member> members) throws StorageException {
+    return members.stream()
+        .filter(member -> member.name().equals(name))
+        .findFirst()
+        .orElseThrow(() ->
+            new StorageException.NotFound(
+                "there is no system '%s'; the configuration has %s"
+                    .formatted(
+                        name,
+                        members.stream().map(Member::name).collect(Collectors.joining(", ")))));
+  }
+
+  String name() {
+    return settings.name();
+  }
+
+  /// Its driver.
+  ///
+  /// @throws StorageException.Failed before the first poll, unless it needs none to be shown
+  HostSetup setup() throws StorageException {
+    return ready().orElseThrow(this::notPolled);
+  }
+
+  private Optional<HostSetup> ready() {
+    return look.map(PollResult::host)
+        .or(() -> Optional.of(opening.get()).filter(host -> host.system().isInventoryCheap()));
+  }
+
+  /// What it holds, as far as is known. A system that is cheap to ask says what is so now; others
+  /// are not kept busy by those who watch them.
+  Optional<Inventory> inventory() {
+    var cheap = ready().map(HostSetup::system).filter(StorageSystem::isInventoryCheap);
+    try {
+      return cheap.isPresent() ? Optional.of(cheap.get().inventory()) : known();
+    } catch (StorageFailure _) {
+      return known(); // its poll will say that it does not answer
+    }
+  }
+
+  /// The same for a caller that cannot do without.
+  Inventory seen() throws StorageException {
+    return inventory().orElseThrow(this::notPolled);
+  }
+
+  private Optional<Inventory> known() {
+    return switch (look.orElse(null)) {
+      case PollResult.Seen latest -> Optional.of(latest.inventory());
+      case PollResult.Missed missed -> Optional.ofNullable(missed.last());
+      case null -> Optional.empty();
+    };
+  }
+
+  private StorageException notPolled() {
+    return new StorageException.Failed(
+        "%s was not looked at yet; try again in a moment".formatted(name()));
+  }
+}

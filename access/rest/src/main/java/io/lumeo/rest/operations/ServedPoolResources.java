@@ -1,0 +1,110 @@
+package io.lumeo.rest.operations;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.pools.AllocationView;
+import io.lumeo.pools.ExportView;
+import io.lumeo.pools.StatusView;
+import io.lumeo.pools.VolumeService;
+import io.lumeo.rest.Answer;
+import io.lumeo.rest.Call;
+import io.lumeo.rest.Page;
+import io.lumeo.rest.ResourceGroup;
+import io.lumeo.rest.Route;
+import io.lumeo.rest.Shape;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/// The resources that only the served pool has: its driver's details, and its NBD exports.
+final class ServedPoolResources implements ResourceGroup {
+  private static final String POOL = SystemResources.SYSTEM + "/pools/{pool}";
+  private static final String EXPORTS = SystemResources.SYSTEM + "/exports";
+
+  /// Of the map of a pool's data, unless it is asked for another.
+  private static final String USUAL_PARTS = "512";
+
+  private final ServedSystems systems;
+  private final VolumeService volumes;
+
+  ServedPoolResources(ServedSystems systems, VolumeService volumes) {
+    this.systems = systems;
+    this.volumes = volumes;
+  }
+
+  @Override
+  public List<Route> routes() {
+    return List.of(
+        Route.of(
+                "GET",
+                POOL + "/details",
+                "its files, mode and counters",
+                call -> Answer.ok(pool(call)))
+            .giving(Shape.one(io.lumeo.pools.PoolView.class)),
+        Route.of("GET", POOL + "/status", "the kernel's status line", this::status)
+            .giving(Shape.one(StatusView.class)),
+        Route.of("GET", POOL + "/allocation", "where its data lies", this::allocation)
+            .asking("parts", "integer")
+            .giving(Shape.one(AllocationView.class)),
+        Route.of(
+                "GET",
+                EXPORTS,
+                "what is served",
+                call -> Page.of(call, exports(call), ExportView::name, Comparator.naturalOrder()))
+            .paged()
+            .giving(Shape.many(ExportView.class)),
+        Route.of("GET", EXPORTS + "/{export}", "one export, and who uses it", this::export)
+            .giving(Shape.one(ExportView.class)));
+  }
+
+  /// Takes no inventory: this is asked for every second.
+  private io.lumeo.pools.PoolView pool(Call call) throws IOException {
+    systems.served(call);
+    var pool = volumes.pool();
+    var name = call.segment("pool");
+    if (!List.of(pool.name(), pool.uuid(), ServedSystems.OWN).contains(name)) {
+      throw new StorageException.NotFound(
+          "there is no pool '%s'; the pool here is '%s'".formatted(name, pool.name()));
+    }
+    return pool;
+  }
+
+  private Answer status(Call call) throws IOException {
+    pool(call);
+    return Answer.ok(volumes.status());
+  }
+
+  private Answer allocation(Call call) throws IOException {
+    pool(call);
+    var parts = call.query("parts").orElse(USUAL_PARTS);
+    try {
+      return Answer.ok(volumes.allocation(Integer.parseInt(parts)));
+    } catch (NumberFormatException e) {
+      throw new StorageException.InvalidArgument(
+          "'%s' parts are not possible; give a number".formatted(parts));
+    }
+  }
+
+  private List<ExportView> exports(Call call) throws IOException {
+    systems.served(call);
+    return volumes.exports();
+  }
+
+  private Answer export(Call call) throws IOException {
+    var name = call.segment("export");
+    var exports = exports(call);
+    return exports.stream()
+        .filter(export -> export.name().equals(name))
+        .findFirst()
+        .map(Answer::ok)
+        .orElseThrow(() ->
+            new StorageException.NotFound(
+                "there is no export '%s'; there are %s"
+                    .formatted(
+                        name,
+                        exports.stream()
+                            .map(ExportView::name)
+                            .limit(10)
+                            .collect(Collectors.joining(", ")))));
+  }
+}

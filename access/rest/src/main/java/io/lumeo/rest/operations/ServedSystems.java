@@ -1,0 +1,164 @@
+package io.lumeo.rest.operations;
+
+import io.lumeo.agent.ChangeService;
+import io.lumeo.agent.Gate;
+import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.TimeSource;
+import io.lumeo.agent.watch.OverProvisioningGuard;
+import io.lumeo.alerts.StatusBoard;
+import io.lumeo.block.StorageException;
+import io.lumeo.configuration.HostSettings;
+import io.lumeo.rest.Call;
+import io.lumeo.rest.Problem;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.Volume;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+
+/// The systems under `/api/v1/systems`: those of the agent, if the server has one, and the pool
+/// that it serves, whether the agent looks after that or not. Safe for use by several threads.
+public final class ServedSystems {
+  /// Stands in a path for the system of the pool that the server serves, whatever that is called.
+  public static final String OWN = "_own";
+
+  private final Optional<ManagedSystems> managed;
+  private final Optional<HostSetup> pool;
+  private final ChangeService changes;
+
+  /// By system, then by uuid. Each count of a system drops what it no longer has.
+  private final Map<String, Map<String, Counted>> counted = new ConcurrentHashMap<>();
+
+  /// @param pool the served pool, used where the configuration has no host with its folder
+  public ServedSystems(Optional<ManagedSystems> managed, Optional<HostSetup> pool) {
+    this.managed = managed;
+    this.pool = pool;
+    this.changes =
+        managed
+            .map(all -> all.state().changes())
+            .orElseGet(() -> new ChangeService(TimeSource.system()));
+  }
+
+  /// What deleting a volume alone would free.
+  record Counted(long bytes, Instant at) {}
+
+  List<Member> members() {
+    var members = new ArrayList<>(managed.map(ManagedSystems::members).orElse(List.of()));
+    if (pool.isPresent() && members.stream().noneMatch(this::isServed)) {
+      members.add(new Member(pool.get().settings(), Optional.empty(), pool::get, false));
+    }
+    return members;
+  }
+
+  /// The system that a path names.
+  Member member(Call call) throws StorageException {
+    return member(call.segment("system"));
+  }
+
+  Member member(String name) throws StorageException {
+    var members = members();
+    var own = members.stream().filter(member -> name.equals(OWN) && isServed(member)).findFirst();
+    return own.isPresent() ? own.get() : Member.named(name, members);
+  }
+
+  /// The same of a resource that only the served pool has.
+  Member served(Call call) throws StorageException {
+    var member = member(call);
+    if (!isServed(member)) {
+      throw new StorageException.NotFound(
+          "%s has no such resource; only the pool that this server serves has: ask systems/%s"
+              .formatted(member.name(), OWN));
+    }
+    return member;
+  }
+
+  boolean isServed(Member member) {
+    return pool.isPresent() && folder(member.settings()).equals(folder(pool.get().settings()));
+  }
+
+  private static Optional<Path> folder(HostSettings settings) {
+    return settings.location().directory().map(folder -> folder.toAbsolutePath().normalize());
+  }
+
+  SystemView view(Member member) {
+    return SystemView.of(member, statuses(), isServed(member));
+  }
+
+  StatusBoard statuses() {
+    return managed
+        .map(all -> all.watch().statuses())
+        .orElseGet(() -> new StatusBoard(List.of(), List.of()));
+  }
+
+  Instant now() {
+    return managed
+        .map(ManagedSystems::now)
+        .orElseGet(() -> Instant.now().truncatedTo(ChronoUnit.MILLIS));
+  }
+
+  // --- changes
+
+  /// Records in the agent's record; without an agent there is none.
+  ChangeService changes() {
+    return changes;
+  }
+
+  /// The owner's rules for a change.
+  Gate.Verdict judge(StorageSystem system, Change change) throws StorageFailure {
+    if (managed.isEmpty() || !OverProvisioningGuard.concern(change)) {
+      return new Gate.Open();
+    }
+    var all = managed.get();
+    return new OverProvisioningGuard(all.configuration(), Optional.of(all.state().database()))
+        .judge(system.inventory(), change, now());
+  }
+
+  /// Lets lists, alerts and events show a change at once.
+  void refresh(String system, Call call) throws StorageException {
+    if (managed.isPresent()) {
+      managed.get().refresh(system, call);
+    }
+  }
+
+  // --- what deleting frees
+
+  /// The latest counts of a system, by uuid.
+  Map<String, Counted> counts(Member member) {
+    return counted.getOrDefault(member.name(), Map.of());
+  }
+
+  /// Counts now, and keeps the result for lists.
+  ///
+  /// @param seen the system's inventory
+  Map<String, Long> count(Member member, Inventory seen, Set<String> volumes, Call call)
+      throws IOException {
+    try {
+      var bytes = member.setup().system().exclusiveBytes(volumes, new CallProgress(call));
+      var at = now();
+      counted.compute(
+          member.name(),
+          (_, before) -> {
+            var all = new HashMap<>(before == null ? Map.<String, Counted>of() : before);
+            all.keySet()
+                .retainAll(seen.volumes().stream().map(Volume::uuid).collect(Collectors.toSet()));
+            bytes.forEach((uuid, figure) -> all.put(uuid, new Counted(figure, at)));
+            return all;
+          });
+      return bytes;
+    } catch (StorageFailure failure) {
+      throw Problem.exception(failure);
+    }
+  }
+}

@@ -1,0 +1,62 @@
+package io.lumeo.agent;
+
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Records;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// The fields that the audit record keeps of a change by hand: its target as it was, and the values
+/// that were asked for. Both are known before the change, so recording costs no second inventory.
+final class ChangeFields {
+  private static final int LONGEST = 500;
+
+  private ChangeFields() {}
+
+  /// @param targets uuids, of which the first is what is changed or copied
+  static Ledger.Traces addedTo(
+      Ledger.Traces traces, Change change, List<String> targets, Inventory seen) {
+    var before = text(target(targets.getFirst(), seen));
+    before.putAll(traces.before());
+    var after = text(Records.fields((Record) change));
+    after.remove(Records.TYPE);
+    after.putAll(traces.after());
+    return new Ledger.Traces(before, after, traces.backup());
+  }
+
+  private static Map<String, @Nullable Object> target(String uuid, Inventory seen) {
+    var fields = new HashMap<String, @Nullable Object>();
+    seen.volume(uuid)
+        .ifPresent(volume -> {
+          fields.put("name", OwnTags.trashedNameIn(volume.tags()).orElse(volume.name()));
+          fields.put("sizeBytes", volume.sizeBytes());
+          fields.put("tags", List.copyOf(volume.tags()));
+          fields.put("origin", volume.origin());
+          fields.put("quotaBytes", volume.attributes().quotaBytes());
+        });
+    seen.pool(uuid)
+        .ifPresent(pool -> {
+          fields.put("name", seen.nameOf(pool));
+          fields.put("sizeBytes", pool.data().sizeBytes());
+          fields.put("options", pool.options());
+        });
+    return fields;
+  }
+
+  private static SortedMap<String, String> text(Map<String, @Nullable Object> fields) {
+    var texts = new TreeMap<String, String>();
+    fields.forEach((name, value) -> {
+      if (value != null) {
+        var text = value instanceof String plain ? plain : Json.text(value);
+        texts.put(name, text.length() <= LONGEST ? text : text.substring(0, LONGEST) + "…");
+      }
+    });
+    return texts;
+  }
+}
