@@ -211,7 +211,7 @@ groups:
         annotations:
           summary: "Pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} may be full in {{ $value | humanizeDuration }} ({{ $labels.resource }})"
           description: "By its growth so far there is one chance in ten that it is full by then."
-          next_steps: "lumeo forecast {{ $labels.vg }}/{{ $labels.pool }} # only looks\nPlan an extension, or remove what is no longer needed."
+          next_steps: "lumeo forecast {{ $labels.vg }}/{{ $labels.pool }} --host {{ $labels.host }} # only looks\nPlan an extension, or remove what is no longer needed."
       - alert: PoolFillingFast
         expr: "lumeo_thin_pool_burn_time_to_full_seconds < 1800"
         labels:

@@ -2,6 +2,7 @@ package io.lumeo.cli;
 
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedFolder;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
@@ -13,7 +14,7 @@ import java.util.Arrays;
 
 /// A pool that is to be made: whether it can be, and what making it would do. Looking changes
 /// nothing.
-final class NewPool {
+public final class NewPool {
   private static final int SUPERBLOCK_BYTES = 4096;
 
   private final PoolFiles files;
@@ -22,6 +23,24 @@ final class NewPool {
   NewPool(PoolFiles files, Volumes.Format format) {
     this.files = files;
     this.format = format;
+  }
+
+  /// Makes a pool with the defaults of `lumeo pool create`: sparse, and about as large as the free
+  /// space. Unlike that command it adopts no file that is there.
+  ///
+  /// @return its size in bytes
+  public static long makeIn(Path folder) throws IOException {
+    var files = PoolFiles.in(folder);
+    if (Files.exists(files.data())) {
+      throw new StorageException.AlreadyExists(
+          "%s belongs to no pool and is not overwritten; name another folder"
+              .formatted(files.data()));
+    }
+    var format = new PoolFormat().format(files);
+    new NewPool(files, format).check();
+    TrustedFolder.make(folder).close();
+    Volumes.create(files, format).close();
+    return format.dataBytes();
   }
 
   /// Refuses what would fail or harm: a pool that is there, files that are in use, places that

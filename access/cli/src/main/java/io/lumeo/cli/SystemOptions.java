@@ -48,6 +48,15 @@ public final class SystemOptions {
   /// Made by picocli, which then fills it.
   public SystemOptions() {}
 
+  /// The same from the values of another command's options.
+  public SystemOptions(
+      @Nullable Path directory, @Nullable String host, boolean sudo, @Nullable Path configuration) {
+    this.directory = directory;
+    this.host = host;
+    this.sudo = sudo;
+    this.configuration = configuration;
+  }
+
   public Optional<Path> directory() {
     return Optional.ofNullable(directory);
   }

@@ -129,19 +129,27 @@ class ConsentTest {
     return content;
   }
 
+  /// The commands about a pool that have this option, but for those that the tests of operations
+  /// try.
+  private Set<String> having(String option) {
+    var found = new TreeSet<>(commands.having(option, "--dir", "--catalogue"));
+    found.removeIf(it -> it.matches("forecast|\\w+ copy|snapshot (hold|release|restore|verify)"));
+    return found;
+  }
+
   @Test
   void noCommandIsForgotten() {
     var asking = new TreeSet<>(ASKING.keySet());
     asking.add("volume mount"); // destroys nothing, and asks only about another user's pool
-    assertThat(commands.having("--yes", "--dir", "--catalogue")).isEqualTo(asking);
-    assertThat(commands.having("--dry-run", "--dir", "--catalogue")).isEqualTo(DRY.keySet());
+    assertThat(having("--yes")).isEqualTo(asking);
+    assertThat(having("--dry-run")).isEqualTo(DRY.keySet());
     assertThat(commands.having("--dry-run"))
         .containsAll(commands.having("--yes", "--dir", "--catalogue"));
   }
 
   @Test
   void whatChangesAPoolCanBeTriedDry() {
-    var changing = new TreeSet<>(commands.having("--dir", "--catalogue"));
+    var changing = having("--dir");
     changing.removeAll(READING);
     assertThat(changing).isEqualTo(DRY.keySet());
     assertThat(commands.having("--output", "--dir", "--catalogue"))

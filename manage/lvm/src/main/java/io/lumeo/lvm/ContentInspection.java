@@ -171,7 +171,8 @@ final class ContentInspection {
     } else if (!host.run(Command.of("test", "-d", target.toString())).succeeded()) {
       failed(check, "there is no folder %s on that host; make it first".formatted(target));
     } else if (host.run(Command.of("test", "-e", copy)).succeeded()) {
-      failed(check, "%s exists already and is not overwritten".formatted(copy));
+      failed(
+          check, "%s exists already and is not overwritten; name another folder".formatted(copy));
     } else {
       try {
         var result = match.files().copy(match.node(), target);

@@ -48,7 +48,7 @@ record PoolInspections(PoolPlanner planner, ChangeLocks locks) {
       }
     }
     throw new Unsupported(
-        "nobody serves the pool, and only what is served can be looked into; start a server with 'lumeo up'");
+        "nobody serves the pool, and only what is served can be looked into; run 'lumeo up' with its folder, then try again");
   }
 
   Draft<PoolStep> removalOf(PoolState state, PlanId inspection, PlanId id) throws StorageFailure {

@@ -121,7 +121,7 @@ class PoolInspectionTest {
     pool.servesNothing();
     assertThatThrownBy(() -> system.inspect(request, Progress.none()))
         .isInstanceOf(Unsupported.class)
-        .hasMessageContaining("start a server with 'lumeo up'");
+        .hasMessageContaining("run 'lumeo up' with its folder");
     assertThat(names()).containsExactlyInAnyOrder("v", "s");
     var gone = new InspectionRequest("gone", true, List.of(), Map.of(), List.of(), null);
     assertThatThrownBy(() -> system.inspect(gone, Progress.none())).isInstanceOf(NotFound.class);

@@ -73,6 +73,11 @@ public record NameResolver(Inventory inventory, String system) {
     return !poolsCalled(name, inventory.pools()).isEmpty();
   }
 
+  /// Whether some volume or snapshot outside the trash has this name.
+  public boolean isVolumeOrSnapshot(String name) {
+    return !matches(name, volume -> !isTrashed(volume)).isEmpty();
+  }
+
   /// The volume that a snapshot was taken of.
   public Volume origin(Volume snapshot) throws StorageFailure {
     return liveOrigin(snapshot)

@@ -30,6 +30,7 @@ public final class OwnTags {
   private static final String ARRIVING = "lumeo.arriving=";
   private static final String NOTHING = "nothing";
   private static final String COPY = "lumeo.copy=";
+  private static final String FROM = "lumeo.from=";
   private static final String RUN = "lumeo.run=";
   private static final String ORIGIN = "lumeo.origin=";
   private static final String CREATED = "lumeo.created=";
@@ -126,6 +127,18 @@ public final class OwnTags {
   /// Whether somebody holds it.
   public static boolean isHeld(Collection<String> tags) {
     return valueOf(HOLD, tags).isPresent();
+  }
+
+  /// The tag that says which volume a copy is of.
+  ///
+  /// @param volume as its system names it: `vg0/home`
+  public static String copiedFrom(String system, String volume) {
+    return FROM + system + ":" + volume;
+  }
+
+  /// The volume of another system that a copy is of: `alpha:vg0/home`.
+  public static Optional<String> copiedFromIn(Collection<String> tags) {
+    return valueOf(FROM, tags);
   }
 
   /// Whether a policy makes or made it.

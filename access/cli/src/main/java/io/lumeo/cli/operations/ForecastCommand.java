@@ -1,22 +1,38 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.watch.HostOutlook;
+import io.lumeo.agent.watch.Demand;
 import io.lumeo.agent.watch.OnDemand;
 import io.lumeo.agent.watch.Scenario;
 import io.lumeo.agent.watch.UsageForecast;
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.AddressOption;
+import io.lumeo.cli.Output;
 import io.lumeo.cli.Printer;
+import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.operations.ForecastLine.Promised;
+import io.lumeo.cli.operations.LocatedSystem.Configured;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.forecasts.Crossing;
 import io.lumeo.forecasts.Full;
 import io.lumeo.forecasts.Measure;
 import io.lumeo.forecasts.Purchase;
-import io.lumeo.storage.Inventory;
+import io.lumeo.state.Database;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -24,13 +40,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo forecast`: when what fills will be full, and what would change that.
+/// `lumeo forecast`: what will be full first, when, and what to do about it.
 @Command(
     name = "forecast",
     footer = {
       "",
       "EARLY comes true in one of ten cases, LIKELY in half of them, LATE in nine of ten. It rests"
-          + " on what the agent has measured."
+          + " on what the agent has measured; without that, what is fullest comes first."
     })
 final class ForecastCommand implements Callable<Integer> {
   private static final Duration MONTH = Duration.ofDays(365).dividedBy(12);
@@ -38,16 +54,28 @@ final class ForecastCommand implements Callable<Integer> {
   /// Nothing is dated beyond two years.
   private static final int MOST_MONTHS = 24;
 
+  /// From this share on, remedies are given even without a date.
+  private static final double NEARLY_FULL = 0.8;
+
   private final OperationsSession session;
 
-  @Mixin private HostChoice options = new HostChoice();
+  /// The state databases that are open, by their folders.
+  private final Map<Path, Optional<Database>> samples = new HashMap<>();
+
+  @Mixin private SystemOptions options = new SystemOptions();
+
+  @Mixin private Output output = new Output();
 
   @Parameters(
       arity = "0..1",
-      paramLabel = "OBJECT",
+      paramLabel = "ADDRESS",
+      converter = AddressOption.class,
       description =
-          "All about one pool, group or volume: GROUP/NAME, or the name alone of what lies in no"
-              + " group (default: a line for each thing that fills).")
+          "All about one pool, group or volume, or SYSTEM: for one system (default: a line for each"
+              + " thing that fills, on every system).")
+  private @Nullable Address address;
+
+  /// The uuid of what the address names; null for everything.
   private @Nullable String object;
 
   @Option(
@@ -82,86 +110,176 @@ final class ForecastCommand implements Callable<Integer> {
     this.session = session;
   }
 
-  /// One host that answers, and what is foreseen of it.
-  private record Foreseen(Inventory inventory, HostOutlook outlook) {
-    String host() {
-      return inventory.system();
-    }
-
-    String name(String uuid) {
-      return inventory
-          .pool(uuid)
-          .map(pool -> inventory.nameOf(pool))
-          .or(() -> inventory.volume(uuid).map(volume -> inventory.nameOf(volume)))
-          .orElse(uuid);
-    }
-  }
-
   @Override
   public Integer call() throws StorageFailure, IOException {
-    var configuration = session.configuration(options);
-    var state = session.stateOf(configuration, "samples");
-    if (state.isEmpty()) {
-      throw new StorageException.NotFound(
-          "nothing was measured yet, so nothing can be foreseen; run the agent for a day or two");
-    }
-    try (var database = state.get()) {
-      var survey = new Looks(session).takeAndWarn(configuration, options);
-      var onDemand = new OnDemand(configuration, database, survey.looks());
-      var hosts = foreseen(onDemand, survey.seen());
+    var locator = new SystemLocator(session.surroundings(), options);
+    var systems =
+        address == null
+            ? locator.all(session.console()::warn)
+            : List.of(locator.locate(address.system()));
+    try {
+      var hosts = new ArrayList<SystemForecast>();
+      int exitCode = forecast(systems, hosts);
+      if (address != null && !address.path().isEmpty()) {
+        object = uuid(hosts.getFirst().names(), address);
+      }
+      var printer = output.to(session.console());
       if (months != null) {
-        session.printer(options).list(purchases(hosts, months), PurchaseLine.COLUMNS);
+        printer.list(purchases(measured(hosts), months), PurchaseLine.COLUMNS);
       } else if (load) {
-        session.printer(options).list(loads(onDemand, hosts), LoadLine.COLUMNS);
+        printer.list(loads(measured(hosts)), LoadLine.COLUMNS);
       } else if (suppositions.isEmpty()) {
-        print(onDemand, hosts);
+        print(printer, hosts);
       } else {
-        session.printer(options).list(whatIf(onDemand, hosts), WhatIfLine.COLUMNS);
+        printer.list(whatIf(measured(hosts)), WhatIfLine.COLUMNS);
       }
-      return survey.exitCode();
+      return exitCode;
+    } finally {
+      samples.values().forEach(database -> database.ifPresent(Database::close));
     }
   }
 
-  private List<Foreseen> foreseen(OnDemand onDemand, List<PollResult.Seen> looks) {
-    var now = session.surroundings().time().instant();
-    var hosts = new ArrayList<Foreseen>();
-    for (var seen : looks) {
-      onDemand
-          .forecast(seen.host().name(), now)
-          .ifPresent(outlook -> hosts.add(new Foreseen(seen.inventory(), outlook)));
+  /// Adds the forecast of each system that answers, and warns of the others.
+  ///
+  /// @return the exit code, for which only configured systems count: this host may have no LVM
+  private int forecast(List<LocatedSystem> systems, List<SystemForecast> hosts)
+      throws StorageFailure, IOException {
+    var configured = new ArrayList<Configured>();
+    var setups = new ArrayList<HostSetup>();
+    for (var system : systems) {
+      configured.add(system.configured());
+      setups.add(session.setup(configured.getLast()));
     }
-    return hosts;
-  }
-
-  private void print(OnDemand onDemand, List<Foreseen> hosts) throws StorageException {
-    var lines = new ArrayList<ForecastLine>();
-    for (var host : hosts) {
-      for (var filling : onDemand.fillings(host.outlook())) {
-        var name = host.name(filling.uuid());
-        if (isMeant(name, filling.uuid())) {
-          lines.add(
-              ForecastLine.of(
-                  host.host(), name, filling, help(host, filling), promised(host, filling)));
-        }
+    var survey = new Looks(session).take(setups);
+    var results = new ArrayList<RunLine>();
+    for (int i = 0; i < systems.size(); i++) {
+      var system = systems.get(i);
+      var configuration = configured.get(i).configuration();
+      var name = setups.get(i).name();
+      if (survey.looks().get(i) instanceof PollResult.Seen seen) {
+        results.add(RunLine.done(name, "", ""));
+        hosts.add(forecast(system, seen, configuration));
+        continue;
+      }
+      var failure = Objects.requireNonNull(survey.failures().get(name));
+      if (systems.size() == 1) {
+        throw failure;
+      }
+      var called = system.prefix().isEmpty() ? name : system.prefix();
+      session.console().warn("host %s is left out: %s".formatted(called, failure.getMessage()));
+      var settings = setups.get(i).settings();
+      if (survey.seen().isEmpty()
+          || settings.location().directory().isPresent()
+          || configuration.filter(it -> it.hosts().contains(settings)).isPresent()) {
+        results.add(RunLine.of(name, failure));
       }
     }
-    if (object != null && lines.isEmpty()) {
-      throw unknown(object);
+    return RunLine.exitCode(results);
+  }
+
+  private SystemForecast forecast(
+      LocatedSystem system, PollResult.Seen look, Optional<Configuration> configuration)
+      throws IOException {
+    var database = Optional.<Database>empty();
+    if (configuration.isPresent()) {
+      var state = configuration.get().state();
+      if (!samples.containsKey(state)) {
+        samples.put(state, session.stateOf(configuration.get(), "samples"));
+      }
+      database = samples.getOrDefault(state, database);
     }
-    var printer = session.printer(options);
+    return SystemForecast.of(
+        system.names(look.inventory()),
+        look,
+        configuration,
+        database,
+        options.hostWords(system.prefix()),
+        session.surroundings().time().instant());
+  }
+
+  private static String uuid(NameResolver names, Address address)
+      throws StorageFailure, IOException {
+    if (names.isPool(address.path())) {
+      return names.pool(address.path()).uuid();
+    }
+    if (names.isVolumeOrSnapshot(address.path())) {
+      return names.volumeOrSnapshot(address.path()).uuid();
+    }
+    throw unknown(address);
+  }
+
+  private static List<SystemForecast> measured(List<SystemForecast> hosts) throws StorageException {
+    var measured = hosts.stream().filter(host -> host.history().isPresent()).toList();
+    if (measured.isEmpty()) {
+      throw new StorageException.NotFound(
+          "nothing was measured yet, so nothing can be foreseen; run 'lumeo up' or the agent for a day or two");
+    }
+    return measured;
+  }
+
+  /// One thing that fills, on its system.
+  private record Filling(SystemForecast host, UsageForecast usage) {
+    static final Comparator<Filling> SOONEST_FIRST =
+        Comparator.comparing((Filling filling) -> orNever(filling.when().likely()))
+            .thenComparing(filling -> orNever(filling.when().early()))
+            .thenComparingDouble(filling -> -filling.share());
+
+    Crossing when() {
+      return usage.outlook().reaches(usage.limitBytes());
+    }
+
+    double share() {
+      return usage.usedBytes() / usage.limitBytes();
+    }
+
+    private static Instant orNever(@Nullable Instant date) {
+      return date == null ? Instant.MAX : date;
+    }
+  }
+
+  private void print(Printer printer, List<SystemForecast> hosts) throws StorageException {
+    var fillings =
+        hosts.stream()
+            .flatMap(host -> host.fillings().stream().map(usage -> new Filling(host, usage)))
+            .filter(filling -> isMeant(filling.usage().uuid()))
+            .sorted(Filling.SOONEST_FIRST)
+            .toList();
+    if (object != null && fillings.isEmpty()) {
+      throw unknown(address);
+    }
+    var first = fillings.stream().filter(filling -> !filling.usage().averted()).findFirst();
+    var lines =
+        fillings.stream()
+            .map(filling -> line(filling, first.filter(filling::equals).isPresent()))
+            .toList();
     printer.document(
         lines,
         () -> {
           if (object == null) {
             overview(printer, lines);
-            hosts.forEach(host -> pressing(printer, onDemand, host));
+            hosts.forEach(host -> pressing(printer, host));
           } else {
             details(printer, lines);
           }
         });
   }
 
-  private static @Nullable String help(Foreseen host, UsageForecast filling) {
+  /// Remedies are planned only for what needs them: a host can have hundreds of file systems.
+  private ForecastLine line(Filling filling, boolean isFirst) {
+    var host = filling.host();
+    var usage = filling.usage();
+    boolean isPressing =
+        !usage.averted() && (filling.when().isForeseen() || filling.share() >= NEARLY_FULL);
+    return ForecastLine.of(
+        host.host(),
+        host.name(usage.uuid()),
+        usage,
+        help(host, usage),
+        promised(host, usage),
+        object != null || isFirst || isPressing ? usage.remedies(host.advisor()) : List.of());
+  }
+
+  private static @Nullable String help(SystemForecast host, UsageForecast filling) {
     return filling.averted() || filling.what().used() != Measure.DATA_USED
         ? null
         : host.inventory()
@@ -170,41 +288,61 @@ final class ForecastCommand implements Callable<Integer> {
             .orElse(null);
   }
 
-  private static @Nullable Promised promised(Foreseen host, UsageForecast filling) {
+  private static @Nullable Promised promised(SystemForecast host, UsageForecast filling) {
     var promises = host.outlook().promises().get(filling.uuid());
     return filling.what() == Full.DATA && promises != null ? Promised.of(promises) : null;
   }
 
-  private boolean isMeant(String name, String uuid) {
-    return object == null || object.equals(name) || object.equals(uuid);
+  private boolean isMeant(String uuid) {
+    return object == null || object.equals(uuid);
   }
 
-  private static StorageException.NotFound unknown(String object) {
+  private static StorageException.NotFound unknown(@Nullable Address address) {
     return new StorageException.NotFound(
         "nothing that fills is called %s; 'lumeo forecast' lists what does"
-            .formatted(Printer.oneLine(object)));
+            .formatted(Printer.oneLine(String.valueOf(address))));
   }
 
   private static void overview(Printer printer, List<ForecastLine> lines) {
     printer.table(lines, ForecastLine.COLUMNS);
+    if (!lines.isEmpty() && lines.stream().allMatch(line -> line.method() == null)) {
+      printer.line(
+          "There is too little history for dates, so the fullest comes first. 'lumeo up' and the agent collect it.");
+    }
     lines.stream()
         .filter(ForecastLine::first)
         .forEach(line ->
             printer.line(
                 "First on %s: the %s of %s.".formatted(line.host(), line.words(), line.object())));
+    lines.forEach(line -> remedies(printer, line));
+  }
+
+  private static void remedies(Printer printer, ForecastLine line) {
+    if (!line.remedies().isEmpty()) {
+      printer.line("To make room for the %s of %s:".formatted(line.words(), line.object()));
+      line.remedies().forEach(remedy -> printer.line("  " + remedy));
+    }
   }
 
   /// Space is not all that volumes run out of.
-  private void pressing(Printer printer, OnDemand onDemand, Foreseen host) {
+  private void pressing(Printer printer, SystemForecast host) {
     var now = session.surroundings().time().instant();
-    onDemand.demands(host.host(), now).stream()
+    demands(host).stream()
         .filter(demand -> demand.isPressing(now))
         .forEach(demand ->
             printer.line(
                 "On %s, %s.".formatted(host.host(), demand.text(host.name(demand.uuid())))));
   }
 
-  private List<PurchaseLine> purchases(List<Foreseen> hosts, int ahead) throws StorageException {
+  private List<Demand> demands(SystemForecast host) {
+    var now = session.surroundings().time().instant();
+    return host.history()
+        .map(history -> history.demands(host.inventory().system(), now))
+        .orElse(List.of());
+  }
+
+  private List<PurchaseLine> purchases(List<SystemForecast> hosts, int ahead)
+      throws StorageException {
     if (ahead < 1 || ahead > MOST_MONTHS) {
       throw new StorageException.InvalidArgument(
           "%d months are not foreseen; write 1 to %d".formatted(ahead, MOST_MONTHS));
@@ -215,7 +353,7 @@ final class ForecastCommand implements Callable<Integer> {
     for (var host : hosts) {
       for (var group : host.inventory().pools()) {
         var name = host.name(group.uuid());
-        if (group.parent() == null && isMeant(name, group.uuid())) {
+        if (group.parent() == null && isMeant(group.uuid())) {
           var purchase = host.outlook().purchase(host.inventory(), group, day);
           all.add(purchase);
           lines.add(PurchaseLine.of(host.host(), name, purchase));
@@ -223,7 +361,7 @@ final class ForecastCommand implements Callable<Integer> {
       }
     }
     if (object != null && lines.isEmpty()) {
-      throw unknown(object);
+      throw unknown(address);
     }
     if (lines.size() > 1) {
       lines.add(PurchaseLine.of("", "", Purchase.sum(all)));
@@ -231,12 +369,12 @@ final class ForecastCommand implements Callable<Integer> {
     return lines;
   }
 
-  private List<LoadLine> loads(OnDemand onDemand, List<Foreseen> hosts) throws StorageException {
+  private List<LoadLine> loads(List<SystemForecast> hosts) throws StorageException {
     var lines = new ArrayList<LoadLine>();
     for (var host : hosts) {
-      for (var demand : onDemand.demands(host.host(), session.surroundings().time().instant())) {
+      for (var demand : demands(host)) {
         var name = host.name(demand.uuid());
-        if (isMeant(name, demand.uuid())) {
+        if (isMeant(demand.uuid())) {
           lines.add(LoadLine.of(host.host(), name, demand));
         }
       }
@@ -265,21 +403,22 @@ final class ForecastCommand implements Callable<Integer> {
       if (line.method() != null) {
         printer.table(line.levels(), ForecastLine.LEVELS);
       }
+      remedies(printer, line);
     }
   }
 
-  private List<WhatIfLine> whatIf(OnDemand onDemand, List<Foreseen> hosts) throws StorageException {
+  private List<WhatIfLine> whatIf(List<SystemForecast> hosts) throws StorageException {
     var lines = new ArrayList<WhatIfLine>();
     var isKnown = false;
     var now = session.surroundings().time().instant();
     for (var host : hosts) {
       for (var pool : host.inventory().pools()) {
         var name = host.name(pool.uuid());
-        if (object == null ? pool.isThin() : isMeant(name, pool.uuid())) {
+        if (object == null ? pool.isThin() : isMeant(pool.uuid())) {
           isKnown = true;
           for (var supposition : suppositions) {
-            onDemand
-                .whatIf(host.outlook(), pool, supposition, now)
+            host.history()
+                .flatMap(history -> history.whatIf(host.outlook(), pool, supposition, now))
                 .ifPresent(whatIf -> lines.add(WhatIfLine.of(host.host(), name, whatIf)));
           }
         }
@@ -287,7 +426,7 @@ final class ForecastCommand implements Callable<Integer> {
     }
     if (object != null && !isKnown) {
       throw new StorageException.NotFound(
-          "there is no pool %s; 'lumeo host show' lists them".formatted(Printer.oneLine(object)));
+          "%s is not a pool; 'lumeo pool list' lists them".formatted(address));
     }
     return lines;
   }

@@ -8,6 +8,7 @@ import io.lumeo.forecasts.Forecast;
 import io.lumeo.forecasts.Full;
 import io.lumeo.forecasts.Method;
 import io.lumeo.forecasts.OverProvisioning;
+import io.lumeo.storage.Advice;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// @param levels what it passes on the way
 /// @param averted whether something extends it in time
 /// @param first whether its host runs out of it first
+/// @param remedies commands to paste, or sentences; empty where there is no need yet
 public record ForecastLine(
     String host,
     String object,
@@ -51,7 +53,8 @@ public record ForecastLine(
     @Nullable Promised promised,
     List<Level> levels,
     boolean averted,
-    boolean first) {
+    boolean first,
+    List<String> remedies) {
   static final List<Column<ForecastLine>> COLUMNS =
       List.of(
           Column.text("HOST", ForecastLine::host),
@@ -112,7 +115,8 @@ public record ForecastLine(
       String object,
       UsageForecast filling,
       @Nullable String help,
-      @Nullable Promised promised) {
+      @Nullable Promised promised,
+      List<Advice> remedies) {
     var forecast = filling.outlook() instanceof Forecast any ? any : null;
     Crossing when = filling.outlook().reaches(filling.limitBytes());
     return new ForecastLine(
@@ -136,7 +140,8 @@ public record ForecastLine(
         promised,
         filling.levels().stream().map(Level::of).toList(),
         filling.averted(),
-        filling.first());
+        filling.first(),
+        remedies.stream().map(Advice::line).toList());
   }
 
   /// What of it fills, for people.

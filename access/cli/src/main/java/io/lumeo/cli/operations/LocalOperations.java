@@ -82,6 +82,25 @@ final class LocalOperations implements ChangeService.OpenLedger {
     }
   }
 
+  /// The same for a system that may have no configuration. Then nothing is recorded, as for any
+  /// other change: a record in a guessed place would not match the one that an agent keeps later.
+  static LocalOperations open(
+      ProcessEnvironment surroundings, Optional<Configuration> configuration, boolean dryRun)
+      throws IOException {
+    if (configuration.isPresent()) {
+      return open(surroundings, configuration.get(), dryRun);
+    }
+    var scratch = Scratch.make();
+    try {
+      var standard = Configuration.standard(scratch.folder().orElseThrow());
+      return new LocalOperations(
+          surroundings, scratch.database().orElseThrow(), standard, dryRun, scratch.folderOnly());
+    } catch (IOException | RuntimeException e) {
+      scratch.close();
+      throw e;
+    }
+  }
+
   private static AuditPlace place(Configuration configuration) {
     var settings = configuration.audit();
     return new AuditPlace(settings.file(), settings.anchor(), settings.rotateAtBytes());
@@ -141,6 +160,11 @@ final class LocalOperations implements ChangeService.OpenLedger {
       var folder = Files.createTempDirectory("lumeo-beside");
       return new Scratch(
           Optional.of(folder), Optional.of(Database.open(folder.resolve("state.db"))));
+    }
+
+    /// For a caller who closes the database itself.
+    Scratch folderOnly() {
+      return new Scratch(folder, Optional.empty());
     }
 
     void close() throws IOException {

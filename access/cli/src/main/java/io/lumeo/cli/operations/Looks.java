@@ -63,8 +63,13 @@ record Looks(OperationsSession session) {
   /// One look at each of the wanted hosts. One that does not answer is a missed look.
   Survey take(Configuration configuration, @Nullable String wanted, boolean sudo)
       throws StorageFailure, IOException {
+    return take(
+        session.setups(configuration, OperationsSession.hosts(configuration, wanted), sudo));
+  }
+
+  /// The same of hosts that are set up already.
+  Survey take(List<HostSetup> hosts) {
     var failures = new ConcurrentSkipListMap<String, StorageFailure>();
-    var hosts = session.setups(configuration, OperationsSession.hosts(configuration, wanted), sudo);
     try (var threads = Executors.newFixedThreadPool(AT_ONCE, Thread.ofVirtual().factory())) {
       var looks =
           hosts.stream().map(host -> supplyAsync(() -> look(host, failures), threads)).toList();

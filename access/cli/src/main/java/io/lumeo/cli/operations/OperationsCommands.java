@@ -53,23 +53,27 @@ public final class OperationsCommands {
             () -> new TrimCommand(session, stop)),
         new Entry(
             "snapshot verify",
-            "Proves that a snapshot on a host can be read.",
+            "Proves that a snapshot can be read.",
             () -> new SnapshotVerify(session)),
         new Entry(
             "snapshot restore",
-            "Restores a snapshot on a host: in place, as a new volume, or single files.",
+            "Gets files back from a snapshot, or all of it: as a new volume, or in place.",
             () -> new SnapshotRestore(session)),
         new Entry(
             "snapshot copy",
-            "Copies a snapshot to another host, and carries only what is not there yet.",
+            "Copies a snapshot to a folder or another machine; later copies carry only the difference.",
+            () -> new SnapshotCopy(session, stop)),
+        new Entry(
+            "volume copy",
+            "Takes a snapshot of a volume and copies it to a folder or another machine.",
             () -> new SnapshotCopy(session, stop)),
         new Entry(
             "snapshot hold",
-            "Holds a snapshot on a host in somebody's name: no policy deletes it.",
+            "Holds a snapshot in somebody's name: no policy deletes it.",
             () -> new SnapshotHold(session, true)),
         new Entry(
             "snapshot prune",
-            "Deletes now, on hosts, what policies no longer keep.",
+            "Deletes now what policies no longer keep.",
             () -> new SnapshotPrune(session)),
         new Entry("snapshot release", "Releases a hold.", () -> new SnapshotHold(session, false)),
         new Entry(
@@ -78,7 +82,7 @@ public final class OperationsCommands {
             () -> new AlertCommands(session)),
         new Entry(
             "forecast",
-            "Says when what fills will be full, and how far that can be relied on.",
+            "Says what will be full first, when, and what to do about it.",
             () -> new ForecastCommand(session)),
         new Entry(
             "report",

@@ -107,6 +107,17 @@ record OperationsSession(ProcessEnvironment surroundings, Console console) {
     return setups;
   }
 
+  /// A located system, as the installation of its configuration sees it.
+  HostSetup setup(LocatedSystem.Configured system) throws StateException {
+    if (system.configuration().isEmpty()) {
+      return system.setup();
+    }
+    return new ConfiguredHosts(surroundings)
+        .installation(system.configuration().get())
+        .map(own -> own.own(system.setup()))
+        .orElse(system.setup());
+  }
+
   /// Something done for one host after the other.
   @FunctionalInterface
   interface PerHost {

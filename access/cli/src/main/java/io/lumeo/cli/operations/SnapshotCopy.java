@@ -5,50 +5,60 @@ import io.lumeo.agent.runs.CopyRun;
 import io.lumeo.agent.runs.CopyTarget;
 import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.operations.SnapshotWork.Found;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Words;
 import java.io.IOException;
-import java.util.Optional;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
-/// `lumeo snapshot copy`: a snapshot on another host too.
+/// `lumeo snapshot copy` and `lumeo volume copy`: an incremental copy to another system.
 @Command(
     name = "copy",
     footer = {
       "",
+      "If ADDRESS is a volume, a snapshot of it is taken first, and stays.",
       "Only what differs from the last snapshot that was copied there is carried. That one is held"
-          + " until the next is there, by 'copy-to-HOST'; 'lumeo snapshot release' ends it. What is"
-          + " cut short goes on when the command is given again."
+          + " until the next is there; 'lumeo snapshot release' ends it. A copy that is cut short"
+          + " goes on when the same snapshot is copied again."
     })
 final class SnapshotCopy implements Callable<Integer> {
-  private static final int LONGEST_HOLDER = 64;
+  private static final DateTimeFormatter UTC =
+      DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
   private final OperationsSession session;
   private final StopSignal stop;
+  private final List<RunLine> lines = new ArrayList<>();
 
   @Mixin private SnapshotOptions options = new SnapshotOptions();
 
-  @Option(
-      names = "--to",
-      required = true,
-      paramLabel = "HOST",
-      description = "The host of the configuration that is to have the copy.")
+  @Parameters(
+      index = "1",
+      paramLabel = "TARGET",
+      description =
+          "A folder such as ./backup or /mnt/disk/backup, where a pool is made if there is none; a"
+              + " configured name; or HOST:GROUP/POOL, a thin pool that ssh reaches (HOST: if it has"
+              + " only one).")
   private String target = "";
-
-  @Option(
-      names = "--pool",
-      paramLabel = "GROUP/POOL",
-      description = "The thin pool there that is to hold it (default: the only one there is).")
-  private @Nullable String pool;
 
   @Option(
       names = "--as",
       paramLabel = "NAME",
-      description = "What it is to be called (default: where it came from, HOST.SNAPSHOT).")
+      description = "What the copy is to be called (default: as the snapshot).")
   private @Nullable String name;
 
   SnapshotCopy(OperationsSession session, StopSignal stop) {
@@ -57,20 +67,41 @@ final class SnapshotCopy implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageFailure, IOException, InterruptedException {
-    return new SnapshotWork(session).run(options, this::copy);
+  public Integer call() throws StorageFailure, IOException {
+    var work = new SnapshotWork(session, options);
+    var found = work.findOrVolume();
+    var destination = CopyDestination.parse(target, Words.quoted(found.name()), work.locator());
+    if (destination.needsPool()) {
+      if (options.dryRun) {
+        var what = "make a pool in %s, and carry all that it holds".formatted(destination.system());
+        return work.print(found, found.would(what));
+      }
+      var size = Words.bytes(destination.makePool());
+      lines.add(
+          RunLine.done(
+              destination.system(),
+              "",
+              "made a pool of %s; it takes space as it fills".formatted(size)));
+    }
+    var there = destination.open(session, work.locator());
+    try (var place = work.open(found)) {
+      var notes = copy(place, found, there, destination.holder(there));
+      return work.print(found, lines, notes);
+    }
   }
 
-  private RunLine copy(LocalOperations place, Found found) throws StorageFailure, IOException {
-    var job = job(found);
+  /// Returns the lines that say how to get it back.
+  private List<String> copy(LocalOperations place, Found found, CopyTarget there, String holder)
+      throws StorageFailure, IOException {
     var author = Author.byHand(session.actor(), session.author(), "local");
     var run = new CopyRun(place.changes(), place.ledger(), author);
     if (options.dryRun) {
-      var proposal = run.rehearse(job);
-      return proposal.there().isPresent()
-          ? found.done("nothing would change: it is there already")
-          : found.would(CopyRun.words(proposal));
+      lines.add(rehearse(run, found, there, holder));
+      return List.of();
     }
+    var source =
+        found.snapshot().isSnapshot() ? found : snapshot(place, author, found, there, holder);
+    var job = job(source, there, holder);
     stop.arm();
     try (var progress =
         new TransferLine(
@@ -78,24 +109,93 @@ final class SnapshotCopy implements Callable<Integer> {
             options.output.isWatched(session.console()),
             stop::isAsked,
             session.surroundings().time())) {
-      return found.done(CopyRun.words(job, run.copy(job, progress)));
+      var copied = run.copy(job, progress);
+      lines.add(source.done(CopyRun.words(job, copied)));
+      return wayBack(source, there, copied.name());
+    } catch (StorageFailure failure) {
+      if (!found.snapshot().isSnapshot()) {
+        session
+            .console()
+            .warn("%s was taken and stays; copy that to go on".formatted(source.name()));
+      }
+      throw failure;
     }
   }
 
-  private CopyRun.Job job(Found found) throws StorageFailure, IOException {
-    var configuration = session.configuration(options);
-    var settings = OperationsSession.hosts(configuration, target).getFirst();
-    var place =
-        CopyTarget.on(
-            session.setup(configuration, settings, options.sudo), Optional.ofNullable(pool));
-    var holder = "copy-to-" + target;
+  private RunLine rehearse(CopyRun run, Found found, CopyTarget there, String holder)
+      throws StorageFailure, IOException {
+    var job = job(found, there, holder);
+    if (!found.snapshot().isSnapshot()) {
+      var _ = found.host().system().plan(snapshotting(found));
+      return found.would("take a snapshot, and copy it to " + there.host().name());
+    }
+    var proposal = run.rehearse(job);
+    return proposal.there().isPresent()
+        ? found.done("nothing would change: it is there already")
+        : found.would(CopyRun.words(proposal));
+  }
+
+  private Found snapshot(
+      LocalOperations place, Author author, Found volume, CopyTarget there, String holder)
+      throws StorageFailure {
+    var _ = job(volume, there, holder); // refuses the volume's own pool
+    var change = snapshotting(volume);
+    var system = volume.host().system();
+    place.changes().change(system, author, change);
+    var names = new NameResolver(system.inventory(), volume.names().system());
+    var taken = names.snapshot(change.volume() + "@" + change.name());
+    var found = new Found(volume.system(), volume.host(), volume.configuration(), names, taken);
+    lines.add(volume.done("took snapshot " + found.name()));
+    return found;
+  }
+
+  private Change.CreateSnapshot snapshotting(Found found) throws StorageFailure {
+    var volume = found.snapshot();
+    var pool = found.inventory().pool(volume.pool()).orElseThrow();
+    if (!pool.isThin()) {
+      throw new StorageFailure.Unsupported(
+          "%s is not thin, so nobody can tell which of its blocks have changed; move it to a thin pool, or copy its files"
+              .formatted(found.name()));
+    }
+    var wanted = volume.name() + "-" + UTC.format(session.surroundings().time().instant());
+    var free = new CopyTarget(found.host(), found.inventory(), pool).freeName(wanted);
+    return new Change.CreateSnapshot(volume.uuid(), free, null, false, true, new TreeSet<>());
+  }
+
+  private CopyRun.Job job(Found found, CopyTarget there, String holder) throws StorageFailure {
     return CopyRun.Job.of(
         found.host(),
         found.inventory(),
         found.snapshot(),
-        place,
-        name == null ? place.freeName(found.host().name(), found.snapshot().name()) : name,
+        there,
+        name == null ? there.freeName(found.snapshot().name()) : name,
         new TreeSet<>(),
-        holder.substring(0, Math.min(holder.length(), LONGEST_HOLDER)));
+        holder);
+  }
+
+  private List<String> wayBack(Found source, CopyTarget there, String copy) {
+    var path = there.inventory().pools().size() == 1 ? copy : there.nameOf(copy);
+    var address = new Address(there.host().name(), path).toString();
+    var inventory = source.inventory();
+    var pool = inventory.pool(source.snapshot().pool()).orElseThrow();
+    var system = source.names().system().isEmpty() ? defaultSystem(source) : source.system();
+    var home =
+        Address.folderOf(system).isPresent() ? system : system + ":" + inventory.nameOf(pool);
+    return List.of(
+        "To get it back:",
+        command("a file", "restore", address, "--file", "PATH"),
+        command("as a volume there", "restore", address, "--to", "NAME"),
+        command("as a snapshot where it came from", "copy", address, home));
+  }
+
+  /// The name of an ssh host without a configuration is not one that can be typed.
+  private String defaultSystem(Found source) {
+    return options.system.host().orElse(source.system());
+  }
+
+  private String command(String comment, String... words) {
+    return Stream.concat(Stream.of(words), options.system.hostWords("").stream())
+        .map(Words::quoted)
+        .collect(Collectors.joining(" ", "  lumeo snapshot ", " # " + comment));
   }
 }

@@ -1,9 +1,11 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.runs.Restores;
+import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -18,10 +20,9 @@ final class SnapshotHold implements Callable<Integer> {
 
   @Option(
       names = "--by",
-      required = true,
       paramLabel = "NAME",
-      description = "In whose name: letters, digits and _+.-")
-  private String name = "";
+      description = "In whose name: letters, digits and _+.- (default: yours).")
+  private @Nullable String name;
 
   /// @param hold false to release
   SnapshotHold(OperationsSession session, boolean hold) {
@@ -30,17 +31,30 @@ final class SnapshotHold implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws StorageFailure, IOException, InterruptedException {
-    return new SnapshotWork(session)
-        .run(
-            options,
-            (place, found) -> {
-              var restores =
-                  new Restores(place.changes(), place.ledger(), session.actor(), "local");
-              return found.line(
-                  hold
-                      ? restores.hold(found.host(), found.snapshot(), name)
-                      : restores.release(found.host(), found.snapshot(), name));
-            });
+  public Integer call() throws StorageFailure, IOException {
+    var work = new SnapshotWork(session, options);
+    var found = work.find();
+    var holder = name == null ? session.author() : name;
+    if (!hold && name == null) {
+      requireHolder(found, holder);
+    }
+    try (var place = work.open(found)) {
+      var restores = new Restores(place.changes(), place.ledger(), session.actor(), "local");
+      var result =
+          hold
+              ? restores.hold(found.host(), found.snapshot(), holder)
+              : restores.release(found.host(), found.snapshot(), holder);
+      return work.print(found, found.line(result));
+    }
+  }
+
+  /// Another's hold is released only by naming it.
+  private static void requireHolder(SnapshotWork.Found found, String user) throws StorageFailure {
+    var holders = SnapshotTags.read(found.snapshot(), false, false).holds();
+    if (!holders.isEmpty() && !holders.contains(user)) {
+      throw new StorageFailure.Refused(
+          "%s is held by %s, not by you; say whose hold to release with --by"
+              .formatted(found.name(), String.join(", ", holders)));
+    }
   }
 }

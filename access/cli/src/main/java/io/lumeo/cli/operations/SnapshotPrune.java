@@ -5,12 +5,18 @@ import io.lumeo.agent.runs.PolicyTerms;
 import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.agent.runs.RunReport;
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.AddressOption;
+import io.lumeo.cli.SystemOptions;
+import io.lumeo.cli.operations.LocatedSystem.Configured;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -34,8 +40,11 @@ final class SnapshotPrune implements Callable<Integer> {
 
   @Parameters(
       arity = "0..1",
-      paramLabel = "POLICY",
-      description = "Only what this one has made (default: what any has made).")
+      paramLabel = "[SYSTEM:][POLICY]",
+      converter = AddressOption.class,
+      description = "Only on this system, only what this policy has made (default: all).")
+  private Address address = new Address("", "");
+
   private @Nullable String policy;
 
   @Option(
@@ -52,10 +61,18 @@ final class SnapshotPrune implements Callable<Integer> {
 
   @Override
   public Integer call() throws StorageFailure, IOException, InterruptedException {
-    var configuration = session.configuration(options);
+    policy = address.path().isEmpty() ? null : address.path();
+    var located = located();
+    var covering =
+        located.isPresent()
+            ? located.get().configuration()
+            : Optional.of(session.configuration(options));
+    var configuration =
+        covering.orElseGet(() -> Configuration.standard(session.surroundings().usualState()));
     var known = configuration.policyIds();
     if (policy == null && known.isEmpty()) {
-      throw new StorageException.NotFound("the configuration has no policies");
+      throw new StorageException.NotFound(
+          "there are no policies; make one with 'lumeo policy add'");
     }
     if (!options.dryRun) {
       session
@@ -66,15 +83,36 @@ final class SnapshotPrune implements Callable<Integer> {
                   ? "what policies no longer keep goes to the trash"
                   : "what policy %s no longer keeps goes to the trash".formatted(policy));
     }
-    try (var place = LocalOperations.open(session.surroundings(), configuration, options.dryRun)) {
-      var exitCode =
-          session.forEach(options, configuration, host -> prune(place, host, configuration, known));
+    try (var place = LocalOperations.open(session.surroundings(), covering, options.dryRun)) {
+      int exitCode;
+      if (located.isPresent()) {
+        var lines = prune(place, session.setup(located.get()), configuration, known);
+        session.printer(options).list(lines, RunLine.COLUMNS);
+        exitCode = RunLine.exitCode(lines);
+      } else {
+        exitCode =
+            session.forEach(
+                options, configuration, host -> prune(place, host, configuration, known));
+      }
       if (policy != null && !known.contains(policy) && !found) {
         throw new StorageException.NotFound(
             "the configuration has no policy '%s', and nothing was left by one".formatted(policy));
       }
       return exitCode;
     }
+  }
+
+  /// The one system that is meant; empty for all hosts of the configuration.
+  private Optional<Configured> located() throws StorageFailure, IOException {
+    var choice = options.choice;
+    if (address.system().isEmpty()
+        && options.host == null
+        && (choice.file != null || Files.exists(session.file(options).path()))) {
+      return Optional.empty();
+    }
+    var system = new SystemOptions(choice.directory, options.host, options.sudo, choice.file);
+    return Optional.of(
+        new SystemLocator(session.surroundings(), system).locate(address.system()).configured());
   }
 
   private List<RunLine> prune(

@@ -1,15 +1,19 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.ActionResult;
+import io.lumeo.agent.Gate;
 import io.lumeo.agent.runs.Restores;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.operations.SnapshotWork.Found;
-import io.lumeo.storage.Outcome;
+import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.storage.Inspection;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
@@ -18,18 +22,35 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/// `lumeo snapshot restore`: in place, as a new volume, or single files.
+/// `lumeo snapshot restore`: single files, a new volume, or the volume in place.
 @Command(
     name = "restore",
     footer = {
       "",
+      "Files are never overwritten. Getting them takes root, and a pool in a folder must be served"
+          + " ('lumeo up').",
       "In place, what the volume holds now is kept in a snapshot first, and a volume that is in use"
           + " changes only when it is activated anew, which is said."
     })
 final class SnapshotRestore implements Callable<Integer> {
   private final OperationsSession session;
 
-  @Mixin private SnapshotOptions.Destructive options = new SnapshotOptions.Destructive();
+  @Mixin private SnapshotOptions options = new SnapshotOptions();
+
+  @Option(
+      names = "--file",
+      paramLabel = "PATH",
+      description =
+          "Copy this out, a file or folder from its root; 2:/PATH names a partition. May be repeated.")
+  private List<String> files = new ArrayList<>();
+
+  @Option(
+      names = {"--to", "--into"},
+      paramLabel = "DIR|NAME",
+      description =
+          "With --file, the folder to copy to, on the machine that has the snapshot (default:"
+              + " restored-SNAPSHOT). Without, the name of a new volume.")
+  private @Nullable String to;
 
   @Option(names = "--in-place", description = "Make the volume what the snapshot is.")
   private boolean inPlace;
@@ -40,23 +61,9 @@ final class SnapshotRestore implements Callable<Integer> {
   private boolean keep;
 
   @Option(
-      names = "--to",
-      paramLabel = "NAME",
-      description = "Make a new volume of a thin snapshot.")
-  private @Nullable String newVolume;
-
-  @Option(
-      names = "--file",
-      paramLabel = "PATH",
-      description =
-          "Copy this out, a file or folder from its root; 2:/PATH names a partition. May be repeated.")
-  private @Nullable List<String> files;
-
-  @Option(
-      names = "--into",
-      paramLabel = "DIR",
-      description = "With --file, the folder of the host to copy to.")
-  private @Nullable Path folder;
+      names = {"-y", "--yes"},
+      description = "Do it without asking.")
+  private boolean yes;
 
   SnapshotRestore(OperationsSession session) {
     this.session = session;
@@ -65,58 +72,57 @@ final class SnapshotRestore implements Callable<Integer> {
   @Override
   public Integer call() throws StorageFailure, IOException, InterruptedException {
     check();
-    return new SnapshotWork(session).run(options, this::ask, this::restore);
-  }
-
-  private void check() throws StorageException {
-    var ways = Stream.of(inPlace, newVolume != null, files != null).filter(way -> way).count();
-    if (ways != 1) {
-      throw new StorageException.InvalidArgument(
-          "say one of --in-place, --to NAME, --file PATH with --into DIR");
-    }
-    if ((files != null) != (folder != null)) {
-      throw new StorageException.InvalidArgument("--file and --into go together");
-    }
-  }
-
-  private void ask(Found found) throws IOException {
-    if (inPlace) {
+    var work = new SnapshotWork(session, options);
+    var found = work.find();
+    if (inPlace && !options.dryRun) {
       session
           .console()
           .requireConsent(
-              options.yes,
+              yes,
               "restoring %s in place replaces what its volume holds now".formatted(found.name()));
     }
+    try (var place = work.open(found)) {
+      var restores = new Restores(place.changes(), place.ledger(), session.actor(), "local");
+      return work.print(
+          found, files.isEmpty() ? found.line(volume(restores, found)) : files(restores, found));
+    }
   }
 
-  private RunLine restore(LocalOperations place, Found found) throws StorageFailure, IOException {
-    var restores = new Restores(place.changes(), place.ledger(), session.actor(), "local");
-    if (inPlace) {
-      return found.line(
-          restores.inPlace(
-              found.host(),
-              found.inventory(),
-              volume(found),
-              found.snapshot(),
-              keep,
-              session.surroundings().time().instant(),
-              Progress.none()));
+  private void check() throws StorageException {
+    if (inPlace == (to != null || !files.isEmpty())) {
+      throw new StorageException.InvalidArgument(
+          "say one of --file PATH for a file, --to NAME for a new volume, --in-place");
     }
-    if (newVolume != null) {
-      var configuration = session.configuration(options);
-      return found.line(
-          restores.toNewVolume(
-              found.host(),
-              found.snapshot(),
-              newVolume,
-              (system, change) ->
-                  Measurements.judge(session.surroundings(), configuration, system, change),
-              Progress.none()));
+    if (files.isEmpty() && to != null && to.contains("/")) {
+      throw new StorageException.InvalidArgument(
+          "%s is not the name of a volume; to copy into a folder, say what with --file PATH"
+              .formatted(to));
     }
-    return files(restores, found);
   }
 
-  private static Volume volume(Found found) throws StorageFailure {
+  private ActionResult volume(Restores restores, Found found) throws StorageFailure, IOException {
+    if (to != null) {
+      return restores.toNewVolume(found.host(), found.snapshot(), to, gate(found), Progress.none());
+    }
+    return restores.inPlace(
+        found.host(),
+        found.inventory(),
+        origin(found),
+        found.snapshot(),
+        keep,
+        session.surroundings().time().instant(),
+        Progress.none());
+  }
+
+  private Gate gate(Found found) {
+    var configuration = found.configuration().orElse(null);
+    return (system, change) ->
+        configuration == null
+            ? new Gate.Open()
+            : Measurements.judge(session.surroundings(), configuration, system, change);
+  }
+
+  private static Volume origin(Found found) throws StorageFailure {
     return found.inventory().volumes().stream()
         .filter(volume -> volume.uuid().equals(found.snapshot().origin()))
         .findFirst()
@@ -126,27 +132,65 @@ final class SnapshotRestore implements Callable<Integer> {
                     .formatted(found.name())));
   }
 
-  private RunLine files(Restores restores, Found found) throws StorageFailure, IOException {
-    var wanted = files == null ? List.<String>of() : files;
-    var target = java.util.Objects.requireNonNull(folder).toAbsolutePath();
-    var inspection =
-        restores.files(found.host(), found.snapshot(), wanted, target, Progress.none());
-    if (options.dryRun) {
-      return found.would("copy %s to %s".formatted(String.join(", ", wanted), target));
+  private RunLine files(Restores restores, Found found)
+      throws StorageFailure, IOException, InterruptedException {
+    if (found.host().throughHelper()) {
+      throw new StorageFailure.Refused(
+          "root's helper hands out nothing that volumes hold; run this as root, or add --sudo");
     }
+    var named = Path.of(to == null ? "restored-" + found.snapshot().name() : to);
+    var folder = named.isAbsolute() ? named : workingFolder(found).resolve(named).normalize();
+    if (options.dryRun) {
+      restores.files(found.host(), found.snapshot(), files, folder, Progress.none());
+      return found.would("copy %s to %s".formatted(String.join(", ", files), folder));
+    }
+    boolean isNew = !run(found, "test", "-d", folder.toString()).succeeded();
+    if (isNew) {
+      // Private, because copies keep their owners and setuid bits.
+      require(found, "mkdir", "-p", "-m", "700", folder.toString());
+    }
+    try {
+      return line(
+          found, restores.files(found.host(), found.snapshot(), files, folder, Progress.none()));
+    } finally {
+      if (isNew) {
+        run(found, "rmdir", folder.toString()); // succeeds only if nothing was copied
+      }
+    }
+  }
+
+  /// The caller's folder on this machine, the login's home on another.
+  private static Path workingFolder(Found found) throws StorageFailure, InterruptedException {
+    return Path.of(require(found, "pwd").replaceFirst("\n$", ""));
+  }
+
+  private static String require(Found found, String... words)
+      throws StorageFailure, InterruptedException {
+    var result = run(found, words);
+    if (!result.succeeded()) {
+      throw new StorageFailure.CommandFailed(
+          "%s; name another folder with --to".formatted(result.complaint()));
+    }
+    return result.stdout();
+  }
+
+  private static CommandResult run(Found found, String... words)
+      throws StorageFailure, InterruptedException {
+    try {
+      return found.host().commands().run(io.lumeo.commands.Command.of(List.of(words)));
+    } catch (CommandFailure e) {
+      throw new StorageFailure.CommandFailed(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static RunLine line(Found found, Inspection inspection) {
     var missed =
         inspection.findings().stream()
             .filter(finding -> !finding.passed())
             .map(finding -> finding.check() + ": " + finding.detail())
             .toList();
-    return found.line(
-        missed.isEmpty()
-            ? done(inspection.copied().stream().map(file -> "copied to " + file).toList())
-            : new ActionResult.Failed(String.join("; ", missed), false));
-  }
-
-  private static ActionResult done(List<String> effects) {
-    return new ActionResult.Done(
-        new Outcome("", Outcome.Result.DONE, List.of(), effects, List.of()));
+    var copied = inspection.copied().stream().map(file -> "copied to " + file).toList();
+    var what = String.join("; ", Stream.concat(missed.stream(), copied.stream()).toList());
+    return missed.isEmpty() ? found.done(what) : found.line(new ActionResult.Failed(what, false));
   }
 }

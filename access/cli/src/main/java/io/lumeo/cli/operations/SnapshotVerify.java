@@ -46,13 +46,14 @@ final class SnapshotVerify implements Callable<Integer> {
 
   @Override
   public Integer call() throws StorageFailure, IOException, InterruptedException {
-    return new SnapshotWork(session)
-        .run(
-            options,
-            (place, found) ->
-                options.dryRun
-                    ? found.would("look into it, and change nothing that stays")
-                    : found.line(verify(place, found)));
+    var work = new SnapshotWork(session, options);
+    var found = work.find();
+    if (options.dryRun) {
+      return work.print(found, found.would("look into it, and change nothing that stays"));
+    }
+    try (var place = work.open(found)) {
+      return work.print(found, found.line(verify(place, found)));
+    }
   }
 
   private ActionResult verify(LocalOperations place, SnapshotWork.Found found)

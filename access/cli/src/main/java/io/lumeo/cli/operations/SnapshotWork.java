@@ -3,78 +3,118 @@ package io.lumeo.cli.operations;
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.storage.Address;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.SnapshotSelector;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
+import java.time.ZoneId;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Optional;
 
-/// Finds a snapshot, and does something with it in the agent's way and record.
-record SnapshotWork(OperationsSession session) {
+/// The common steps of commands about one snapshot: find it, open the record, print the result.
+record SnapshotWork(OperationsSession session, SnapshotOptions options) {
 
-  /// A snapshot with all that is around it.
+  /// A snapshot, or a volume to take one of, and its system.
   ///
-  /// @param name as people call it: `vg0/home-monday`
-  record Found(HostSetup host, Inventory inventory, Volume snapshot, String name) {
+  /// @param system as the user would name it
+  /// @param configuration empty if none covers the system
+  record Found(
+      String system,
+      HostSetup host,
+      Optional<Configuration> configuration,
+      NameResolver names,
+      Volume snapshot) {
+    Inventory inventory() {
+      return names.inventory();
+    }
+
+    /// Its address.
+    String name() {
+      return names.address(snapshot).toString();
+    }
+
     RunLine line(ActionResult result) {
-      return RunLine.of(host.name(), name, result);
+      return RunLine.of(system, name(), result);
     }
 
     RunLine done(String what) {
-      return RunLine.done(host.name(), name, what);
+      return RunLine.done(system, name(), what);
     }
 
     /// What a dry run says of something that is no plan.
     RunLine would(String what) {
-      return RunLine.would(host.name(), name, what);
+      return RunLine.would(system, name(), what);
     }
   }
 
-  /// What is to be done.
-  @FunctionalInterface
-  interface Act {
-    RunLine with(LocalOperations place, Found found)
-        throws StorageFailure, IOException, InterruptedException;
+  /// The snapshot of the address.
+  Found find() throws StorageFailure, IOException {
+    return find(false);
   }
 
-  /// What has to be asked first.
-  @FunctionalInterface
-  interface Question {
-    void ask(Found found) throws IOException;
+  /// The snapshot or the volume of the address.
+  Found findOrVolume() throws StorageFailure, IOException {
+    return find(true);
   }
 
-  int run(SnapshotOptions options, Act act)
-      throws StorageFailure, IOException, InterruptedException {
-    return run(options, _ -> {}, act);
+  private Found find(boolean orVolume) throws StorageFailure, IOException {
+    var located = locator().locate(options.address.system());
+    var configured = located.configured();
+    var host = session.setup(configured);
+    var names = located.names(host.system().inventory());
+    var path = options.address.path();
+    var now = session.surroundings().time().instant().atZone(ZoneId.systemDefault());
+    var found =
+        orVolume && !path.contains("@")
+            ? names.volumeOrSnapshot(path)
+            : new SnapshotSelector(names, now).select(path);
+    var system =
+        located.prefix().isEmpty()
+            ? host.settings().location().directory().map(Address::systemOf).orElse(host.name())
+            : located.prefix();
+    return new Found(system, host, configured.configuration(), names, found);
   }
 
-  int run(SnapshotOptions options, Question question, Act act)
-      throws StorageFailure, IOException, InterruptedException {
-    options.choice = options.choice.forSystem(options.snapshot.system(), session.surroundings());
-    var configuration = session.configuration(options);
-    var found = find(options, configuration);
-    if (!options.dryRun) {
-      question.ask(found);
-    }
-    try (var place = LocalOperations.open(session.surroundings(), configuration, options.dryRun)) {
-      var line = act.with(place, found);
-      session.printer(options).list(List.of(line), RunLine.COLUMNS);
-      return line.exitCode();
-    }
+  SystemLocator locator() {
+    return new SystemLocator(session.surroundings(), options.system);
   }
 
-  private Found find(SnapshotOptions options, Configuration configuration)
-      throws StorageFailure, IOException {
-    var system = options.snapshot.system();
-    var settings =
-        options.choice.host(
-            system.isEmpty() && options.host != null ? options.host : system,
-            configuration,
-            session.surroundings());
-    var host = session.setup(configuration, settings, options.sudo);
-    var inventory = host.system().inventory();
-    var snapshot = new NameResolver(inventory).snapshot(options.snapshot.path());
-    return new Found(host, inventory, snapshot, inventory.nameOf(snapshot));
+  LocalOperations open(Found found) throws IOException {
+    return LocalOperations.open(session.surroundings(), found.configuration(), options.dryRun);
+  }
+
+  /// Prints a result, and returns its exit code.
+  int print(Found found, RunLine line) {
+    return print(found, List.of(line), List.of());
+  }
+
+  /// The same for several.
+  ///
+  /// @param notes further lines, for people only
+  int print(Found found, List<RunLine> lines, List<String> notes) {
+    var printer = options.output.to(session.console());
+    printer.document(
+        lines,
+        () -> {
+          selection(found).ifPresent(printer::line);
+          printer.table(lines, RunLine.COLUMNS);
+          notes.forEach(printer::line);
+        });
+    return RunLine.exitCode(lines);
+  }
+
+  /// Which snapshot a time has selected.
+  private Optional<String> selection(Found found) {
+    var path = options.address.path();
+    var taken = found.snapshot().createdAt();
+    return taken == null || !path.contains("@") || path.endsWith("@" + found.snapshot().name())
+        ? Optional.empty()
+        : Optional.of(
+            "%s is %s, taken at %s."
+                .formatted(options.address, found.name(), taken.truncatedTo(ChronoUnit.SECONDS)));
   }
 }

@@ -131,6 +131,11 @@ public final class HostFixture {
     };
   }
 
+  /// Lets ssh reach another host.
+  public void addHost(String destination, Commands other) {
+    others.put(destination, other);
+  }
+
   /// Puts a host that never answers, `silent`, before those of the configuration.
   public void addSilentHost() throws IOException {
     others.put(

@@ -108,7 +108,8 @@ class ForecastCommandTest {
             "here +vg/pool +data +400 MiB +800 MiB +\\+(9.9\\d*|10) MiB +2026-04-\\d\\d"
                 + " +2026-04-1\\d")
         .containsPattern("here +vg/pool +metadata +.* - +- +- +- +insufficient data")
-        .endsWith("First on here: the data of vg/pool.\n");
+        .contains("First on here: the data of vg/pool.\n")
+        .containsPattern("To make room for the data of vg/pool:\n  lumeo .*extend vg/pool");
   }
 
   @Test
@@ -141,7 +142,7 @@ class ForecastCommandTest {
     assertThat(lines).hasSize(2);
     lumeo.fails(2, "write volume=200G", "forecast --what-if more");
     lumeo.fails(2, "is not a size", "forecast --what-if volume=much");
-    lumeo.fails(3, "there is no pool vg/x", "forecast vg/x --what-if volume=1G");
+    lumeo.fails(3, "nothing that fills is called vg/x", "forecast vg/x --what-if volume=1G");
   }
 
   /// 400 MiB and 10 more each day, in a pool of 800.

@@ -432,11 +432,11 @@ class OperationsCommandsTest {
 
   @Test
   void aSnapshotIsRestoredInPlaceOrToANewVolume() throws IOException {
-    lumeo.fails(2, "say one of --in-place", "snapshot restore vg/home-snap");
-    lumeo.fails(2, "--file and --into go together", "snapshot restore vg/home-snap --file /x");
+    lumeo.fails(2, "say one of --file", "snapshot restore vg/home-snap");
+    lumeo.fails(2, "say what with --file", "snapshot restore vg/home-snap --to ./folder");
     lumeo.fails(2, "say --yes", "snapshot restore vg/home-snap --in-place");
     assertThat(lumeo.ok("snapshot restore vg/home-snap --in-place --dry-run"))
-        .containsPattern("here +vg/home-snap +would +");
+        .containsPattern("here +vg/home@home-snap +would +");
     assertThat(lumeo.ok("snapshot restore vg/home-snap --to again")).contains("done");
     assertThat(host.find("again")).isPresent();
     assertThat(lumeo.ok("snapshot restore vg/home-snap --in-place --keep --yes")).contains("done");
@@ -459,7 +459,7 @@ class OperationsCommandsTest {
     for (var type : List.of("ntfs", "crypto_LUKS")) {
       host.find("home-snap").orElseThrow().with(type, "");
       var outcome = lumeo.run("snapshot", "verify", "vg/home-snap", "--sentinel", "/boot.ini");
-      assertThat(outcome.out()).containsPattern("skipped +vg/home-snap is not verifiable: ");
+      assertThat(outcome.out()).containsPattern("skipped +vg/home@home-snap is not verifiable: ");
       assertThat(outcome.exitCode()).isEqualTo(13);
     }
     assertThat(verbs()).containsOnly("begin.snapshot.verify done", "snapshot.verify refused");
@@ -469,11 +469,11 @@ class OperationsCommandsTest {
   void aVerificationIsRecorded() throws IOException {
     var unknown = lumeo.run("snapshot", "verify", "vg/home-snap", "--sentinel", "/etc/hostname");
     assertThat(unknown.out())
-        .containsPattern("here +vg/home-snap +failed +.*nothing that Lumeo knows is on it");
+        .containsPattern("here +vg/home@home-snap +failed +.*nothing that Lumeo knows is on it");
     assertThat(unknown.exitCode()).isEqualTo(5);
     host.find("home-snap").orElseThrow().with("ext4", "");
     assertThat(lumeo.ok("snapshot verify vg/home-snap"))
-        .containsPattern("here +vg/home-snap +done +.*can be read: \\d+ checks passed");
+        .containsPattern("here +vg/home@home-snap +done +.*can be read: \\d+ checks passed");
     assertThat(verbs())
         .containsExactly(
             "begin.snapshot.verify done",
@@ -512,13 +512,15 @@ class OperationsCommandsTest {
   }
 
   @Test
-  void aSnapshotIsCopiedOnlyToWhatTheConfigurationHas() throws IOException {
-    lumeo.fails(2, "--to", "snapshot copy vg/home-snap");
-    lumeo.fails(3, "no host 'backup'; it has here", "snapshot copy vg/home-snap --to backup");
-    lumeo.fails(
-        3,
-        "no thin pool vg/other to hold copies; it has vg/pool",
-        "snapshot copy vg/home-snap --to here --pool vg/other");
+  void aTargetThatCannotHoldCopiesIsRefusedWithWhatToDo() {
+    var copy = "snapshot copy home@home-snap";
+    lumeo.fails(2, "TARGET", copy);
+    lumeo.fails(3, "write ./backup for a folder, or backup: for a machine", copy + " backup");
+    lumeo.fails(3, "no thin pool vg/other to hold copies; it has vg/pool", copy + " here:vg/other");
+    lumeo.fails(4, "is in that pool itself", copy + " here");
+    lumeo.fails(2, "mkfs.ext4 /dev/sdc && ", copy + " /dev/sdc");
+    lumeo.fails(2, "sshfs db1:/srv/backup remote && ", copy + " db1:/srv/backup");
+    lumeo.fails(3, "mount its disk", copy + " " + folder.resolve("unmounted/backup"));
   }
 
   @Test
@@ -573,7 +575,7 @@ class OperationsCommandsTest {
   }
 
   private void expectNothingMeasured() {
-    lumeo.fails(3, "nothing was measured yet", "forecast");
+    lumeo.fails(3, "nothing was measured yet", "forecast --months 3");
     lumeo.fails(3, "nothing was measured yet", "report");
     lumeo.fails(3, "no agent has ever looked", "alerts list");
     lumeo.fails(3, "has no report 'x'", "report x");

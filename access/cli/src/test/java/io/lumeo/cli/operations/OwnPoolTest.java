@@ -191,14 +191,16 @@ class OwnPoolTest {
   @Test
   void aHeldSnapshotIsDeletedOnlyOnceItIsReleased() throws IOException {
     lumeo.ok("snapshot create web monday --dir " + pool);
-    lumeo.ok("snapshot hold monday --by anna");
+    lumeo.ok("snapshot hold images:monday --by anna");
     for (var how : List.of("--yes", "--dry-run")) {
       lumeo.fails(
           7, "'monday' is held by anna", "snapshot delete monday --dir " + pool + " " + how);
     }
-    assertThat(lumeo.ok("snapshot release monday --by anna")).contains("'monday' has no tags");
+    assertThat(lumeo.ok("snapshot release images:monday --by anna"))
+        .contains("'monday' has no tags");
     lumeo.ok("snapshot delete monday --yes --dir " + pool);
-    lumeo.fails(3, "there is no snapshot monday on images", "snapshot hold monday --by anna");
+    lumeo.fails(
+        3, "there is no snapshot monday on images", "snapshot hold images:monday --by anna");
   }
 
   @Test

@@ -4,6 +4,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.regex.Matcher;
+import java.util.stream.Collectors;
 
 /// When something is wrong, how wrong, and what to tell a person about it.
 ///
@@ -115,6 +117,34 @@ public record Rule(
   /// The same rule with other thresholds for single things.
   public Rule withExceptions(Map<SortedMap<String, String>, List<Step>> others) {
     return with(steps, hold, others);
+  }
+
+  /// The same rule with these options after each `lumeo` command among its next steps.
+  public Rule withCommandOptions(List<String> options) {
+    var words =
+        options.stream()
+            .map(word -> " " + io.lumeo.storage.Words.quoted(word))
+            .collect(Collectors.joining());
+    var located =
+        next.stream()
+            .map(step ->
+                step.startsWith("lumeo ")
+                    ? step.replaceFirst("(?= # )|$", Matcher.quoteReplacement(words))
+                    : step)
+            .toList();
+    return new Rule(
+        name,
+        measure,
+        direction,
+        steps,
+        hysteresis,
+        quantity,
+        hold,
+        clearAfter,
+        title,
+        meaning,
+        located,
+        exceptions);
   }
 
   private Rule with(

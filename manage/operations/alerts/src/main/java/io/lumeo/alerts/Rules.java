@@ -283,7 +283,7 @@ public final class Rules {
         "Pool {vg}/{pool} on {host} may be full in {value} ({resource})",
         "",
         List.of(
-            look("lumeo forecast {vg}/{pool}"),
+            look("lumeo forecast {vg}/{pool} --host {host}"),
             "Plan an extension, or remove what is no longer needed."));
   }
 

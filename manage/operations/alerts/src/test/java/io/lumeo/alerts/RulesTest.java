@@ -137,7 +137,7 @@ class RulesTest {
     assertThat(text.title()).isEqualTo("Data of pool vg0/p; rm -rf '/' on db?1 is 91.4 % full");
     assertThat(text.meaning()).endsWith("look as if they had room. Why: it is?so.");
     assertThat(AlertText.of(rule("PoolFullSoon"), alert, NOW).next())
-        .contains("lumeo forecast vg0/'p; rm -rf '\\''/'\\''' # only looks");
+        .contains("lumeo forecast vg0/'p; rm -rf '\\''/'\\''' --host 'db?1' # only looks");
   }
 
   @Test

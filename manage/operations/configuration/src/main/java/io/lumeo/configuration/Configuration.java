@@ -34,6 +34,28 @@ public record Configuration(
     MetricsSettings metrics,
     ServerSettings server) {
 
+  /// The defaults, without hosts, for a system that no file covers.
+  ///
+  /// @param state the folder of the state file and of the audit record
+  public static Configuration standard(Path state) {
+    return new Configuration(
+        state,
+        Optional.empty(),
+        ConfigurationKeys.standardAudit(state),
+        List.of(),
+        List.of(),
+        TrashSettings.standard(),
+        List.of(),
+        OverProvisioningSettings.standard(),
+        List.of(),
+        MonitorKeys.STANDARD,
+        AlertKeys.STANDARD,
+        List.of(),
+        List.of(),
+        new MetricsSettings(0),
+        ServerKeys.STANDARD);
+  }
+
   /// Everything that snapshots can belong to: the policies, and what holds for the copies of each
   /// where these are.
   public List<PolicySettings> policiesAndCopies() {

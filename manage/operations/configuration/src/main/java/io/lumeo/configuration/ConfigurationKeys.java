@@ -84,11 +84,7 @@ final class ConfigurationKeys {
                       values.find(ANCHOR),
                       values.get(ROTATE_AT),
                       values.get(INDEXED))),
-          new AuditSettings(
-              Path.of("/var/log/lumeo/audit.jsonl"),
-              Optional.empty(),
-              64L << 20,
-              Duration.ofDays(400)),
+          standardAudit(Path.of("/var/log/lumeo")),
           "in /var/log/lumeo",
           "where what was done is recorded");
 
@@ -254,6 +250,11 @@ final class ConfigurationKeys {
           .checked(ConfigurationKeys::passwordsHaveDatabases);
 
   private ConfigurationKeys() {}
+
+  static AuditSettings standardAudit(Path folder) {
+    return new AuditSettings(
+        folder.resolve("audit.jsonl"), Optional.empty(), 64L << 20, Duration.ofDays(400));
+  }
 
   private static PostgresAddress databaseAddress(String text) throws WrongValue {
     try {

@@ -47,18 +47,12 @@ record CopyClaim(
   ///
   /// @param volumes what the policy selects
   /// @param hosts the names of all
-  /// @param pools the names of those that are pools of Lumeo's own
-  void check(List<Selector> volumes, Set<String> hosts, Set<String> pools, Reading reading) {
+  void check(List<Selector> volumes, Set<String> hosts, Reading reading) {
     reading.checkpoint();
     if (!hosts.contains(to)) {
       return; // which is said already
     }
-    if (pools.contains(to) && pool.isPresent()) {
-      reading.mistake(place, path, "'%s' is a pool itself; remove the key 'pool'".formatted(to));
-    } else if (!pools.contains(to) && pool.isEmpty()) {
-      reading.mistake(
-          place, path, "the key 'pool' is missing: the thin pool of '%s' for them".formatted(to));
-    } else if (volumes.stream().anyMatch(selector -> isOnlyThere(selector, hosts))) {
+    if (volumes.stream().anyMatch(selector -> isOnlyThere(selector, hosts))) {
       reading.mistake(
           place,
           path,

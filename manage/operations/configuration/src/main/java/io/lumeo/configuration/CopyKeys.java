@@ -15,7 +15,7 @@ final class CopyKeys {
               "a thin pool with its group, such as vg0/thin",
               "^[A-Za-z0-9+_.][A-Za-z0-9+_.-]*/[A-Za-z0-9+_.][A-Za-z0-9+_.-]*$",
               text -> text),
-          "the thin pool there that holds them; of a host that is a pool itself, none");
+          "the thin pool there that holds them; needed only if the host has several");
   private static final Key<Duration> MAXIMUM_AGE =
       Key.defaulting(
           "maximumAge",

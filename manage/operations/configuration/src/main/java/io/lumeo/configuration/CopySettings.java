@@ -7,7 +7,7 @@ import java.util.Optional;
 ///
 /// @param id what they belong to there, as snapshots belong to a policy: `databases.on.backup`
 /// @param to the name of the host
-/// @param pool the thin pool that holds them, `vg0/thin`; empty where the host is a pool itself
+/// @param pool the thin pool that holds them, `vg0/thin`; empty for the only one there
 /// @param retention which of them are kept; what it would not keep is not copied
 /// @param verification how it is proven that they can be read
 /// @param maximumAge how old the newest may be before it is said

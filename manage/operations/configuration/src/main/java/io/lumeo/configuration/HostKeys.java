@@ -56,13 +56,11 @@ final class HostKeys {
 
   private static final Section<HostSettings> POOL_HOST =
       Section.of(
-              "poolHost",
-              "A pool of Lumeo's own",
-              List.of(NAME, POOL, FOLDER),
-              values ->
-                  new HostSettings(
-                      values.get(NAME), new HostSettings.LumeoPool(values.get(FOLDER))))
-          .checked((values, reading) -> values.find(NAME).ifPresent(reading::isPool));
+          "poolHost",
+          "A pool of Lumeo's own",
+          List.of(NAME, POOL, FOLDER),
+          values ->
+              new HostSettings(values.get(NAME), new HostSettings.LumeoPool(values.get(FOLDER))));
 
   static final Shape<HostSettings> SHAPE = choice();
 

@@ -2,11 +2,9 @@ package io.lumeo.configuration;
 
 import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
@@ -24,7 +22,6 @@ final class Reading {
   private final Map<String, String> withoutReports = new LinkedHashMap<>();
   private final List<Carrier> carriers = new ArrayList<>();
   private final List<Copies> copies = new ArrayList<>();
-  private final Set<String> pools = new HashSet<>();
 
   /// What has a name that others refer to.
   enum Names {
@@ -114,11 +111,6 @@ final class Reading {
     withoutReports.put(channel, why);
   }
 
-  /// Notes that a host is a pool of Lumeo's own.
-  void isPool(String host) {
-    pools.add(host);
-  }
-
   /// Notes that snapshots of `volumes` are to be elsewhere too.
   void copy(List<Selector> volumes, List<CopyClaim> claims) {
     copies.add(new Copies(volumes, claims));
@@ -150,7 +142,7 @@ final class Reading {
     GrowthClaim.contradictions(growth, this);
     var hosts = given.getOrDefault(Names.HOST, Map.of()).keySet();
     for (var wanted : copies) {
-      wanted.claims().forEach(claim -> claim.check(wanted.volumes(), hosts, pools, this));
+      wanted.claims().forEach(claim -> claim.check(wanted.volumes(), hosts, this));
     }
   }
 }

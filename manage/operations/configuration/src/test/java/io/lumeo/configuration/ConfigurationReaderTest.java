@@ -53,12 +53,7 @@ class ConfigurationReaderTest {
         .asString()
         .startsWith("10:28: policies[homes].copies[0].pool: ")
         .contains("is not a thin pool with its group, such as vg0/thin");
-    assertThat(mistakesOfCopies("{to: backup}"))
-        .containsExactly(
-            "10:9: policies[homes].copies[0]: the key 'pool' is missing: the thin pool of 'backup' for them");
-    assertThat(mistakesOfCopies("{to: images, pool: vg1/copies}"))
-        .containsExactly(
-            "10:9: policies[homes].copies[0]: 'images' is a pool itself; remove the key 'pool'");
+    assertThat(mistakesOfCopies("{to: backup}")).isEmpty();
     assertThat(mistakesOfCopies("{to: alpha, pool: vg0/thin}")).isEmpty();
     assertThat(
             Sample.mistakes(

@@ -1,6 +1,7 @@
 package io.lumeo.policies;
 
 import io.lumeo.storage.Health;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Volume;
 import java.time.Instant;
 import java.util.Collection;
@@ -23,7 +24,6 @@ public final class SnapshotTags {
   private static final String HOLD = "lumeo.hold=";
   private static final String CLASS = "lumeo.class=";
   private static final String GROUP = "lumeo.group=";
-  private static final String FROM = "lumeo.from=";
 
   private SnapshotTags() {}
 
@@ -55,12 +55,12 @@ public final class SnapshotTags {
   /// @param host that has the snapshot
   /// @param volume that was taken of, as people name it there: `vg0/home`
   public static String from(String host, String volume) {
-    return FROM + host + ":" + volume;
+    return OwnTags.copiedFrom(host, volume);
   }
 
   /// The volume of another host that a copy is of, `alpha:vg0/home`, or null.
   public static @Nullable String from(SortedSet<String> tags) {
-    return value(tags, FROM);
+    return OwnTags.copiedFromIn(tags).orElse(null);
   }
 
   /// Whether it is a copy that came from a host.

@@ -161,7 +161,7 @@ public final class CopyRun {
     for (var host : List.of(job.from(), job.to().host())) {
       if (host.throughHelper()) {
         throw new Refused(
-            "what the volumes of %s hold is out of reach: this process is not root, and root's helper does not changes it out; run it as root, or reach the host by ssh"
+            "what the volumes of %s hold is out of reach: this process is not root, and root's helper does not hand it out; run it as root, or reach the host by ssh"
                 .formatted(host.name()));
       }
     }

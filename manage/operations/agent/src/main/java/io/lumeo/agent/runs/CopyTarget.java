@@ -62,7 +62,12 @@ public record CopyTarget(HostSetup host, Inventory inventory, Pool pool) {
   ///
   /// @param from the host's name
   public String freeName(String from, String snapshot) {
-    var full = (from + "." + snapshot).replaceAll("[^A-Za-z0-9+_.-]", "_");
+    return freeName(from + "." + snapshot);
+  }
+
+  /// The wanted name, or a similar one that is valid and free there.
+  public String freeName(String wanted) {
+    var full = wanted.replaceAll("[^A-Za-z0-9+_.-]", "_");
     var name = inventory.snapshotNames(pool.uuid()).safe(full.replaceFirst("^-+", ""));
     var free = name;
     for (int number = 2; isTaken(free); number++) {

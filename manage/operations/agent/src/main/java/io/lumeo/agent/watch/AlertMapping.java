@@ -45,6 +45,17 @@ final class AlertMapping {
     return new AlertMapping(configuration, inventories).settings();
   }
 
+  /// The options by which a pasted command finds this configuration. That of `lumeo up` lies in the
+  /// pool's folder beside its state; without it, `--host local` would mean this machine's LVM.
+  static List<String> commandOptions(Configuration configuration) {
+    return configuration.hosts().stream()
+        .flatMap(host -> host.location().directory().stream())
+        .filter(folder -> configuration.state().equals(folder.resolve("state")))
+        .findFirst()
+        .map(folder -> List.of("--config", folder.resolve("lumeo.yaml").toString()))
+        .orElse(List.of());
+  }
+
   private AlertSettings settings() {
     return new AlertSettings(
         Arrays.stream(AlertRule.values()).filter(this::isEnabled).map(this::rule).toList(),
@@ -62,7 +73,8 @@ final class AlertMapping {
   }
 
   private Rule rule(AlertRule rule) {
-    var mapped = withLimits(rule, rule.standard());
+    var mapped =
+        withLimits(rule, rule.standard()).withCommandOptions(commandOptions(configuration));
     return said(rule).map(said -> with(said, mapped)).orElse(mapped);
   }
 

@@ -111,9 +111,11 @@ final class AlertRound implements PeriodicJob {
         instanceof PollResult.Seen seen)) {
       return Optional.empty();
     }
+    var options = new ArrayList<>(List.of("--host", host));
+    options.addAll(AlertMapping.commandOptions(configuration.get()));
     return Optional.of(
         seen.host()
-            .advisor(seen.inventory().withUsage(seen.usage()), List.of("--host", host))
+            .advisor(seen.inventory().withUsage(seen.usage()), options)
             .withSpaces(sight.forecasts().outlook(host).map(HostOutlook::spaces).orElse(Map.of())));
   }
 

@@ -5,6 +5,8 @@ import io.lumeo.forecasts.Crossing;
 import io.lumeo.forecasts.Full;
 import io.lumeo.forecasts.FullDate;
 import io.lumeo.forecasts.Outlook;
+import io.lumeo.storage.Advice;
+import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
@@ -44,7 +46,7 @@ public record UsageForecast(
   /// All that fills on a host, what is full first before the others.
   ///
   /// @param rules by which people are told
-  static List<UsageForecast> of(Inventory inventory, HostOutlook outlook, List<Rule> rules) {
+  public static List<UsageForecast> of(Inventory inventory, HostOutlook outlook, List<Rule> rules) {
     var first = FullDate.first(outlook.dates());
     var fillings = new ArrayList<UsageForecast>();
     for (var date : outlook.dates()) {
@@ -64,6 +66,26 @@ public record UsageForecast(
       }
     }
     return fillings;
+  }
+
+  /// What makes room, as commands that the planner has accepted or as sentences.
+  ///
+  /// @param advisor for the inventory that this was foreseen from
+  public List<Advice> remedies(Advisor advisor) {
+    var inventory = advisor.inventory();
+    var pool = inventory.pool(uuid);
+    var volume = inventory.volume(uuid);
+    var advice =
+        switch (what) {
+          case DATA -> pool.map(it -> it.isThin() ? advisor.makeRoom(it) : advisor.addDevice(it));
+          case DATA_WITH_GROUP ->
+              pool.map(it -> it.parent() == null ? it : inventory.pool(it.parent()).orElse(it))
+                  .map(advisor::addDevice);
+          case METADATA -> pool.map(advisor::extendMetadata);
+          case FILE_SYSTEM -> volume.map(advisor::extendVolume);
+          case SNAPSHOT_STORE -> volume.map(advisor::extendStore);
+        };
+    return advice.orElse(List.of());
   }
 
   private static Optional<Usage> usage(Inventory inventory, FullDate date) {

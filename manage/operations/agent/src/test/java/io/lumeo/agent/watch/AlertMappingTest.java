@@ -163,6 +163,21 @@ class AlertMappingTest {
     assertThat(reports.test("PoolDataFull")).isFalse();
   }
 
+  @Test
+  void commandsNameTheConfigurationOfAPoolSoThatTheyRunFromAnywhere() {
+    var own =
+        Configured.by(
+            """
+            state: /srv/my pool/state
+            hosts: [{name: local, kind: pool, folder: /srv/my pool}]
+            """);
+    assertThat(AlertMapping.settings(own, List.of()).rules())
+        .flatMap(rule -> rule.next())
+        .filteredOn(step -> step.startsWith("lumeo "))
+        .isNotEmpty()
+        .allMatch(step -> step.endsWith(" --config '/srv/my pool/lumeo.yaml' # only looks"));
+  }
+
   private static AlertSettings settings(String yaml) {
     return AlertMapping.settings(Configured.with(yaml), List.of());
   }

@@ -1,0 +1,118 @@
+package io.lumeo.cli.operations;
+
+import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.runs.CopyTarget;
+import io.lumeo.block.StorageException;
+import io.lumeo.cli.NewPool;
+import io.lumeo.cli.PoolLocation;
+import io.lumeo.configuration.HostSettings;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Words;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// The TARGET of `lumeo snapshot copy`: a folder, a configured name, or `HOST:[POOL]`.
+///
+/// @param system the SYSTEM of its addresses
+/// @param pool empty for the only thin pool there
+record CopyDestination(String system, Optional<String> pool) {
+  private static final int LONGEST_HOLDER = 64;
+
+  /// Reads it, and refuses with the commands to use what cannot hold copies as it is.
+  ///
+  /// @param source the address of what is copied, quoted
+  static CopyDestination parse(String text, String source, SystemLocator locator)
+      throws StorageFailure, IOException {
+    if (text.startsWith("/dev/") && !text.startsWith("/dev/shm/")) {
+      throw new StorageException.InvalidArgument(
+          "%1$s is a device, and copies go to a folder; if it is blank: mkfs.ext4 %1$s && mkdir -p /mnt/backup && mount %1$s /mnt/backup && lumeo snapshot copy %2$s /mnt/backup"
+              .formatted(Words.quoted(text), source));
+    }
+    int colon = text.lastIndexOf(':');
+    if (colon < 0 && text.matches("\\.\\.?|\\.{0,2}/.*|.*/")) {
+      return new CopyDestination(Address.systemOf(Path.of(text)), Optional.empty());
+    }
+    if (colon < 0) {
+      return configured(text, locator);
+    }
+    var system = text.substring(0, colon);
+    var pool = text.substring(colon + 1);
+    if (pool.matches("[/~].*|\\.\\.?(/.*)?")) {
+      throw new StorageException.InvalidArgument(
+          "a folder on another machine cannot hold copies directly; name a thin pool there (%s:GROUP/POOL), or mount the folder: mkdir -p remote && sshfs %s remote && lumeo snapshot copy %s ./remote"
+              .formatted(system, Words.quoted(text), source));
+    }
+    if (system.isEmpty() || system.startsWith("-")) {
+      throw new StorageException.InvalidArgument(
+          "'%s' names no system before its ':'; write HOST:GROUP/POOL".formatted(text));
+    }
+    return new CopyDestination(system, Optional.of(pool).filter(name -> !name.isEmpty()));
+  }
+
+  /// A bare word could be a folder or an ssh host too, so only a configured name is taken.
+  private static CopyDestination configured(String name, SystemLocator locator)
+      throws StorageFailure, IOException {
+    if (name.matches("[^-/][^/]*")) {
+      var found = locator.locate(name).configured();
+      if (found
+          .configuration()
+          .filter(it -> it.hosts().contains(found.setup().settings()))
+          .isPresent()) {
+        return new CopyDestination(name, Optional.empty());
+      }
+    }
+    throw new StorageException.NotFound(
+        "no configured system is called '%1$s'; write ./%1$s for a folder, or %2$s"
+            .formatted(
+                name,
+                name.contains("/")
+                    ? "local:%s for a thin pool of this machine".formatted(name)
+                    : "%s: for a machine that ssh reaches".formatted(name)));
+  }
+
+  /// Whether it is a folder that needs a new pool.
+  ///
+  /// @throws StorageException if none may be made there
+  boolean needsPool() throws StorageException {
+    var folder = Address.folderOf(system).orElse(null);
+    if (folder == null || PoolLocation.holdsPool(folder)) {
+      return false;
+    }
+    var parent = folder.toAbsolutePath().normalize().getParent();
+    if (parent != null && !Files.isDirectory(parent)) {
+      throw new StorageException.NotFound(
+          "there is no folder %s; mount its disk, or make it".formatted(parent));
+    }
+    return true;
+  }
+
+  /// Makes the pool, and returns its size in bytes.
+  long makePool() throws IOException {
+    return NewPool.makeIn(Address.folderOf(system).orElseThrow());
+  }
+
+  /// Reads the pool. Messages call its system as the user did, since every folder's is `local`.
+  CopyTarget open(OperationsSession session, SystemLocator locator)
+      throws StorageFailure, IOException {
+    var host = session.setup(locator.locate(system).configured());
+    var named = new HostSettings(system, host.settings().location());
+    return CopyTarget.on(
+        new HostSetup(
+            named, host.system(), host.commands(), host.throughHelper(), host.blockDevices()),
+        pool);
+  }
+
+  /// In whose name the last copied snapshot is held. Disks that take turns at one mount point each
+  /// need their own, so that of a folder ends with the id of its pool.
+  String holder(CopyTarget target) {
+    var name =
+        Address.folderOf(system).isPresent()
+            ? "pool-" + target.pool().uuid().substring(0, 8)
+            : system;
+    var holder = "copy-to-" + name.replaceAll("[^A-Za-z0-9_+.-]", "_");
+    return holder.substring(0, Math.min(holder.length(), LONGEST_HOLDER));
+  }
+}

@@ -1,0 +1,176 @@
+package io.lumeo.cli.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cli.lvm.HostFixture;
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.lvm.SimulatedHost;
+import io.lumeo.testing.ScriptedCommands;
+import io.lumeo.thin.PoolFiles;
+import io.lumeo.thin.PoolOptions;
+import io.lumeo.thin.Volumes;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Restoring, copying and forecasting as a new user types them, without any configuration.
+class EverydayTest {
+  private static final int MIB = 1 << 20;
+
+  @TempDir Path folder;
+
+  private final SimulatedHost host = HostFixture.example();
+  private final List<String> copiedOut = new ArrayList<>();
+  private HostFixture lumeo;
+  private Path pool;
+
+  @BeforeEach
+  void standInTheFolderOfAPool() throws IOException {
+    lumeo = new HostFixture(folder, ScriptedCommands.answering(this::answer));
+    lumeo.now = Instant.now(); // the pool dates its snapshots by the machine's clock
+    pool = Files.createDirectory(folder.resolve("demo"));
+    var format = new Volumes.Format(64 << 10, 4L * MIB, 4L * MIB, PoolOptions.DEFAULT);
+    try (var volumes = Volumes.create(PoolFiles.in(pool), format)) {
+      volumes.createVolume("photos", 4L * MIB, Set.of(), null, null);
+    }
+    write(MIB, 1);
+    lumeo.environment.put("PWD", pool.toString());
+    lumeo.ok("snapshot create photos monday --dir " + pool);
+  }
+
+  /// Each file system has a file `note`, and every folder to copy to is there and empty.
+  private CommandResult answer(Command command) throws CommandFailure, InterruptedException {
+    var line = String.join(" ", command.arguments());
+    if (line.contains("find ./note")) {
+      return ScriptedCommands.success("./note\0f\0\0");
+    }
+    if (line.contains("cp -a")) {
+      copiedOut.add(line.substring(line.indexOf("cp -a")));
+      return ScriptedCommands.success("");
+    }
+    if (line.matches("test -e .*/note")) {
+      return ScriptedCommands.failure(1, "");
+    }
+    return line.matches("pwd|test -d /(root|srv)/.*")
+        ? ScriptedCommands.success("/root\n")
+        : host.run(command);
+  }
+
+  private void write(int bytes, int value) throws IOException {
+    try (var volumes = Volumes.open(PoolFiles.in(pool), null);
+        var device = volumes.open("photos");
+        var arena = Arena.ofConfined()) {
+      device.write(0, arena.allocate(bytes).fill((byte) value));
+      device.flush();
+    }
+  }
+
+  /// Runs the first printed command that has this in it.
+  private String paste(String output, String part) {
+    var line =
+        output.lines().filter(it -> it.startsWith("  lumeo ") && it.contains(part)).findFirst();
+    assertThat(line).as(output).isPresent();
+    return lumeo.ok(line.get().replaceAll("^  lumeo | #.*", "").replace("NAME", "again"));
+  }
+
+  private void snapshotOnLvm(String name, int daysAgo) {
+    var taken = lumeo.now.minus(Duration.ofDays(daysAgo));
+    host.thin(name, "pool", 100)
+        .tagged("lumeo.managed", "lumeo.created=" + taken.getEpochSecond())
+        .of("photos")
+        .with("ext4", "");
+  }
+
+  @Test
+  void oneFileComesBackFromYesterday() {
+    lumeo.environment.remove("PWD");
+    lumeo.now = Instant.parse("2026-03-04T12:00:00Z");
+    host.thin("photos", "pool", 100).with("ext4", "");
+    snapshotOnLvm("monday", 2);
+    snapshotOnLvm("tuesday", 1);
+    snapshotOnLvm("wednesday", 0);
+
+    assertThat(lumeo.ok("snapshot restore photos@yesterday --file note"))
+        .startsWith("photos@yesterday is vg/photos@tuesday, taken at 2026-03-03T12:00:00Z.")
+        .contains("copied to /root/restored-tuesday/note");
+    lumeo.ok("snapshot restore photos@monday --file note --to /srv/back");
+    assertThat(copiedOut)
+        .containsExactly("cp -a -- ./note /root/restored-tuesday", "cp -a -- ./note /srv/back");
+
+    var monday = LocalDate.ofInstant(lumeo.now, ZoneId.systemDefault()).minusDays(2);
+    assertThat(lumeo.ok("snapshot hold photos@" + monday)).contains("is vg/photos@monday");
+    assertThat(lumeo.ok("snapshot hold photos@latest --by anna")).contains("photos@wednesday");
+    lumeo.fails(4, "held by anna, not by you", "snapshot release photos@latest");
+    lumeo.fails(3, "its oldest is vg/photos@monday", "snapshot verify photos@2020-01-01");
+    snapshotOnLvm("latest", 9);
+    assertThat(lumeo.ok("snapshot verify photos@latest --dry-run")).contains("vg/photos@latest ");
+  }
+
+  @Test
+  void filesOfAPoolThatNobodyServesSayWhatToDo() {
+    lumeo.fails(13, "run 'lumeo up' with its folder", "snapshot restore photos@latest --file note");
+    lumeo.fails(3, "make one with 'lumeo policy add'", "snapshot prune --yes");
+  }
+
+  @Test
+  void aCopyToAFolderMakesAPoolAndTheNextCarriesTheDifference() throws IOException {
+    var backup = folder.resolve("backup");
+    assertThat(lumeo.ok("snapshot copy photos@monday " + backup + " --dry-run"))
+        .contains("would make a pool");
+    assertThat(backup).doesNotExist();
+    assertThat(lumeo.ok("snapshot copy photos@monday " + backup))
+        .contains("made a pool of", "1 MiB carried, all that it holds");
+
+    write(64 << 10, 2);
+    var second = lumeo.ok("volume copy photos " + backup);
+    assertThat(second)
+        .contains("took snapshot photos@photos-", "64 KiB carried, what differs from monday")
+        .doesNotContain("made a pool");
+
+    assertThat(paste(second, "snapshot copy")).contains("already");
+    paste(second, "--to NAME");
+    lumeo.ok("snapshot restore " + backup + ":photos@monday --to of-monday");
+    try (var volumes = Volumes.open(PoolFiles.in(backup), null);
+        var again = volumes.open("again");
+        var arena = Arena.ofConfined()) {
+      var read = arena.allocate(MIB);
+      again.read(0, read);
+      var bytes = read.asByteBuffer();
+      assertThat(List.of(bytes.get(0), bytes.get(MIB - 1))).containsExactly((byte) 2, (byte) 1);
+    }
+  }
+
+  @Test
+  void aCopyFindsAThinPoolOverSsh() {
+    lumeo.addHost("db1", HostFixture.example());
+    assertThat(lumeo.ok("snapshot copy photos@monday db1:vg/pool --dry-run"))
+        .contains("would carry 1 MiB");
+    assertThat(lumeo.connections).contains("db1");
+  }
+
+  @Test
+  void theFullestComesFirstAndItsRemedyRunsWhenPasted() throws IOException {
+    write(11 * MIB / 4, 2);
+    var forecast = lumeo.ok("forecast");
+    assertThat(forecast).contains("too little history", "local:vg/pool");
+    assertThat(forecast.lines().skip(1).findFirst().orElseThrow())
+        .matches(".* pool +data +3.75 MiB +4 MiB .*");
+
+    lumeo.environment.remove("PWD");
+    paste(forecast, "pool extend");
+    assertThat(lumeo.ok("forecast " + pool + ":pool")).containsPattern("data +3.75 MiB +5 MiB");
+  }
+}

@@ -1,0 +1,123 @@
+package io.lumeo.storage;
+
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// Selects a snapshot to read by name or by time: `photos@monday`, `photos@latest`,
+/// `photos@yesterday`, `photos@2026-12-24`. A day means the newest snapshot at the end of that day.
+/// A real name wins over a time.
+///
+/// On a system that holds copies of a volume's snapshots but not the volume, its name selects among
+/// the copies.
+///
+/// @param now in the zone whose days are meant
+public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
+  /// The snapshot that the [path][Address#path] of an address selects.
+  public Volume select(String path) throws StorageFailure {
+    int at = path.lastIndexOf('@');
+    if (at < 0 || names.isVolumeOrSnapshot(path)) {
+      return names.snapshot(path);
+    }
+    var volume = path.substring(0, at);
+    var word = path.substring(at + 1);
+    var all = snapshotsOf(volume);
+    var named = all.stream().filter(snapshot -> snapshot.name().equals(word)).toList();
+    if (named.size() == 1) {
+      return named.getFirst();
+    }
+    var end = end(word);
+    return end.isPresent() ? newestBefore(end.get(), volume, all) : names.snapshot(path);
+  }
+
+  /// The readable ones, oldest first.
+  private List<Volume> snapshotsOf(String volume) throws StorageFailure {
+    var snapshots =
+        names.isVolumeOrSnapshot(volume)
+            ? names.inventory().snapshotsOf(names.volumeOrSnapshot(volume).uuid()).stream()
+            : copiesOf(volume);
+    return snapshots
+        .filter(SnapshotSelector::isReadable)
+        .sorted(Comparator.comparing(SnapshotSelector::takenAt).thenComparing(Volume::name))
+        .toList();
+  }
+
+  private Stream<Volume> copiesOf(String volume) throws StorageFailure {
+    var copies =
+        names.inventory().volumes().stream()
+            .filter(SnapshotSelector::isReadable)
+            .filter(copy -> isCopyOf(copy, volume))
+            .toList();
+    if (copies.stream().map(Volume::origin).distinct().count() > 1) {
+      throw new StorageFailure.Refused(
+          "several volumes called %s have copies here; name the copy itself, such as %s"
+              .formatted(Words.printable(volume), names.address(copies.getLast()).quoted()));
+    }
+    return copies.stream();
+  }
+
+  private static boolean isCopyOf(Volume copy, String volume) {
+    return OwnTags.copiedFromIn(copy.tags())
+        .filter(from -> from.endsWith("/" + volume) || from.endsWith(":" + volume))
+        .isPresent();
+  }
+
+  private static boolean isReadable(Volume snapshot) {
+    return snapshot.isSnapshot()
+        && snapshot.createdAt() != null
+        && snapshot.health().state() != Health.State.INVALID
+        && !NameResolver.isTrashed(snapshot)
+        && !OwnTags.isArriving(snapshot.tags())
+        && !snapshot.tags().contains(OwnTags.VERIFY);
+  }
+
+  private static Instant takenAt(Volume snapshot) {
+    return Objects.requireNonNull(snapshot.createdAt());
+  }
+
+  /// The first instant that is too late; empty if the word is not a time.
+  private Optional<Instant> end(String word) throws StorageFailure {
+    if (word.equals("latest")) {
+      return Optional.of(Instant.MAX);
+    }
+    if (word.equals("yesterday")) {
+      return Optional.of(endOf(now.toLocalDate().minusDays(1)));
+    }
+    try {
+      return word.matches("\\d{4}-\\d\\d-\\d\\d")
+          ? Optional.of(endOf(LocalDate.parse(word)))
+          : Optional.empty();
+    } catch (DateTimeParseException e) {
+      throw new StorageFailure.NotFound(
+          "%s is neither a snapshot nor a day; write YEAR-MONTH-DAY".formatted(word));
+    }
+  }
+
+  private Instant endOf(LocalDate day) {
+    return day.plusDays(1).atStartOfDay(now.getZone()).toInstant();
+  }
+
+  private Volume newestBefore(Instant end, String volume, List<Volume> all) throws StorageFailure {
+    if (all.isEmpty()) {
+      throw new StorageFailure.NotFound(
+          "%s has no snapshot; take one with 'lumeo snapshot create'"
+              .formatted(names.address(names.volumeOrSnapshot(volume)).quoted()));
+    }
+    return all.reversed().stream()
+        .filter(snapshot -> takenAt(snapshot).isBefore(end))
+        .findFirst()
+        .orElseThrow(() ->
+            new StorageFailure.NotFound(
+                "%s has no snapshot that old; its oldest is %s, of %s"
+                    .formatted(
+                        Words.printable(volume),
+                        names.address(all.getFirst()).quoted(),
+                        LocalDate.ofInstant(takenAt(all.getFirst()), now.getZone()))));
+  }
+}
