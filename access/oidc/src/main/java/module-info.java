@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// Asks an OpenID provider who somebody is. Knows nothing of users and roles.
+/// OpenID Connect client. Knows nothing of users and roles.
 @NullMarked
 module io.lumeo.oidc {
   requires com.nimbusds.jose.jwt;

@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// The model that all storage is seen through.
+/// The storage model shared by all drivers.
 @NullMarked
 module io.lumeo.storage {
   requires tools.jackson.core;

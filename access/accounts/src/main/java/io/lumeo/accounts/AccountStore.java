@@ -14,7 +14,7 @@ import org.jdbi.v3.core.Handle;
 import org.jdbi.v3.core.JdbiException;
 import org.jspecify.annotations.Nullable;
 
-/// The accounts in the state file.
+/// SQL store of users, sessions, links and tokens.
 final class AccountStore {
   private static final System.Logger LOG = System.getLogger(AccountStore.class.getName());
   private static final List<String> SCRIPTS =
@@ -57,10 +57,10 @@ final class AccountStore {
           ALTER TABLE account_token ADD COLUMN author TEXT NOT NULL DEFAULT '';
           """);
 
-  /// Of a user who has none, for a provider vouches for it. Nothing has this hash.
+  /// The password hash of an OIDC user. No password matches it.
   private static final String NO_PASSWORD = "";
 
-  /// Writing costs a flush of the disk: that somebody is there is noted once in this time.
+  /// Last use is recorded at most this often, as each write flushes the disk.
   private static final Duration NOTED = Duration.ofMinutes(1);
 
   private final Database database;
@@ -206,7 +206,7 @@ final class AccountStore {
     });
   }
 
-  /// A session as it is kept, with the role that its user has now.
+  /// A stored session, with its user's current role.
   private record Kept(Session session, Instant seen) {}
 
   /// A session that has not ended and was used since `idleSince`. Its use is noted.
@@ -271,7 +271,7 @@ final class AccountStore {
         handle.execute("INSERT INTO account_link VALUES (?, ?)", hash, ends.toEpochMilli()));
   }
 
-  /// Whether there was such a link; there is none afterwards. Who guesses costs no write.
+  /// Consumes a link, and says whether it was valid. A wrong guess causes no write.
   boolean takeLink(String hash, Instant now) {
     var isKnown =
         database.read(handle ->

@@ -12,10 +12,10 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// Who may do what on a server: its users, who of them has logged in, and the tokens of programs.
+/// Authentication service: a server's users, their sessions, and API tokens.
 ///
-/// Of a password, a session, a token and a link only hashes are kept, so who reads the state file
-/// can do nothing with it. Safe for use by several threads.
+/// Passwords, sessions, tokens and links are stored only as hashes, so reading the state file
+/// grants no access. Thread-safe.
 public final class Accounts {
   /// Who comes by a one-time link: whoever started the server, and can read its folder.
   public static final String OWNER = "owner";
@@ -23,7 +23,7 @@ public final class Accounts {
   /// How long a session lasts, and how long when nothing is done with it.
   public static final Duration SESSION = Duration.ofDays(7);
 
-  /// The same for those for whom a provider vouches: whoever leaves the house is soon out of here.
+  /// The same for OIDC users: short, so that losing access at the provider soon takes effect here.
   public static final Duration VOUCHED_SESSION = Duration.ofHours(12);
 
   static final Duration IDLE = Duration.ofHours(12);
@@ -34,7 +34,7 @@ public final class Accounts {
   /// Begins with a letter or digit, and can be written anywhere.
   private static final Pattern NAME = Pattern.compile("[\\p{L}\\p{Nd}][\\p{L}\\p{Nd}._@-]{0,63}");
 
-  /// Who tries without a name, as the limits call it.
+  /// The rate limiter's key for nameless attempts.
   private static final String NOBODY = "?";
 
   private final AccountStore store;
@@ -102,8 +102,7 @@ public final class Accounts {
     }
   }
 
-  /// Gives a user another role, another password, or both. With a new password it has to log in
-  /// anew, everywhere.
+  /// Changes a user's role, password or both. A new password ends all of the user's sessions.
   ///
   /// @throws StorageException.Unsupported if both are its provider's to give
   public User changeUser(String name, @Nullable Role role, @Nullable String password)
@@ -136,7 +135,7 @@ public final class Accounts {
     }
   }
 
-  /// Shuts a user out, who is logged out by it, or lets it in again.
+  /// Disables a user, ending all sessions, or enables one.
   public User disableUser(String name, boolean isDisabled) throws StorageException {
     user(name);
     store.setDisabled(name, isDisabled);
@@ -145,7 +144,7 @@ public final class Accounts {
 
   /// Whether that is the user's password. Guessing is limited as it is for logging in.
   ///
-  /// @param address where the question comes from
+  /// @param address the client's address
   public boolean isPassword(String user, String password, String address) {
     return isPassword(user, password, store.password(user), address);
   }
@@ -162,7 +161,7 @@ public final class Accounts {
     return isRight;
   }
 
-  /// What cannot be a name is one and the same to the limits: they would keep whatever is sent.
+  /// Invalid names share one key, or the rate limiter would store arbitrary input.
   private static String counted(String user) {
     return NAME.matcher(user).matches() ? user : NOBODY;
   }
@@ -197,23 +196,23 @@ public final class Accounts {
     return logIn;
   }
 
-  /// Only who has shown to be this user is told that it is shut out.
+  /// Only an authenticated user learns that it is disabled.
   private LogIn enter(User user, Role role, Duration lasts, Instant now) {
     return user.disabled()
         ? new LogIn.Barred("%s is shut out of here; ask an administrator".formatted(user.name()))
         : begin(user.name(), role, lasts, now);
   }
 
-  /// Asks a provider for whom it vouches.
+  /// Gets an identity from a provider.
   @FunctionalInterface
   public interface Inquiry {
     ExternalIdentity ask() throws IOException;
   }
 
-  /// Logs in somebody for whom a provider vouches. Who comes for the first time becomes a user; the
-  /// role is that of today.
+  /// Logs in a user authenticated by a provider. The first log-in creates the user; each updates
+  /// the role.
   ///
-  /// @param inquiry is not made if there were too many that came to nothing
+  /// @param inquiry not called if the address is rate-limited
   /// @param address where the attempt comes from
   /// @throws IOException if the provider does not vouch
   public LogIn logIn(Inquiry inquiry, String address) throws IOException {
@@ -243,8 +242,8 @@ public final class Accounts {
     return enter(user, role, VOUCHED_SESSION, now());
   }
 
-  /// Whoever has the name already keeps it: else a provider that lets people choose theirs would
-  /// let them be anybody here.
+  /// An existing user keeps the name; otherwise a provider that lets people choose names would
+  /// allow impersonation.
   private LogIn welcome(ExternalIdentity vouched, Role role) {
     var now = now();
     var user = new User(nameOf(vouched), role, false, vouched.provider(), now, null);
@@ -255,21 +254,21 @@ public final class Accounts {
                 .formatted(user.name()));
   }
 
-  /// What a provider calls somebody, as far as it can be a name here.
+  /// The provider's name for the user, made valid here.
   private static String nameOf(ExternalIdentity vouched) {
     var name = NAME.matcher(vouched.name().replaceAll("[^\\p{L}\\p{Nd}._@-]", "-"));
     return name.find() ? name.group() : "user-" + Secrets.hash(vouched.subject()).substring(0, 8);
   }
 
-  /// A code that logs in [OWNER] once, within ten minutes. It stands in an address that people may
-  /// have to copy, so it is half as long as other secrets; nobody guesses 128 bits in that time.
+  /// A one-time code that logs in [OWNER] within ten minutes. People may have to copy it in a URL,
+  /// so it is half as long as other secrets; 128 bits cannot be guessed in that time.
   public String link() {
     var code = secrets.next().substring(0, 32);
     store.addLink(Secrets.hash(code), now().plus(LINK));
     return code;
   }
 
-  /// Logs in whoever has such a code; it does not hold a second time.
+  /// Logs in with a one-time code, and consumes it.
   ///
   /// @param address where the attempt comes from
   public LogIn logIn(String link, String address) {
@@ -288,7 +287,7 @@ public final class Accounts {
     return new LogIn.Done(session, secret);
   }
 
-  /// The session whose secret a browser shows, if it still lasts.
+  /// The session for a browser's secret, unless expired.
   public Optional<Session> session(String secret) {
     var now = now();
     return store.session(Secrets.hash(secret), now, now.minus(IDLE));
@@ -302,7 +301,7 @@ public final class Accounts {
 
   /// A token that was just made.
   ///
-  /// @param secret for the program to show; told here and nowhere else
+  /// @param secret the bearer secret; returned only here
   public record Issued(ApiToken token, String secret) {}
 
   public List<ApiToken> tokens() {
@@ -311,7 +310,7 @@ public final class Accounts {
 
   /// Makes a token.
   ///
-  /// @param scopes what it is for; all that the role may if there are none
+  /// @param scopes the resources it is limited to; empty for no limit
   /// @param expiresAt when it ends, or null when it shall not
   /// @param by who makes it
   public Issued issue(
@@ -319,7 +318,7 @@ public final class Accounts {
       throws StorageException {
     checkName(name);
     if (role == Role.ADMINISTRATOR && !scopes.isEmpty()) {
-      // By whatever only an administrator may, one can become another who may everything.
+      // Any administrator right can be used to gain all the others.
       throw new StorageException.InvalidArgument(
           "a token of an administrator cannot be for some things only; make it an operator's or a"
               + " viewer's, or leave out the scopes");
@@ -338,14 +337,14 @@ public final class Accounts {
     return new Issued(token, secret);
   }
 
-  /// The token whose secret a program shows, if it still holds.
+  /// The token for a bearer secret, if still valid.
   public Optional<ApiToken> token(String secret) {
     return secret.startsWith(TOKEN_PREFIX)
         ? store.token(Secrets.hash(secret), now())
         : Optional.empty();
   }
 
-  /// Takes a token back.
+  /// Revokes a token.
   public void revoke(String id) throws StorageException {
     if (!store.removeToken(id)) {
       throw new StorageException.NotFound("there is no token '%s'".formatted(id));

@@ -4,13 +4,12 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What a program shows to be let in. The secret itself is told once and never kept.
+/// An API token for programs. Its secret is shown once and never stored.
 ///
-/// @param id by which it is taken back
+/// @param id used to revoke it
 /// @param name which program has it
-/// @param scopes what it is for; nothing else is shown or done for it. All that its role may, if
-///   there are none
-/// @param createdBy who made it: it goes on when they have left. Empty if that is not known
+/// @param scopes the only resources it may see or change; empty for all that its role allows
+/// @param createdBy its creator, whose removal does not revoke it; empty if unknown
 /// @param expiresAt when it ends, or null when it does not
 /// @param lastUsedAt when it was last shown, to the minute, or null
 public record ApiToken(

@@ -2,19 +2,19 @@ package io.lumeo.accounts;
 
 import java.util.List;
 
-/// Who asks for something, as it is written into the audit.
+/// The identity behind a request, as the audit log records it.
 ///
 /// @param name the user, or what the token is called
-/// @param via what was shown: a way in, in a word
+/// @param via how it authenticated
 /// @param from the address it came from
-/// @param scopes of a token; none for who may all that the role may
+/// @param scopes a token's scopes; empty for no limit
 public record Caller(String name, Role role, Via via, String from, List<Scope> scopes) {
-  /// Somebody who may all that the role may.
+  /// A caller without scope limits.
   public Caller(String name, Role role, Via via, String from) {
     this(name, role, via, from, List.of());
   }
 
-  /// What a caller showed.
+  /// The credential used.
   public enum Via {
     /// The token that lies in the server's folder, which only its owner can read.
     OWNER,
@@ -26,14 +26,14 @@ public record Caller(String name, Role role, Via via, String from, List<Scope> s
     NOBODY
   }
 
-  /// Whether what was shown is for this resource.
+  /// Whether its scopes cover this resource.
   ///
   /// @param resource the names in its path
   public boolean reaches(List<String> resource) {
     return scopes.isEmpty() || scopes.stream().anyMatch(scope -> scope.covers(resource));
   }
 
-  /// Somebody who shows nothing, and may ask what is open to all.
+  /// An anonymous caller, limited to public resources.
   public static Caller nobody(String from) {
     return new Caller("nobody", Role.VIEWER, Via.NOBODY, from);
   }

@@ -2,10 +2,10 @@ package io.lumeo.accounts;
 
 import org.jspecify.annotations.Nullable;
 
-/// Somebody for whom a provider vouches.
+/// An identity from an OpenID provider.
 ///
 /// @param provider its address
-/// @param subject by which it knows this person for good, whatever it is called
+/// @param subject the provider's permanent id for the user
 /// @param name what it calls this person now
 /// @param role that the person's groups have here, or null when none has
 public record ExternalIdentity(String provider, String subject, String name, @Nullable Role role) {}

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Which role the groups of a provider have here.
+/// Maps an OpenID provider's groups to roles.
 public record GroupRoles(Map<Role, List<String>> groups) {
 
   /// The highest role of somebody who is in these groups, if there is any.

@@ -9,8 +9,8 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 
-/// How often somebody may try to log in: failures are counted for each user and for each address,
-/// over some time. Kept in memory only, and no more of it than an attacker can be let have.
+/// Rate limiter for failed log-ins, per user and per address, over a sliding window. Kept in
+/// memory, and bounded so that an attacker cannot exhaust it.
 final class LogInRateLimit {
   static final Duration WINDOW = Duration.ofMinutes(10);
   static final int MOST_FOR_USER = 10;
@@ -20,14 +20,14 @@ final class LogInRateLimit {
 
   private static final int MOST_KEPT = 10_000;
 
-  /// From where users have logged in lately: `user … at …`. Whoever guesses elsewhere does not lock
-  /// them out there.
+  /// Recent successful log-ins, as `user … at …`. Guessing from elsewhere does not lock the user
+  /// out at these addresses.
   private final LinkedHashSet<String> known = new LinkedHashSet<>();
 
   /// The instants of the latest failures, by `user …` or `address …`, the oldest key first.
   private final Map<String, ArrayDeque<Instant>> failures = new LinkedHashMap<>();
 
-  /// How long to wait before the next attempt is looked at; zero for not at all.
+  /// How long until the next attempt is accepted; zero for now.
   synchronized Duration waitFor(String user, String address, Instant now) {
     var one = waitFor(person(user, address), MOST_FOR_USER, now);
     var other = waitFor(place(address), MOST_FOR_ADDRESS, now);
@@ -43,10 +43,9 @@ final class LogInRateLimit {
     return wait.isNegative() ? Duration.ZERO : wait;
   }
 
-  /// Counts an attempt as failed before it is looked at, as many may come at once; [#succeeded]
-  /// takes it back.
+  /// Counts an attempt as failed in advance, as many may come at once; [#succeeded] reverts that.
   ///
-  /// @return how long to wait instead; zero if it may be looked at
+  /// @return how long to wait; zero if the attempt may proceed
   synchronized Duration begin(String user, String address, Instant now) {
     var wait = waitFor(user, address, now);
     if (wait.isZero()) {
@@ -84,7 +83,7 @@ final class LogInRateLimit {
     }
   }
 
-  /// Who knows the password need not pay for those who guessed.
+  /// A correct password clears the user's failures.
   synchronized void succeeded(String user, String address) {
     failures.remove(person(user, address));
     succeeded(address);
@@ -106,7 +105,7 @@ final class LogInRateLimit {
     return known.contains(here) ? here : "user " + user;
   }
 
-  /// Whoever has an address of IPv6 has the network around it: as many more as there are.
+  /// IPv6 counts per /64, since one client controls the whole network.
   private static String place(String address) {
     return "address "
         + (address.contains(":")

@@ -10,9 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Passwords, kept as bcrypt hashes. It needs next to no memory, so that the process stays as small
-/// as it is whoever tries to log in; and only one is looked at at a time, so that they cannot have
-/// all processors either.
+/// Hashes and verifies passwords with bcrypt. It needs almost no memory and runs one hash at a
+/// time, so log-in attempts can exhaust neither memory nor processors.
 final class Passwords {
   private static final int SHORTEST = 10;
   private static final int DEFAULT_COST = 11;
@@ -29,7 +28,7 @@ final class Passwords {
   /// @param cost the logarithm of the work for each
   Passwords(int cost) {
     this.function = BcryptFunction.getInstance(Bcrypt.B, cost);
-    // Of no password that is known; to make one would cost every start the time of a log-in.
+    // A dummy hash; computing a real one would add the time of a log-in to every start.
     this.nobodys = "$2b$%02d$%s".formatted(cost, ".".repeat(HASH_CHARACTERS));
   }
 
@@ -60,16 +59,16 @@ final class Passwords {
     return preemptibly(() -> Password.hash(password).with(function).getResult());
   }
 
-  /// Whether it is the password of which this is the hash. Takes as long when there is none, or the
-  /// time would tell which users there are.
+  /// Whether the password matches the hash. Takes as long without a hash, so that timing does not
+  /// reveal which users exist.
   synchronized boolean matches(String password, @Nullable String hash) {
     var stored = hash == null ? nobodys : hash;
     var isRight = !password.isEmpty() && preemptibly(() -> padded(password, stored));
     return isRight && hash != null;
   }
 
-  /// A hash from before the cost was raised must not be checked sooner than nobody's. One more at
-  /// each cost in between makes up for the difference, as each doubles the work.
+  /// An old, cheaper hash must take as long as the dummy hash. Each cost doubles the work, so one
+  /// extra hash at each cost in between makes up the difference.
   private boolean padded(String password, String hash) {
     var own = BcryptFunction.getInstanceFromHash(hash);
     for (int cost = own.getLogarithmicRounds(); cost < function.getLogarithmicRounds(); cost++) {

@@ -1,12 +1,12 @@
 package io.lumeo.accounts;
 
-/// What somebody may do; each role may do what those before it may.
+/// A user's role; each includes the rights of those before it.
 public enum Role {
   /// Sees everything but secrets.
   VIEWER,
   /// Makes, changes and deletes storage, and runs policies.
   OPERATOR,
-  /// Decides who may do what, and what the server is told.
+  /// Manages access and the server's configuration.
   ADMINISTRATOR;
 
   /// Whether who has this role may do what needs `other`.

@@ -7,8 +7,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// What a token is for: a resource, named as its path names it, and all that lies below it. So
-/// `snapshots` are all snapshots, and `systems/db1/volumes` the volumes of one host.
+/// A token's scope: a resource path and everything below it. `snapshots` covers all snapshots,
+/// `systems/db1/volumes` the volumes of one host.
 ///
 /// @param path without a slash at its ends; what has one in its name is written `vg0%2Fhome`
 public record Scope(String path) {
@@ -16,7 +16,7 @@ public record Scope(String path) {
   private static final String NAME = "(?:[\\p{L}\\p{Nd}_.~@:+-]|%\\p{XDigit}{2})+";
   private static final Pattern PATH = Pattern.compile(NAME + "(?:/" + NAME + ")*");
 
-  /// The scope that somebody has written.
+  /// Parses a scope.
   ///
   /// @throws StorageException.InvalidArgument if it is none
   public static Scope of(String text) throws StorageException {

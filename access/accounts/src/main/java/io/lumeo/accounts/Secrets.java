@@ -6,7 +6,7 @@ import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 
-/// Random secrets and what is kept of them.
+/// Generates and hashes random secrets.
 ///
 /// They have 256 random bits, so nobody can guess them from their hash and a fast one will do.
 final class Secrets {

@@ -3,7 +3,7 @@ package io.lumeo.accounts;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/// Somebody who logs in: with a password, or by a provider that vouches for it.
+/// A user account, authenticated by password or by an OpenID provider.
 ///
 /// @param disabled whether it is not let in for now
 /// @param provider the address of the provider that vouches for it, or null for who has a password

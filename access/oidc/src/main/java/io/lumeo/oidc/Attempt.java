@@ -9,18 +9,18 @@ import java.util.HexFormat;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// Somebody's attempt to log in by a provider.
+/// One OIDC log-in: its state, nonce and PKCE values.
 ///
-/// What must fit together in the end is all made of one secret, which the browser keeps. So nothing
-/// is remembered here, however many begin and never come back.
+/// All are derived from one secret that the browser keeps, so abandoned log-ins cost the server no
+/// memory.
 ///
 /// @param secret for the browser that began it, and for nobody else
 public record Attempt(String secret) {
   private static final int SECRET_BYTES = 32;
   private static final Pattern SECRET = Pattern.compile("[0-9a-f]{64}");
 
-  /// @throws IllegalArgumentException if the secret is none that was made here: one that everybody
-  ///   can guess would guard nothing
+  /// @throws IllegalArgumentException if the secret is malformed, as a guessable one would protect
+  ///     nothing
   public Attempt {
     if (!SECRET.matcher(secret).matches()) {
       throw new IllegalArgumentException("this is no secret of an attempt");
@@ -39,23 +39,23 @@ public record Attempt(String secret) {
     return SECRET.matcher(secret).matches() ? Optional.of(new Attempt(secret)) : Optional.empty();
   }
 
-  /// Goes to the provider and back through the browser: an answer without it is not one to this
-  /// attempt, and may be what a page from elsewhere has put there.
+  /// The `state` parameter, echoed through the browser. A reply without it may be forged by another
+  /// site.
   String state() {
     return made("state");
   }
 
-  /// Stands in the provider's token: one without it was made for another attempt.
+  /// The `nonce` claim, which binds the ID token to this attempt.
   String nonce() {
     return made("nonce");
   }
 
-  /// Shown with the code: whoever has stolen that cannot use it.
+  /// The PKCE verifier, which makes a stolen code useless.
   String verifier() {
     return made("verifier");
   }
 
-  /// What the provider is told of the verifier before.
+  /// The PKCE challenge, sent in advance.
   String challenge() {
     return hash(verifier());
   }

@@ -6,13 +6,13 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// This server, as it is registered with a provider.
+/// This server's OIDC client registration.
 ///
-/// @param issuer the provider's address, exactly as it says it itself
-/// @param id by which the provider knows this server
-/// @param secret by which it believes it; null for a client that has none
-/// @param scopes what is asked for besides who it is
-/// @param authority that has signed the provider's certificate, in PEM; null for one that all know
+/// @param issuer the provider's issuer URL, exactly as it states it
+/// @param id the client id
+/// @param secret the client secret; null for a public client
+/// @param scopes the scopes to request besides `openid`
+/// @param authority the PEM file of the provider's CA; null for the system's trust store
 /// @param groups the claim that names the groups of a person; `a.b` is what `b` is within `a`
 public record Client(
     URI issuer,

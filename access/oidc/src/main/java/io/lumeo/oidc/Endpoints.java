@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// What a provider says of itself in its discovery document.
+/// The endpoints in a provider's discovery document.
 ///
 /// @param authorization where people log in
 /// @param token where a code is redeemed
 /// @param keys it signs with, as a JWK set
-/// @param person where more is said of somebody, or null
+/// @param person the UserInfo endpoint, or null
 /// @param end where people log out, or null
-/// @param takesBasic whether this server shows its secret in a header, and not in the body
+/// @param takesBasic whether the client secret goes in a Basic header, not in the body
 record Endpoints(
     URI authorization,
     URI token,
@@ -49,7 +49,7 @@ record Endpoints(
     return document.containsKey(name) ? address(document, name, issuer) : null;
   }
 
-  /// Who is asked by TLS does not lead to where everybody on the way can read.
+  /// An HTTPS issuer must not name a plain HTTP endpoint.
   private static URI address(Map<String, Object> document, String name, URI issuer)
       throws Unavailable {
     if (document.get(name) instanceof String text) {

@@ -22,10 +22,10 @@ import java.time.InstantSource;
 import java.util.Date;
 import java.util.Set;
 
-/// Checks the tokens in which a provider says who somebody is.
+/// Validates a provider's ID tokens.
 final class IdTokens {
-  /// Those with two keys. What a shared secret signs, and what nobody signs, is not believed: who
-  /// has the public key could make it.
+  /// Asymmetric algorithms only. HMAC and unsigned tokens are rejected, as anyone with the public
+  /// key could forge them.
   private static final Set<JWSAlgorithm> ALGORITHMS =
       Set.of(
           JWSAlgorithm.RS256,
@@ -38,16 +38,15 @@ final class IdTokens {
           JWSAlgorithm.ES384,
           JWSAlgorithm.ES512);
 
-  /// By which two clocks may differ.
+  /// The allowed clock skew.
   private static final Duration LEEWAY = Duration.ofSeconds(60);
 
   private final Client client;
   private final InstantSource clock;
   private final JWKSource<SecurityContext> keys;
 
-  /// @param keys where the provider has those it signs with. They are asked for again when a token
-  ///   names one that is not known. Tokens come from the provider itself, so nobody else can make
-  ///   us ask
+  /// @param keys the provider's JWK set, refetched when a token names an unknown key. Tokens come
+  ///     straight from the provider, so nobody else can trigger that
   IdTokens(Client client, URI keys, Questions questions, InstantSource clock) throws Unavailable {
     this.client = client;
     this.clock = clock;
@@ -64,7 +63,7 @@ final class IdTokens {
     }
   }
 
-  /// What a token says, if this provider has made it for this server and this attempt.
+  /// The token's claims, if this provider issued it for this client and attempt.
   JWTClaimsSet check(String token, Attempt attempt) throws ProviderException {
     var processor = new DefaultJWTProcessor<SecurityContext>();
     processor.setJWSKeySelector(new JWSVerificationKeySelector<>(ALGORITHMS, keys));
@@ -99,7 +98,7 @@ final class IdTokens {
     }
   }
 
-  /// A token may be meant for several; only one of them has asked for it.
+  /// With several audiences, `azp` must name this client.
   private void requireMadeForUs(JWTClaimsSet claims) throws Refused {
     var party = claims.getClaim("azp");
     if (party == null ? claims.getAudience().size() > 1 : !party.equals(client.id())) {

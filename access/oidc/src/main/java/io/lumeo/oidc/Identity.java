@@ -2,10 +2,10 @@ package io.lumeo.oidc;
 
 import java.util.List;
 
-/// Who somebody is, as a provider says.
+/// A user's identity from a provider.
 ///
 /// @param subject by which the provider knows this person for good
-/// @param name what it calls this person now; nobody else's only as far as the provider sees to it
+/// @param name the current user name; unique only if the provider ensures it
 /// @param groups the person is in
-/// @param token in which the provider said so, by which it knows the person when it is to log out
+/// @param token the ID token, sent back as a hint at log-out
 public record Identity(String subject, String name, List<String> groups, String token) {}

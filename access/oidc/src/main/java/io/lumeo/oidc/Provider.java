@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// An OpenID provider, which says who somebody is: by the authorization code flow with PKCE.
+/// OpenID Connect client for one provider, using the authorization code flow with PKCE.
 ///
 /// ```text
 ///   browser            this server             provider
@@ -35,17 +35,16 @@ import org.jspecify.annotations.Nullable;
 ///      │                   │ ◀─ signed token ────── │
 /// ```
 ///
-/// Nothing is asked, and next to nothing is loaded, before somebody begins. Safe for use by several
-/// threads.
+/// No request is sent, and little is loaded, before the first log-in. Thread-safe.
 public final class Provider {
   private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-  /// How long what it says of itself is believed, and how long that it says nothing.
+  /// How long a discovery document, and a failure to get it, are cached.
   private static final Duration KEPT = Duration.ofHours(1);
 
   private static final Duration FAILURE_KEPT = Duration.ofSeconds(5);
 
-  /// Errors as the protocol has them; anything else is text that somebody else wrote.
+  /// The protocol's error codes; anything else is untrusted text.
   private static final Pattern ERROR = Pattern.compile("[a-z_]{1,40}");
 
   private final Client client;
@@ -69,9 +68,9 @@ public final class Provider {
     return client.issuer();
   }
 
-  /// Where the browser goes on, for the person to log in.
+  /// The URL to redirect the browser to for log-in.
   ///
-  /// @param back where the provider sends it afterwards; it must know that address
+  /// @param back the redirect URI, which must be registered with the provider
   public URI begin(Attempt attempt, URI back) throws ProviderException {
     var query = new LinkedHashMap<String, String>();
     query.put("response_type", "code");
@@ -85,8 +84,7 @@ public final class Provider {
     return address(find().endpoints().authorization(), query);
   }
 
-  /// Where the browser goes on, for the person to log out there too; nothing if the provider does
-  /// not offer that.
+  /// The provider's log-out URL to redirect the browser to; empty if it has none.
   ///
   /// @param token of the [Identity] that logs out, if it is still known
   /// @param back where the provider sends the browser afterwards; it must know that address
@@ -115,7 +113,7 @@ public final class Provider {
         .collect(Collectors.joining(" "));
   }
 
-  /// Who has come back.
+  /// Finishes a log-in.
   ///
   /// @param back the same address as before
   /// @throws Refused if the reply is none to this attempt, or the provider does not vouch
@@ -146,14 +144,14 @@ public final class Provider {
         : "it does not say why";
   }
 
-  // What it says of itself
+  // Discovery
 
-  /// What is known of it, or why nothing is.
+  /// A cached discovery or its failure.
   private record Found(@Nullable Known known, @Nullable Unavailable failure, Instant until) {}
 
   private record Known(Endpoints endpoints, IdTokens tokens) {}
 
-  /// One asks, and the others wait for the answer: a provider that hangs holds up each only once.
+  /// One thread fetches and the others wait, so a hanging provider delays each only once.
   private Known find() throws Unavailable {
     turn.lock();
     try {
@@ -181,7 +179,7 @@ public final class Provider {
     }
   }
 
-  // What it says of a person
+  // Token and UserInfo
 
   private Map<String, Object> redeem(String code, Attempt attempt, URI back, Endpoints endpoints)
       throws ProviderException {
@@ -239,7 +237,7 @@ public final class Provider {
     return URLEncoder.encode(text, StandardCharsets.UTF_8);
   }
 
-  /// Some providers keep their tokens short, and tell groups only when asked for the person.
+  /// Some providers keep tokens small and give groups only at the UserInfo endpoint.
   private Map<String, Object> more(
       Map<String, Object> answer, Map<String, Object> claims, Endpoints endpoints)
       throws ProviderException {

@@ -3,7 +3,7 @@ package io.lumeo.oidc;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/// A provider did not say who somebody is.
+/// A failed OpenID Connect log-in.
 public abstract sealed class ProviderException extends IOException {
   private static final long serialVersionUID = 1;
 
@@ -15,7 +15,7 @@ public abstract sealed class ProviderException extends IOException {
     super(message);
   }
 
-  /// It cannot be asked, or does not answer as a provider does. Nobody can log in by it now.
+  /// The provider is unreachable or breaks the protocol, so nobody can log in by it now.
   public static final class Unavailable extends ProviderException {
     private static final long serialVersionUID = 1;
 
@@ -28,7 +28,7 @@ public abstract sealed class ProviderException extends IOException {
     }
   }
 
-  /// What was shown does not hold, or the provider does not vouch for this person.
+  /// The reply is invalid, or the provider has rejected the user.
   public static final class Refused extends ProviderException {
     private static final long serialVersionUID = 1;
 

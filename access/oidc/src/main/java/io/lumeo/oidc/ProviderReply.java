@@ -2,10 +2,10 @@ package io.lumeo.oidc;
 
 import org.jspecify.annotations.Nullable;
 
-/// What a browser brings back from a provider.
+/// The parameters of a provider's redirect back.
 ///
 /// @param state that it was sent there with
-/// @param code for which the provider says who it is, or null
+/// @param code the authorization code, or null
 /// @param error why there is no code, in the protocol's words, or null
 public record ProviderReply(String state, @Nullable String code, @Nullable String error) {
   /// Never the code: records end up in logs.

@@ -22,8 +22,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
-/// Asks a provider, which may be slow, gone, or another than it seems. Nobody is followed
-/// elsewhere.
+/// HTTP client for a provider, which may be slow, down or an impostor. Follows no redirects.
 final class Questions {
   private static final int LONGEST_BYTES = 1 << 20;
   private static final int OK = 200;
@@ -32,16 +31,16 @@ final class Questions {
   private final @Nullable Path authority;
   private @Nullable HttpClient http;
 
-  /// @param patience with each question, until the last byte of the answer
+  /// @param patience per request, until the last byte of the response
   /// @param authority that alone may have signed the provider's certificate, or null
   Questions(Duration patience, @Nullable Path authority) {
     this.patience = patience;
     this.authority = authority;
   }
 
-  /// An answer.
+  /// A response.
   record Answer(URI from, int status, String body) {
-    /// @throws Unavailable if it is none, as far as JSON tells
+    /// @throws Unavailable if the body is not a JSON object
     Map<String, Object> json() throws Unavailable {
       try {
         return JSONObjectUtils.parse(body);
@@ -50,7 +49,7 @@ final class Questions {
       }
     }
 
-    /// The same of an answer that must be one.
+    /// This response, if its status is 200.
     Answer wanted() throws Unavailable {
       if (status != OK) {
         throw new Unavailable("%s answers with status %d".formatted(from, status));

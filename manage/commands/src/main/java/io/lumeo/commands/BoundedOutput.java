@@ -8,9 +8,8 @@ import java.nio.channels.WritableByteChannel;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// What a process writes to one of its outputs: the first so many bytes of it. The rest is read and
-/// dropped, so that the process does not stop in the middle of a change because nobody reads. Or
-/// all of it, as it comes, to somebody who takes it.
+/// Captures one output of a process up to a limit, or streams all of it to a sink. The excess is
+/// read and dropped, so that a full pipe cannot block the process in the middle of a change.
 final class BoundedOutput {
   private final ByteArrayOutputStream kept = new ByteArrayOutputStream();
   private final int limitBytes;
@@ -35,7 +34,7 @@ final class BoundedOutput {
     return begin(new BoundedOutput(output, limitBytes, null));
   }
 
-  /// Begins to hand all of it on. When the sink fails, the output is closed.
+  /// Starts streaming to a sink. If the sink fails, the output is closed.
   static BoundedOutput into(WritableByteChannel sink, InputStream output) {
     return begin(new BoundedOutput(output, 0, sink));
   }

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// A program to run, and how much it may take. No shell ever sees it.
+/// A program invocation with its limits. It is never parsed by a shell.
 ///
 /// ```
 /// Command.of("lvm", "lvs", "--reportformat", "json").within(Duration.ofSeconds(30))
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// @param input what it reads, or null for nothing: its input is closed then
 /// @param environment variables beside those that every command gets, see [Commands]
 /// @param binary whether it writes bytes rather than text
-/// @param streams where much of what it reads or writes goes while it runs
+/// @param streams channels for large input or output
 public record Command(
     List<String> arguments,
     Duration deadline,
@@ -35,11 +35,11 @@ public record Command(
     boolean binary,
     Streams streams) {
 
-  /// What is too much to be kept.
+  /// Channels for large data.
   ///
   /// @param source what the command reads, to its end, in place of an input; or null
-  /// @param sink what takes what the command writes, as it comes, in place of its being kept; or
-  ///   null. When it fails, the command is told that nobody reads on. It is not closed
+  /// @param sink receives stdout as it comes, instead of a buffer; or null. If it fails, the
+  ///     command's pipe is closed. The sink itself is not closed
   public record Streams(@Nullable ReadableByteChannel source, @Nullable WritableByteChannel sink) {
     /// All is kept.
     public static final Streams NONE = new Streams(null, null);
@@ -167,8 +167,8 @@ public record Command(
     return quoted(arguments);
   }
 
-  /// The same for a sentence that ends with what went wrong: of a very long command, such as the
-  /// one that has LVM report everything, only what it begins with.
+  /// Like [#toString], but shortens a very long command, such as LVM's full report, for error
+  /// messages.
   public String inShort() {
     var whole = toString();
     return whole.length() <= SHOWN_CHARACTERS

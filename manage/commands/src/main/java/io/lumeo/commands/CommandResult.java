@@ -2,7 +2,7 @@ package io.lumeo.commands;
 
 import java.time.Duration;
 
-/// How a command ended.
+/// A command's result.
 ///
 /// @param exit its status, 0 to 255; 128 + n when signal n ended it
 /// @param stdout what it wrote, as UTF-8; malformed bytes are U+FFFD. Of a binary command a
@@ -18,8 +18,7 @@ public record CommandResult(
     return exit == 0;
   }
 
-  /// What it complained of in one line, for messages: the last line of its errors that says
-  /// something, of its output if there is none.
+  /// One line for messages: the last non-blank line of stderr, else of stdout.
   public String complaint() {
     var line = lastLine(stderr);
     return line.isEmpty() ? lastLine(stdout) : line;

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A command where this process cannot end it: on another host, or with rights that it does not
-/// have. There `timeout` keeps the deadline, `env` gives the environment, and `sudo` the rights.
+/// Wraps a command that this process cannot kill, because it is remote or privileged: `timeout`
+/// enforces the deadline, `env` sets the environment and `sudo` gives the rights.
 ///
 /// ```
 /// sudo -n -- env -i LC_ALL=C … timeout -k 2 60 lvm lvs
@@ -17,8 +17,8 @@ record Enclosure(Command command, boolean sudo) {
   private static final int NOT_FOUND = 127;
   private static final int KILLED = 137;
 
-  /// How much longer this side waits: what was killed there in time is reported as timed out, and
-  /// what then still runs is stuck. Longer than a connection takes to be found dead.
+  /// Extra wait on this side: a command killed in time counts as timed out, one still running as
+  /// stuck. Longer than it takes to detect a dead connection.
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
   Enclosure {
@@ -49,8 +49,8 @@ record Enclosure(Command command, boolean sudo) {
     return Duration.ofSeconds(seconds()).plus(PATIENCE);
   }
 
-  /// Runs what encloses the command. When that has to be ended from here, `timeout` has failed to
-  /// do it there, where nothing but the kernel could have kept it.
+  /// Runs the wrapped command. A timeout here means that `timeout` could not kill it, so it is
+  /// stuck in the kernel.
   CommandResult run(ProcessRun run, ProcessBuilder builder)
       throws CommandFailure, InterruptedException {
     try {
@@ -63,7 +63,7 @@ record Enclosure(Command command, boolean sudo) {
     }
   }
 
-  /// Tells what `timeout`, `env` and `sudo` say from what the command says.
+  /// Separates failures of `timeout`, `env` and `sudo` from the command's.
   CommandResult interpret(CommandResult result, String host) throws CommandFailure {
     boolean overdue = result.duration().compareTo(Duration.ofSeconds(seconds())) >= 0;
     if (overdue && (result.exit() == TIMED_OUT || result.exit() == KILLED)) {

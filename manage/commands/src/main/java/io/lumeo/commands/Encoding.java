@@ -3,8 +3,8 @@ package io.lumeo.commands;
 import java.nio.charset.Charset;
 import java.util.List;
 
-/// What this Java can hand over to a program. Where its locale is `C`, other letters than ASCII's
-/// would silently become question marks: another file than the one that was meant.
+/// Checks that the JVM can encode a program's arguments. In the `C` locale, non-ASCII letters would
+/// silently become question marks and name another file.
 final class Encoding {
   private static final Charset NATIVE =
       Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));

@@ -1,6 +1,6 @@
 package io.lumeo.commands;
 
-/// How a process is made to end.
+/// Stops or kills a process.
 interface Ending {
   void ask(ProcessHandle process);
 

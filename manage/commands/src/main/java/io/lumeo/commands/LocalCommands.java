@@ -51,8 +51,7 @@ public final class LocalCommands implements Commands {
         .run(builder(command, line));
   }
 
-  /// Java would look through the path that it was itself started with, which may hold none of the
-  /// administrator's folders.
+  /// Java would search its own PATH, which may lack the sbin folders.
   private String find(Command command) throws CommandFailure {
     if (command.program().contains("/")) {
       return command.program();
@@ -75,8 +74,7 @@ public final class LocalCommands implements Commands {
     return builder;
   }
 
-  /// What runs as root cannot be killed from here, so it is given a deadline that root's side
-  /// keeps.
+  /// A root process cannot be killed from here, so `timeout` enforces the deadline.
   private CommandResult runEnclosed(Command command) throws CommandFailure, InterruptedException {
     var enclosure = new Enclosure(command, true);
     return enclosure.interpret(runAsRoot(enclosure, enclosure.arguments()), host());

@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// A host with answers that it gave when several questions were put to it in one go. Each is good
-/// for one who asks; who asks again is to hear how things are then.
+/// Serves the results of commands that were run as one batch. Each result is served once; a
+/// repeated command runs afresh.
 final class PrefetchedCommands implements Commands {
   /// With 126 and 127 a shell says that it could not start a program.
   private static final Set<Integer> NOT_STARTED = Set.of(126, 127);
@@ -22,20 +22,20 @@ final class PrefetchedCommands implements Commands {
     this.answers = new ConcurrentHashMap<>(answers);
   }
 
-  /// How something enclosed is run on the host.
+  /// Runs a wrapped command on the host.
   @FunctionalInterface
   interface Way {
     /// Runs it to its end.
     ///
-    /// @param inShort what it is for messages, and how long it may take
-    /// @param arguments with what encloses it
+    /// @param inShort supplies the text for messages and the deadline
+    /// @param arguments the wrapped command line
     CommandResult run(Enclosure inShort, List<String> arguments)
         throws CommandFailure, InterruptedException;
   }
 
-  /// Asks several questions by one `env`, one `timeout` and, if need be, one `sudo`. They have as
-  /// long as the most patient of them has alone; what is not answered by then is asked alone by
-  /// whoever wants to know, so that one that hangs keeps no other from being answered.
+  /// Runs the commands under one `env`, one `timeout` and at most one `sudo`, with the longest of
+  /// their deadlines. Those unanswered by then run alone on demand, so one that hangs blocks no
+  /// other.
   static Commands ask(Commands host, boolean sudo, List<Command> questions, Way way)
       throws CommandFailure, InterruptedException {
     var plain = questions.stream().filter(PrefetchedCommands::isPlain).toList();
@@ -44,7 +44,7 @@ final class PrefetchedCommands implements Commands {
     }
     var deadline = plain.stream().map(Command::deadline).max(Duration::compareTo).orElseThrow();
     var programs = plain.stream().map(Command::program).distinct().toList();
-    // No program can write this where it is believed, as nobody knew it before.
+    // Random, so that no program's output can forge it.
     var mark = UUID.randomUUID().toString();
     var script = ShellQuoting.script(plain.stream().map(Command::arguments).toList(), mark);
     var answer =
@@ -54,7 +54,7 @@ final class PrefetchedCommands implements Commands {
     return new PrefetchedCommands(host, answers(plain, answer, mark));
   }
 
-  /// Whether it needs nothing that the others do not.
+  /// Whether it can be batched.
   private static boolean isPlain(Command question) {
     return question.environment().isEmpty()
         && question.input() == null
@@ -80,8 +80,7 @@ final class PrefetchedCommands implements Commands {
     return answers;
   }
 
-  /// What one program after the other has written, each followed by a line with the mark and its
-  /// status.
+  /// Splits a batch's output: each part ends with a line of the marker and the exit status.
   private static final class Parts {
     private final String all;
     private final String mark;

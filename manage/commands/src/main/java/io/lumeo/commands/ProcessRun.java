@@ -13,10 +13,10 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/// One process from its start to its end.
+/// Runs one process to its end.
 ///
-/// @param deadline after which it is ended; the command's own, or longer where somebody closer to
-///   it keeps that
+/// @param deadline after which it is killed: the command's own, or longer if a wrapper enforces
+///     that
 record ProcessRun(Command command, String host, Duration deadline, Ending ending) {
 
   /// How long a process may take to heed a signal, and its output to be read after its end.
@@ -36,8 +36,8 @@ record ProcessRun(Command command, String host, Duration deadline, Ending ending
       if (!process.waitFor(deadline)) {
         throw overdue(process);
       }
-      // What it left running may hold its outputs open for as long as it likes; but whoever takes
-      // them as they come may be behind.
+      // Its children may keep the outputs open indefinitely, so the wait is short, unless a sink
+      // may be lagging.
       stdout.awaitEnd(sink == null ? GRACE : deadline);
       stderr.awaitEnd(GRACE);
     } catch (InterruptedException interrupted) {
@@ -65,7 +65,7 @@ record ProcessRun(Command command, String host, Duration deadline, Ending ending
     }
   }
 
-  /// Writes the input beside everything else: a program may answer before it has read all.
+  /// Writes the input on its own thread: a program may write before it has read all.
   private void feed(Process process) {
     var source = command.streams().source();
     var input = command.input();
@@ -90,7 +90,7 @@ record ProcessRun(Command command, String host, Duration deadline, Ending ending
           try (var channel = Channels.newChannel(process.getOutputStream())) {
             writing.to(channel);
           } catch (IOException closed) {
-            // It did not want to read all of it, which is its own business.
+            // A program need not read all of its input.
             return;
           }
         });

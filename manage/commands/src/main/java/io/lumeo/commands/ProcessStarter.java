@@ -7,11 +7,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/// Starts processes for threads that must not wait in the kernel.
+/// Starts processes on behalf of virtual threads.
 ///
-/// Whoever starts a process waits there until its program is loaded. A virtual thread would hold on
-/// to its carrier meanwhile, of which there are no more than processors: where a hundred hosts are
-/// asked at once, nothing else would get its turn.
+/// Starting a process blocks in the kernel until the program is loaded, which would pin one of the
+/// few carrier threads. With a hundred hosts queried at once, everything else would starve.
 final class ProcessStarter {
   private static final int AT_ONCE = 4;
   private static final ThreadPoolExecutor THREADS = threads();
@@ -31,8 +30,8 @@ final class ProcessStarter {
     return threads;
   }
 
-  /// Starts a process. An interruption is left for whoever waits for its end, so that there is
-  /// always somebody who ends it.
+  /// Starts a process. An interrupt is deferred to the caller's wait, so that the process is always
+  /// killed.
   static Process start(ProcessBuilder builder) throws IOException {
     if (!Thread.currentThread().isVirtual()) {
       return builder.start();

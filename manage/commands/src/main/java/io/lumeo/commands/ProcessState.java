@@ -8,7 +8,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Whether a process still runs.
+/// Waits for process exit.
 final class ProcessState {
   private ProcessState() {}
 
@@ -30,7 +30,7 @@ final class ProcessState {
     }
   }
 
-  /// One that has ended and that its parent has not asked about is gone as far as we care.
+  /// A zombie counts as gone.
   private static boolean isGone(ProcessHandle process) {
     return !process.isAlive() || isZombie(process.pid());
   }

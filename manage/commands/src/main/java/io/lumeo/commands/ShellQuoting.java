@@ -4,9 +4,8 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/// An argument vector as one line that a POSIX shell splits into the same vector again. `ssh` hands
-/// its command to the remote user's shell and there is no way around that; this is the only place
-/// that knows it.
+/// Quotes an argument vector for a POSIX shell. `ssh` always passes its command to the remote
+/// user's shell; only this class deals with that.
 final class ShellQuoting {
   private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9_@%+:,./=-]+");
 
@@ -18,8 +17,8 @@ final class ShellQuoting {
     return arguments.stream().map(ShellQuoting::word).collect(Collectors.joining(" "));
   }
 
-  /// A script that runs several one after the other. After what each has written, on both outputs,
-  /// comes a line with the mark and its status.
+  /// A script that runs commands in sequence. After each it prints the marker and the exit status
+  /// on both outputs.
   ///
   /// @param mark letters, digits and dashes
   static String script(List<List<String>> commands, String mark) {
@@ -35,7 +34,7 @@ final class ShellQuoting {
     return "'" + argument.replace("'", "'\"'\"'") + "'";
   }
 
-  /// As [#line] does, but left alone where a person would leave it.
+  /// Like [#line] for one word, but quotes only if needed.
   static String readable(String argument) {
     return PLAIN.matcher(argument).matches() ? argument : word(argument);
   }

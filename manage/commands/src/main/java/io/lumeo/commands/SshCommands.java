@@ -16,8 +16,8 @@ import java.util.List;
 /// and no agent, is [CommandFailure.Unreachable] with what `ssh` says. The remote user's shell must
 /// be a POSIX one, and the host must have `env` and `timeout`.
 ///
-/// When the thread that waits is interrupted, the connection's end here is ended at once; the
-/// command goes on there, to its deadline at the latest.
+/// An interrupt ends the local side at once; the remote command runs on, at most until its
+/// deadline.
 ///
 /// Safe for use by several threads.
 public final class SshCommands implements Commands, AutoCloseable {

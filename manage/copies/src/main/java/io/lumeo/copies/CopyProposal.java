@@ -4,13 +4,13 @@ import io.lumeo.storage.Delta;
 import io.lumeo.storage.Volume;
 import java.util.Optional;
 
-/// What copying a snapshot would take, as it is now.
+/// A preview of copying one snapshot.
 ///
-/// @param snapshot where it was taken
+/// @param snapshot the source snapshot
 /// @param there its copy, if there is one already: nothing is to be done then
-/// @param begun a copy of it that was begun and cut short, to be gone on with
-/// @param base an earlier copy to begin with, and the snapshot that is a copy of
-/// @param delta what has to be carried; nothing when it is there
+/// @param begun an interrupted copy to resume
+/// @param base an earlier copy to start from, with its source snapshot
+/// @param delta what to transfer; empty if the copy exists
 public record CopyProposal(
     Volume snapshot,
     Optional<Volume> there,
@@ -20,7 +20,7 @@ public record CopyProposal(
 
   /// A snapshot that both systems have.
   ///
-  /// @param snapshot where it was taken
+  /// @param snapshot on the source system
   /// @param copy on the other system
   public record Base(Volume snapshot, Volume copy) {}
 }

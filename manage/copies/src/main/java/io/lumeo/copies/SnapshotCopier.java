@@ -21,17 +21,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/// Carries snapshots from one storage system to another, which may be of another kind: what the two
-/// have in common already is not carried again.
+/// Copies snapshots incrementally from one storage system to another, which may be of another kind.
 ///
-/// A copy begins with the blocks of the last one and is written to where the two snapshots differ;
-/// then nobody writes to it any more. So there is nothing on the other side that somebody could
-/// have changed since, nothing that could be applied to the wrong thing, and what is cut short
-/// spoils only itself and is gone on with the next time. Which snapshot a copy is of stands on the
-/// copy, so neither side has to remember anything.
+/// A copy starts as a snapshot of the previous copy, receives the delta and becomes read-only. So
+/// the target cannot diverge, a delta cannot hit the wrong base, and an interrupted copy damages
+/// only itself and is resumed. A tag on the copy names its source, so neither side keeps state.
 ///
-/// The last snapshot that was copied is held where it was taken until the next one is there:
-/// without it the whole volume would have to be carried again.
+/// The last copied snapshot is held on the source until the next copy is complete; without it the
+/// whole volume would be sent again.
 ///
 /// Safe for use by several threads, for different volumes.
 public final class SnapshotCopier {
@@ -53,7 +50,7 @@ public final class SnapshotCopier {
     this.target = target;
   }
 
-  /// What copying a snapshot would take. Nothing is changed.
+  /// Previews a copy. Nothing is changed.
   ///
   /// @param snapshot its uuid
   /// @param pool the uuid of the pool that is to hold its copy
@@ -61,7 +58,7 @@ public final class SnapshotCopier {
     return propose(snapshot, pool, source.outline(), target.outline());
   }
 
-  /// The same, with whatever [#copy] would refuse refused here too. Nothing is changed.
+  /// The same, with all the checks of [#copy]. Nothing is changed.
   public CopyProposal rehearse(CopyRequest request) throws StorageFailure {
     var there = target.outline();
     var proposal = propose(request.snapshot(), request.pool(), source.outline(), there);
@@ -112,7 +109,7 @@ public final class SnapshotCopier {
     return new CopyProposal(snapshot, Optional.empty(), Optional.empty(), base, delta(uuid, base));
   }
 
-  /// What a copy that is to go back where it came from was made of.
+  /// The original snapshot, when a copy is sent back to its source.
   private static Optional<Volume> original(Volume copy, String pool, Inventory there) {
     return OwnTags.copiedIn(copy.tags())
         .flatMap(there::volume)
@@ -124,7 +121,7 @@ public final class SnapshotCopier {
     return source.delta(snapshot, base.map(common -> common.snapshot().uuid()).orElse(null));
   }
 
-  /// What somebody has made writable since it was whole is theirs, and no copy any more.
+  /// A complete copy that was made writable no longer counts as a copy.
   private static boolean isOfSameVolume(Volume copy, Volume snapshot) {
     return OwnTags.trashedNameIn(copy.tags()).isEmpty()
         && (copy.readOnly() || OwnTags.isArriving(copy.tags()))
@@ -148,8 +145,8 @@ public final class SnapshotCopier {
             .formatted(Words.printable(uuid), system.name()));
   }
 
-  /// The snapshot that both have and that was taken closest to this one. A volume can have been
-  /// made smaller since; what begins too large would stay so.
+  /// The common snapshot closest in time. Larger ones are skipped: the volume may have shrunk, and
+  /// the copy would stay too large.
   private static Optional<Base> base(Volume snapshot, Inventory here, List<Volume> copies) {
     var takenAt = takenAt(snapshot);
     return copies.stream()
@@ -175,8 +172,8 @@ public final class SnapshotCopier {
 
   /// Copies a snapshot, or as much of it as is not there yet.
   ///
-  /// @throws StorageFailure.OutOfSpace if it would not fit; nothing is begun then. What others have
-  ///   filled since is noticed before the pool is full
+  /// @throws StorageFailure.OutOfSpace before starting, if it would not fit. Space that others use
+  ///     meanwhile is noticed before the pool is full
   /// @throws StorageFailure.Cancelled if it was stopped; the next attempt goes on from there
   public Copied copy(CopyRequest request, Progress progress) throws StorageFailure {
     var here = source.outline();
@@ -195,7 +192,7 @@ public final class SnapshotCopier {
     }
     var copy =
         proposal.begun().isPresent() ? proposal.begun().get().uuid() : begin(request, proposal);
-    // Not before: what was refused would stay held.
+    // Only now, or a refusal would leak it.
     hold(proposal.snapshot(), request.holder());
     makeLargeEnough(copy, proposal);
     long carried =
@@ -211,8 +208,8 @@ public final class SnapshotCopier {
         false);
   }
 
-  /// Removes copies of the same volume that were begun and can never become whole, as what they are
-  /// copies of, or began with, is gone.
+  /// Removes incomplete copies of the volume that cannot be resumed because their source or base is
+  /// gone.
   private void removeSpoilt(
       CopyRequest request, CopyProposal proposal, Inventory here, Inventory there)
       throws StorageFailure {
@@ -283,8 +280,8 @@ public final class SnapshotCopier {
     }
   }
 
-  /// Lets go of what was copied before this one and held for it. One that is newer, and was copied
-  /// first, stays the one to go on from.
+  /// Releases the holds on older snapshots. A newer one that was copied first stays held as the
+  /// base.
   private void letGoOfOlder(CopyRequest request, Inventory here) throws StorageFailure {
     var copied =
         here.volume(request.snapshot()).orElseThrow(() -> gone(source, request.snapshot()));

@@ -11,8 +11,8 @@ import io.lumeo.storage.Words;
 import java.util.List;
 import java.util.Objects;
 
-/// The room in the pool that is to hold a copy. Others write there too, and when a pool is full it
-/// is not only the copy that stops but every volume in it: so nothing is written that has no room.
+/// Checks free space in the target pool before writing, since a full pool stops every volume in it
+/// and others write there too.
 ///
 /// @param system that has the pool
 /// @param pool as it was when the copy was planned

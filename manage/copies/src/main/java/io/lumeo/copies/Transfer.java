@@ -18,13 +18,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/// Carries what differs from a snapshot to its copy, load by load. Each load is compared after it
-/// has arrived, by a sum that each side computes where the bytes lie; after an interruption the
-/// same sums tell which loads are there already.
+/// Transfers a delta to a copy in batches. Each batch is verified by a checksum computed on each
+/// side; after an interruption the same checksums show which batches have arrived.
 ///
 /// @param snapshot the uuid of what is read from `source`
 /// @param copy the uuid of what is written to on `target`
-/// @param room what there is for it
+/// @param room checks free space
 record Transfer(
     StorageSystem source,
     String snapshot,
@@ -32,16 +31,16 @@ record Transfer(
     String copy,
     TargetSpace room,
     Progress progress) {
-  /// The most of one load: what is carried again at most, and compared at once.
+  /// The largest batch: the unit of verification and retransmission.
   static final long LOAD_BYTES = 1L << 30;
 
-  /// The most parts of a volume in one load: a host shows them as one device for a while.
+  /// The most extents per batch, which a host maps as one temporary device.
   static final int LOAD_EXTENTS = 2048;
 
-  /// Carries all of it, as far as it is not there, and says so on the way.
+  /// Transfers what is missing and reports progress.
   ///
   /// @param resumes whether some of it may have arrived before
-  /// @return how much was carried
+  /// @return bytes transferred
   long carry(Delta delta, boolean resumes) throws StorageFailure {
     for (var load : loads(delta.emptied())) {
       try (var to = target.open(copy, load, true)) {
@@ -54,8 +53,7 @@ record Transfer(
     for (var load : loads(delta.written())) {
       try (var from = source.open(snapshot, load, false);
           var to = target.open(copy, load, true)) {
-        // Loads go one after the other: behind the first that is missing nothing has arrived, and
-        // nothing needs to be read only to see that.
+        // Batches go in order, so after the first missing one no checksum needs to be read.
         mayBeThere = mayBeThere && Arrays.equals(from.digest(), to.digest());
         if (!mayBeThere) {
           room.checkNow(load);
@@ -118,7 +116,7 @@ record Transfer(
     }
   }
 
-  /// Cuts extents into loads.
+  /// Batches the extents.
   static List<List<Extent>> loads(List<Extent> extents) {
     var loads = new ArrayList<List<Extent>>();
     var load = new ArrayList<Extent>();

@@ -1,6 +1,6 @@
 package io.lumeo.lvm;
 
-/// What LVM says to a yes-or-no question. It does not know much about what is not active.
+/// A three-valued report field: yes, no or unknown. Inactive volumes often give unknown.
 enum Answer {
   YES,
   NO,

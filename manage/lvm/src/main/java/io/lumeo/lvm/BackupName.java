@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// The name of a backup of a group's metadata: of which group, at which sequence, before what, for
-/// which plan. So a folder of them needs no index.
+/// File name of a volume group's metadata backup: group, sequence number, reason and plan id. The
+/// backup folder thus needs no index.
 record BackupName(String group, long sequence, String reason, PlanId plan) {
   private static final String ENDING = ".vg";
   private static final Pattern FORM =
@@ -37,13 +37,13 @@ record BackupName(String group, long sequence, String reason, PlanId plan) {
     return "%s.%08d.%s.%s%s".formatted(group, sequence, reason, plan, ENDING);
   }
 
-  /// The file beside it for what a pool's own metadata were; nobody removes it but a person.
+  /// File name of the pool metadata dump beside it, which is never removed automatically.
   String dumpFileName() {
     return "%s.%08d.%s.%s.xml".formatted(group, sequence, reason, plan);
   }
 
-  /// Which files of the store have had their time: those of `group` that are neither among the
-  /// newest `kept` nor younger than `days`. Files of other names are nobody's to judge.
+  /// The backups of `group` that are neither among the newest `kept` nor younger than `days`. Files
+  /// with other names are ignored.
   static List<String> expired(
       List<String> fileNames, String group, int kept, int days, Instant now) {
     var ours = new ArrayList<BackupName>();

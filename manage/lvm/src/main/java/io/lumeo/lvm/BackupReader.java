@@ -8,12 +8,12 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/// Looks at what LVM itself keeps of its metadata in files: whether the newest is as new as the
-/// group, and whether the older ones have become too many.
+/// Reads LVM's own metadata backups: the sequence number of each group's newest, and the number of
+/// archived files.
 record BackupReader(HostCommands host) {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
 
-  /// A line of `grep -H`: the file, a NUL that no name can hold, and LVM's own line.
+  /// A line of `grep -H -Z`: file name, NUL, matching line.
   private static final Pattern SEQUENCE =
       Pattern.compile("([^\\x00]+)\\x00\\s*seqno = (\\d{1,18})");
 

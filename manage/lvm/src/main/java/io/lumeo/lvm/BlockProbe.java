@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 
-/// What `blkid -p` recognises on a device. It reads the device itself: blkid's cache is often old.
+/// Result of `blkid -p` for a device. It probes the device because blkid's cache is often stale.
 ///
-/// @param values its words: `TYPE`, `UUID`, `USAGE`, …; empty when it recognised nothing
+/// @param values tags such as `TYPE`, `UUID`, `USAGE`; empty if nothing was recognised
 /// @param ambivalent whether it saw signatures of several types, and so names none
 record BlockProbe(Map<String, String> values, boolean ambivalent) {
   private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -22,12 +22,11 @@ record BlockProbe(Map<String, String> values, boolean ambivalent) {
 
   private static final List<String> BLKID = List.of("blkid", "-p", "-o", "export", "--");
 
-  /// Without the one type that costs more than all others: of a member of a ZFS pool four labels of
-  /// 256 KiB each are read, wherever it may be one.
+  /// Skips ZFS, the most expensive probe: it reads four labels of 256 KiB from every candidate.
   private static final List<String> QUICK_BLKID =
       List.of("blkid", "-p", "-n", "nozfs_member", "-o", "export", "--");
 
-  /// How many devices one command is given: an argument vector has its limits.
+  /// Devices per command, as the argument vector is limited.
   private static final int BATCH = 100;
 
   static final BlockProbe NOTHING = new BlockProbe(Map.of(), false);
@@ -48,7 +47,7 @@ record BlockProbe(Map<String, String> values, boolean ambivalent) {
     return values.getOrDefault("UUID", "");
   }
 
-  /// What the file system spans of its device, where blkid is new enough to say.
+  /// The size of the file system, if blkid is new enough to report it.
   OptionalLong spannedBytes() {
     try {
       return values.containsKey("FSLASTBLOCK") && values.containsKey("FSBLOCKSIZE")
@@ -62,10 +61,10 @@ record BlockProbe(Map<String, String> values, boolean ambivalent) {
     }
   }
 
-  /// Looks at devices. `blkid` stops at the first that it has no answer for, and its status says
-  /// why; then `find` asks it about each of the rest.
+  /// Probes devices. `blkid` stops at the first one without a result, and its exit status says why;
+  /// `find` then probes the rest.
   ///
-  /// @param warnings gets a line for each that cannot be read, which is not in the answer
+  /// @param warnings gets a line for each unreadable device, which the result omits
   static Map<String, BlockProbe> all(HostCommands host, List<String> devices, List<String> warnings)
       throws StorageFailure {
     var found = new HashMap<String, BlockProbe>();
@@ -82,9 +81,8 @@ record BlockProbe(Map<String, String> values, boolean ambivalent) {
     return found;
   }
 
-  /// The same for a tenth of the processor's time and of what is read, for whoever only wants to
-  /// show what is there: a member of a ZFS pool is looked for where there is nothing else. So what
-  /// a file system has left of one is not seen, and such a device not [#ambivalent].
+  /// Like [#all] at a tenth of the CPU time and I/O, for display only. ZFS is probed only where
+  /// nothing else is found, so stale ZFS labels under a file system do not make it [#ambivalent].
   static Map<String, BlockProbe> quickly(
       HostCommands host, List<String> devices, List<String> warnings) throws StorageFailure {
     var found = new HashMap<String, BlockProbe>();
@@ -121,8 +119,8 @@ record BlockProbe(Map<String, String> values, boolean ambivalent) {
     }
   }
 
-  /// One process for each, and one command for all. When nothing is complained of, there is nothing
-  /// on those of which nothing is said; otherwise each of them is asked about alone.
+  /// Runs one `blkid` per device from one command. If stderr is empty, devices without output are
+  /// blank; otherwise each of them is probed alone.
   private static void ofEach(
       HostCommands host, List<String> devices, Map<String, BlockProbe> found, List<String> warnings)
       throws StorageFailure {
@@ -150,13 +148,13 @@ record BlockProbe(Map<String, String> values, boolean ambivalent) {
     }
   }
 
-  /// Looks at one device. One that is not there, or cannot be opened, is one with nothing on it to
-  /// `blkid`; whoever is not sure of it must ask before.
+  /// Probes one device. `blkid` reports a missing or unopenable device as blank, so callers must
+  /// check first.
   static BlockProbe one(HostCommands host, String device) throws StorageFailure {
     return ask(host, command(List.of(device)), device);
   }
 
-  /// Looks at a range of one device.
+  /// Probes a range of one device.
   static BlockProbe ofRange(HostCommands host, String device, long offsetBytes, long sizeBytes)
       throws StorageFailure {
     var blkid = new ArrayList<>(BLKID);
@@ -172,7 +170,7 @@ record BlockProbe(Map<String, String> values, boolean ambivalent) {
         : withoutType(host, command, result);
   }
 
-  /// What a status says of the device for which there were no words.
+  /// Interprets the exit status for a device without output.
   private static BlockProbe withoutType(HostCommands host, Command command, CommandResult result)
       throws StorageFailure {
     return switch (result.exit()) {
@@ -192,8 +190,8 @@ record BlockProbe(Map<String, String> values, boolean ambivalent) {
     return Command.of(arguments).within(DEADLINE);
   }
 
-  /// `NAME=value` lines, the first of each device with its name; a backslash stands before what a
-  /// shell would take for its own.
+  /// Parses `NAME=value` lines; `DEVNAME` starts a device. Shell metacharacters are escaped with a
+  /// backslash.
   static Map<String, BlockProbe> parse(String output) {
     var byDevice = new HashMap<String, Map<String, String>>();
     var values = new HashMap<String, String>();

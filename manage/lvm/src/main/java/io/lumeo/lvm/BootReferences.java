@@ -11,12 +11,12 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// Finds where a host names a volume by UUID or label for its next boot. A snapshot that is active
-/// then has both too.
+/// Finds boot-time references to a volume by UUID or label, which an active snapshot would match
+/// too.
 ///
-/// LVM activates a classic snapshot with its origin, whatever its flags say. It gives the snapshot
-/// a lower link priority in udev, but that helps only once both devices are there, and not for
-/// `blkid`. A new UUID would come back with a merge. So all that is left is to warn.
+/// Only a warning is possible. LVM activates a classic snapshot with its origin regardless of
+/// flags. Its lower udev link priority helps only once both devices exist, and not for `blkid`. A
+/// merge would copy a new UUID to the origin.
 record BootReferences(RecentAnswers answers) {
   private static final Command LINES =
       Command.of(
@@ -63,7 +63,7 @@ record BootReferences(RecentAnswers answers) {
     if (device == null || !ContentReader.canBeLookedAt(volume)) {
       return Optional.empty();
     }
-    // Its status also says that nothing was found, or that a file is missing.
+    // A non-zero status only means no match or a missing file.
     var lines = answers.run(LINES, _ -> true).stdout();
     if (lines.lines().noneMatch(LINE.asMatchPredicate())) {
       return Optional.empty();

@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/// A close look at a host's LVM, for whoever wants to know what would bite: its inventory, and what
-/// LVM and the kernel say besides that no other storage has. Sizes are bytes.
+/// Detailed LVM state of a host for the doctor: the inventory, plus LVM-specific data from LVM and
+/// the kernel. Sizes are bytes.
 ///
 /// @param version of lvm2, such as `2.03.16`
 /// @param groups by the uuid of the volume group
@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 ///   snapshots that are being merged
 /// @param devices physical volumes, free ones too
 /// @param faults what is wrong with them or below them
-/// @param warnings what the host's tools complain of
-/// @param ambiguousAtBoot by the uuid of a volume, the UUID or label that the host finds it by at
-///   boot and where that is written, if a snapshot or clone with the same one is active then
+/// @param warnings warnings of the host's tools
+/// @param ambiguousAtBoot by volume uuid, the boot-time UUID or label reference and its file, if a
+///     snapshot or clone that also matches is active at boot
 public record Checkup(
     Inventory inventory,
     String version,
@@ -56,7 +56,7 @@ public record Checkup(
     return Optional.ofNullable(volumes.get(uuid));
   }
 
-  /// What LVM does by itself on this host.
+  /// The host's dmeventd monitoring settings.
   ///
   /// @param monitoring whether what is activated is registered with dmeventd
   /// @param daemonRuns whether dmeventd runs: without it LVM extends nothing
@@ -67,7 +67,7 @@ public record Checkup(
     }
   }
 
-  /// What LVM keeps of its metadata in files.
+  /// LVM's own metadata backup files.
   ///
   /// @param enabled whether it writes one after each change
   /// @param folder where it keeps the newest of each group
@@ -92,7 +92,7 @@ public record Checkup(
     }
   }
 
-  /// What there is to know of a volume group besides how full it is.
+  /// Properties of a volume group other than usage.
   ///
   /// @param spareBytes the size of the spare that LVM repairs pool metadata into; 0 when none
   /// @param usable whether LVM may change it here: not exported, foreign, shared or partial
@@ -103,7 +103,7 @@ public record Checkup(
     }
   }
 
-  /// What there is to know of a thin pool besides how full it is.
+  /// Properties of a thin pool other than usage.
   ///
   /// @param discards `ignore`, `nopassdown` or `passdown`; empty when LVM did not say
   /// @param monitored whether dmeventd was told to watch it
@@ -124,13 +124,13 @@ public record Checkup(
       boolean needsCheck,
       boolean active) {}
 
-  /// What there is to know of a volume besides how full it is.
+  /// Properties of a volume other than usage.
   ///
   /// @param monitored whether dmeventd was told to watch it
-  /// @param merging whether it is a snapshot that is becoming its origin, or waits to
+  /// @param merging whether it is a snapshot whose merge is running or deferred
   /// @param mergeFailed whether that went wrong
-  /// @param skipsActivation whether `lvchange -ay` leaves it inactive without a word
-  /// @param suspended whether all that is written to it waits
+  /// @param skipsActivation whether `lvchange -ay` silently skips it
+  /// @param suspended whether its I/O is suspended
   /// @param largestStoreBytes with a store of this size a classic snapshot cannot overflow; 0 for
   ///   other volumes
   /// @param fileSystemBytes what the file system on it spans, or null when that is not known
@@ -165,7 +165,7 @@ public record Checkup(
       boolean allocatable,
       boolean missing) {}
 
-  /// Something wrong with a physical volume's device, or with one below it.
+  /// A fault of a physical volume's device, or of one below it.
   ///
   /// @param device the path of the one that has the fault
   /// @param physicalVolume the path of the one that LVM uses; may be the same

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/// A host's state as a [Checkup].
+/// Maps a [HostState] to a [Checkup].
 final class CheckupMapping {
   private final HostState state;
 

@@ -5,8 +5,8 @@ import io.lumeo.storage.Words;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// What a failed command of LVM's complained of, in one of the few kinds that somebody can answer.
-/// The wording is the same in lvm2 2.03.16, 2.03.31 and 2.03.40.
+/// Classifies the stderr of a failed LVM command into actionable errors. The wording is the same in
+/// lvm2 2.03.16, 2.03.31 and 2.03.40.
 sealed interface Complaint {
   Pattern NO_SPACE =
       Pattern.compile(
@@ -64,13 +64,13 @@ sealed interface Complaint {
 
   record InUse() implements Complaint {}
 
-  /// Somebody has frozen the file system: what LVM does itself while it suspends the volume.
+  /// The file system is frozen, which LVM must do itself when it suspends the volume.
   record Frozen() implements Complaint {}
 
-  /// What is encrypted was not opened by the key that was given.
+  /// The key does not unlock the volume.
   record WrongKey() implements Complaint {}
 
-  /// A question that no plan foresaw; with its input closed the command took it for a no.
+  /// An unexpected prompt; with stdin closed, the command assumed no.
   record WantedAnswer() implements Complaint {}
 
   record Other() implements Complaint {}
@@ -117,10 +117,10 @@ sealed interface Complaint {
     return IN_USE.matcher(errors).find() ? new InUse() : new Other();
   }
 
-  /// The failure that says so.
+  /// The matching failure.
   ///
   /// @param what the step that failed, for people
-  /// @param said the command's own last words
+  /// @param said the command's last error line
   /// @param extentBytes the group's extent size
   default StorageFailure failure(String what, String said, long extentBytes) {
     var text = "%s failed: %s".formatted(what, Words.printable(said));

@@ -9,10 +9,10 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.stream.Collectors;
 
-/// Something that is so on a host, or is not. A step of a plan says with conditions what must be so
-/// before it and what is so after it; a restart asks them and knows how far the plan had come.
+/// A predicate on host state: a precondition or postcondition of a plan step. After a restart they
+/// show how far a plan got.
 ///
-/// Conditions look at state alone, never at what a command said, but for [Repeated].
+/// Except for [Repeated], they test state only, never command output.
 sealed interface Condition {
 
   boolean holds(HostState now);
@@ -20,13 +20,12 @@ sealed interface Condition {
   /// A clause for people, such as `vg/data is at least 1 GiB`.
   String words();
 
-  /// The uuid of the volume that must be looked into before anybody can tell; empty when LVM's
-  /// report tells.
+  /// The uuid of the volume to probe before [#holds] can tell; empty if LVM's report suffices.
   default Optional<String> volumeToLookInto(LvmReport report) {
     return Optional.empty();
   }
 
-  /// What is made by a plan.
+  /// Kinds of volume created.
   enum Kind {
     /// Fully allocated.
     THICK,
@@ -52,8 +51,8 @@ sealed interface Condition {
       return find(now).filter(kind::isOne).isPresent();
     }
 
-    /// What the plan has made of it so far: a classic snapshot begins as a volume, and stays one
-    /// when LVM is killed at that moment.
+    /// The volume so far, of any kind: a classic snapshot starts as a plain volume, and stays one
+    /// if LVM is killed then.
     Optional<VolumeRow> find(HostState now) {
       return now.report()
           .group(group)
@@ -159,8 +158,7 @@ sealed interface Condition {
     }
   }
 
-  /// The file system reaches the end of its volume, but for a remainder in which it would not put
-  /// another group of its own.
+  /// The file system fills its volume, except for a remainder too small for another block group.
   record FileSystemFills(String volume, String name) implements Condition {
     /// What resize2fs may leave: a last group whose tables alone would need that much.
     private static final long EXT_REMAINDER_BYTES = 8 << 20;
@@ -195,7 +193,7 @@ sealed interface Condition {
     }
   }
 
-  /// The unlocked device of an encrypted volume reaches to that one's end.
+  /// The dm-crypt mapping of an encrypted volume reaches the volume's end.
   record ShowsAll(String volume, String name) implements Condition {
     @Override
     public Optional<String> volumeToLookInto(LvmReport report) {
@@ -303,7 +301,7 @@ sealed interface Condition {
     }
   }
 
-  /// It has these tags and no others: nobody has begun to hold it since.
+  /// The volume has exactly these tags, so no hold was added.
   record TaggedOnly(String volume, String name, SortedSet<String> tags) implements Condition {
     @Override
     public boolean holds(HostState now) {
@@ -474,8 +472,7 @@ sealed interface Condition {
     }
   }
 
-  /// Nothing to look at: such a step is done when its command has succeeded, and may be run as
-  /// often as one likes.
+  /// No observable state: the step is done when its command succeeds, and is idempotent.
   record Repeated() implements Condition {
     @Override
     public boolean holds(HostState now) {

@@ -26,11 +26,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Looks into the file systems on one device without hurting them: a throw-away clone that may be
-/// written to, or a snapshot that may not.
+/// Checks the file systems and files on one device: a writable temporary clone, or a read-only
+/// snapshot.
 ///
-/// A file is looked for in every partition. It is missing only if no partition that could not be
-/// looked into may hold it.
+/// Files are searched in every partition. One counts as missing only if no unreadable partition
+/// could hold it.
 final class ContentInspection {
   private static final Pattern IN_PARTITION = Pattern.compile("(\\d{1,9}):(/.*)", Pattern.DOTALL);
 
@@ -42,7 +42,7 @@ final class ContentInspection {
   private final List<String> copied = new ArrayList<>();
   private final List<SnapshotFiles> opened = new ArrayList<>();
 
-  /// What may hold files and could not be looked into, and why.
+  /// Contents that may hold files but are unreadable, and why.
   private final Map<DiskContent, String> closed = new LinkedHashMap<>();
 
   private record Match(SnapshotFiles files, Node node) {}
@@ -166,7 +166,7 @@ final class ContentInspection {
   private void copyOut(String check, Match match, Path target) throws StorageFailure {
     var copy = target.resolve(match.node().name()).toString();
     if (!match.node().isRegular() && !match.node().isFolder()) {
-      // Whoever read the copy of a device node would read a device of the host.
+      // A copied device node would give access to a device of the host.
       failed(check, "it is neither a regular file nor a folder");
     } else if (!host.run(Command.of("test", "-d", target.toString())).succeeded()) {
       failed(check, "there is no folder %s on that host; make it first".formatted(target));

@@ -15,9 +15,8 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Looks at what lies on a host's volumes: `findmnt` says what is mounted, `blkid` what the rest
-/// is, and the tools of a file system how far it reaches. On an encrypted volume that is unlocked
-/// they look through the device that shows it.
+/// Probes the contents of a host's volumes: mounts by `findmnt`, signatures by `blkid`, sizes by
+/// each file system's tools. Unlocked encrypted volumes are probed through their dm-crypt mapping.
 final class ContentReader {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
 
@@ -27,24 +26,24 @@ final class ContentReader {
     this.host = host;
   }
 
-  /// How much is asked.
+  /// Depth of a probe.
   ///
   /// @param identity whether `blkid` is asked of what is mounted too, for its uuid
-  /// @param decisive whether something is decided by it: then it is asked how far each file system
-  ///   reaches, and every signature is looked for
+  /// @param decisive whether a decision depends on it: then file system sizes are read and all
+  ///     signatures probed
   private record Detail(boolean identity, boolean decisive) {}
 
-  /// What is on each volume, and where that is mounted; not how far it reaches.
+  /// Type and mounts of each volume's content, without its size.
   Map<String, Content> all(LvmReport report, List<String> warnings) throws StorageFailure {
     return read(report, _ -> true, new Detail(true, false), warnings);
   }
 
-  /// All that can be said of each volume.
+  /// Full detail for each volume.
   Map<String, Content> closely(LvmReport report, List<String> warnings) throws StorageFailure {
     return read(report, _ -> true, new Detail(true, true), warnings);
   }
 
-  /// What is on the volumes of these uuids and how far it reaches, for whoever makes it larger.
+  /// Content and file system size of these volumes, for extending them.
   Map<String, Content> of(LvmReport report, Set<String> volumes) throws StorageFailure {
     return read(
         report,
@@ -88,7 +87,7 @@ final class ContentReader {
     return contents(seen, detail.decisive());
   }
 
-  /// Looks at devices, of which it is known where they are mounted.
+  /// Probes devices whose mounts are known.
   private Map<String, Seen> look(
       Map<String, List<Mount>> devices, Detail detail, List<String> warnings)
       throws StorageFailure {
@@ -112,8 +111,7 @@ final class ContentReader {
     return seen;
   }
 
-  /// The devices that show what is on encrypted volumes, by the uuid of the volume. A host that has
-  /// none that is in use is asked nothing.
+  /// The dm-crypt mappings, by volume uuid. Runs no command unless an encrypted volume is open.
   private Map<String, Unlocked> unlocked(
       List<VolumeRow> volumes, Map<String, Seen> byDevice, Detail detail, List<String> warnings)
       throws StorageFailure {
@@ -155,7 +153,7 @@ final class ContentReader {
     return contents;
   }
 
-  /// What lies on one device, which need not be LVM's.
+  /// The content of any block device.
   ///
   /// @throws StorageFailure.NotFound if there is no such block device
   Content ofDevice(String device) throws StorageFailure {
@@ -169,8 +167,8 @@ final class ContentReader {
     return seen.content(Map.of());
   }
 
-  /// One that a user sees and that answers: reading a suspended one would wait for its resumption,
-  /// an invalid one gives errors only.
+  /// Whether it is visible and readable: reading a suspended volume blocks, and an invalid one
+  /// gives only errors.
   static boolean canBeLookedAt(VolumeRow volume) {
     return volume.path() != null
         && volume.active()
@@ -193,7 +191,7 @@ final class ContentReader {
         : "none";
   }
 
-  /// What was seen of a device, when what its file system spans may still have to be asked.
+  /// Probe result for a device, possibly still without its file system size.
   ///
   /// @param unlocked set when it is what lies on an encrypted volume
   private record Seen(
@@ -203,7 +201,7 @@ final class ContentReader {
     }
 
     List<Question> questions() {
-      // What blkid reads of a mounted one may be older than what the kernel has of it.
+      // For a mounted file system, what blkid reads from disk may be stale.
       boolean isKnown = mounts.isEmpty() && probe.spannedBytes().isPresent();
       return isKnown || !FileSystemSpan.knows(type()) ? List.of() : List.of(question());
     }

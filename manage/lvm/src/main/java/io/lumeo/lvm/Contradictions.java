@@ -3,9 +3,8 @@ package io.lumeo.lvm;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Where the letters of `lv_attr` and the named fields of a report do not say the same. They come
-/// from the same LVM, so a difference means that one of them is not understood here; people are
-/// told rather than one of the two believed in silence.
+/// Compares `lv_attr` with the named fields of a report. Both come from the same LVM, so a mismatch
+/// means that Lumeo misreads one of them, and becomes a warning.
 final class Contradictions {
   private Contradictions() {}
 

@@ -13,9 +13,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// Plans for copies of snapshots from other systems. Each is a thin volume of its own that begins
-/// with the blocks of the copy before it, so that nothing that was copied once is ever written to
-/// again, and a copy that was cut short spoils no other.
+/// Plans copies of snapshots from other systems. Each copy is its own thin volume that starts as a
+/// snapshot of the previous copy, so complete copies are never rewritten and an interrupted one
+/// damages no other.
 final class CopyPlans {
   private CopyPlans() {}
 
@@ -31,8 +31,8 @@ final class CopyPlans {
     return base == null ? empty(site, draft, change, pool) : onBase(site, draft, change, base);
   }
 
-  /// A copy is written where its snapshot has something. The rest of a new block would be whatever
-  /// somebody else has left there, and no part of the snapshot.
+  /// Only the snapshot's mapped ranges are written. Without zeroing, the rest of a new block would
+  /// expose other volumes' old data.
   private static void zeroesNewBlocks(VolumeRow pool) throws Refused {
     if (!pool.segments().stream().allMatch(SegmentRow::zeroes)) {
       throw new Refused(
@@ -89,7 +89,7 @@ final class CopyPlans {
     return tags;
   }
 
-  /// The tag goes last: as long as it is there, the copy counts as cut short.
+  /// The tag is removed last: it marks the copy as incomplete.
   static Draft<Step> complete(Site site, Drafting draft, CompleteCopy change)
       throws StorageFailure {
     var volume = site.volume(change.volume());

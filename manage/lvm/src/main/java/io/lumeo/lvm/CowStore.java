@@ -2,9 +2,8 @@ package io.lumeo.lvm;
 
 import io.lumeo.storage.Change.StoreSize;
 
-/// How large the copy-on-write store of a classic snapshot must be: the chunks it is to hold, an
-/// exception table with 16 bytes for each, and a header, in whole chunks all of them. LVM cuts off
-/// what is more than the whole origin needs.
+/// Computes the size of a classic snapshot's copy-on-write store: data, an exception table of 16
+/// bytes per chunk, and a header, each in whole chunks. LVM caps it at what the whole origin needs.
 ///
 /// @see <a href="https://docs.kernel.org/admin-guide/device-mapper/snapshot.html">the kernel's
 ///   document</a>, and `dm-snap-persistent.c` for the layout of the store
@@ -14,12 +13,12 @@ record CowStore(long originBytes, long extentBytes, long chunkBytes) {
 
   private static final long EXCEPTION_BYTES = 16;
 
-  /// Of a snapshot that is to be made.
+  /// For a new snapshot.
   static CowStore of(long originBytes, long extentBytes) {
     return new CowStore(originBytes, extentBytes, USUAL_CHUNK_BYTES);
   }
 
-  /// Of one that is there, and may have been given other chunks by hand.
+  /// For an existing snapshot, whose chunk size may differ.
   static CowStore of(VolumeRow snapshot, long extentBytes) {
     long chunk = snapshot.segments().stream().mapToLong(SegmentRow::chunkBytes).max().orElse(0);
     return new CowStore(

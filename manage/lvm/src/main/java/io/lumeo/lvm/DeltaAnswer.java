@@ -9,12 +9,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// What `thin_delta` says, read while it comes: of a volume that is written to here and there it is
-/// millions of runs, and nobody wants to keep them as text. Versions 0.9 and 1.x write alike: runs
-/// of blocks that are the same in both devices, in one only, or different.
+/// Streaming parser for `thin_delta` output, which can have millions of runs for a fragmented
+/// volume. Versions 0.9 and 1.x share the format: runs of blocks that are the same, different, or
+/// in one device only.
 final class DeltaAnswer implements WritableByteChannel {
-  /// How many parts are told apart. With more, those that lie closest are told as one: what is
-  /// between them is carried too, which costs time and changes nothing.
+  /// Maximum number of extents. Beyond it the closest are merged, so the gaps are transferred too:
+  /// slower, but correct.
   static final int MOST_PARTS = 1 << 18;
 
   private static final Pattern BLOCK_SIZE =
@@ -33,14 +33,14 @@ final class DeltaAnswer implements WritableByteChannel {
   private long blockBytes;
   private boolean whole;
 
-  /// @param commonBytes how far the second device reached. What lies behind that was never seen in
-  ///   it, though both may have the block: a volume that was made smaller keeps its blocks, and
-  ///   shows them again when it grows. 0 for all that the first one has
+  /// @param commonBytes the size of the second device. Shared blocks beyond it count as written, as
+  ///     they were never visible there: a shrunk volume keeps its blocks and shows them again when
+  ///     it grows. 0 for all blocks of the first
   DeltaAnswer(long commonBytes) {
     this.commonBytes = commonBytes;
   }
 
-  /// What a whole answer says of two devices of one size.
+  /// Parses a whole output for two devices of one size.
   static Delta of(String text) throws StorageFailure {
     var answer = new DeltaAnswer(Long.MAX_VALUE);
     text.chars().forEach(next -> answer.take((char) next));
@@ -118,7 +118,7 @@ final class DeltaAnswer implements WritableByteChannel {
 
   /// What is different in the first device.
   ///
-  /// @throws StorageFailure.CommandFailed if that was no answer of thin_delta's, or not all of it
+  /// @throws StorageFailure.CommandFailed if the output is not thin_delta's, or is incomplete
   Delta delta() throws StorageFailure {
     if (!whole) {
       throw new StorageFailure.CommandFailed(

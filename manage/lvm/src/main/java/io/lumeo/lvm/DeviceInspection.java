@@ -8,9 +8,9 @@ import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import java.nio.file.Path;
 
-/// A look into the file systems on a block device of a host, whatever it is a device of.
+/// Inspects the file systems on any block device of a host.
 ///
-/// @param folder where it is mounted, for nobody else to see; made for this look, and gone after it
+/// @param folder the private mount point; created for the inspection and removed after it
 public record DeviceInspection(HostCommands host, Path folder) {
 
   /// Knows where the key of an encrypted device is.
@@ -22,7 +22,7 @@ public record DeviceInspection(HostCommands host, Path folder) {
     String path() throws StorageFailure;
   }
 
-  /// Looks into it.
+  /// Inspects it.
   ///
   /// @param writeable whether the device may be written to, as a throw-away clone may
   /// @throws StorageFailure.Unsupported if it is encrypted
@@ -40,8 +40,8 @@ public record DeviceInspection(HostCommands host, Path folder) {
         progress);
   }
 
-  /// Looks into it; when it is encrypted, through a device that nobody else uses and that is gone
-  /// afterwards. It has the uuid of its origin, which is unlocked beside it, but a name of its own.
+  /// Inspects it; if encrypted, through a private temporary dm-crypt mapping. That has its own
+  /// name, since the origin with the same uuid is unlocked too.
   ///
   /// @param keyFile asked when it is encrypted
   Inspection inspect(
@@ -95,7 +95,7 @@ public record DeviceInspection(HostCommands host, Path folder) {
     }
   }
 
-  /// Takes down what a look that did not come to its end has left.
+  /// Cleans up after an interrupted inspection.
   public void removeLeftover() throws StorageFailure {
     PrivateMount.removeLeftover(host, folder);
     if (host.run(Command.of("test", "-b", Unlocked.path(unlockedName()))).succeeded()) {

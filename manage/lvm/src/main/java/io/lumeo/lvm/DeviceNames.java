@@ -8,8 +8,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// What LVM calls the block devices of a host, those that it does not use included: of the many
-/// names of a device it reports one, which need not be where its links lead to.
+/// LVM's names for a host's block devices, unused ones included. LVM reports one of a device's many
+/// names, not necessarily the target of its links.
 record DeviceNames(HostCommands host, List<String> names) {
   private static final Duration DEADLINE = Duration.ofMinutes(1);
 

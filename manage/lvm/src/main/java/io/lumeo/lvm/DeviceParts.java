@@ -10,13 +10,11 @@ import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Parts of a volume as one device of the host for a while: a table of the device mapper puts them
-/// behind one another, so that `dd` reads or writes as much as it likes at once, however small they
-/// are, and the host needs no program of ours.
+/// A temporary device-mapper device that concatenates extents of a volume, so that `dd` can
+/// transfer many small extents at once and the host needs no program of ours.
 ///
-/// Before and behind them lie zeroes, which cost no space. Else the device would begin with what
-/// the volume begins with, and udev would take it for the file system itself and mount it by its
-/// uuid.
+/// It is padded with zero targets, which take no space. Otherwise udev could take it for the
+/// volume's file system and mount it by uuid.
 final class DeviceParts implements VolumeParts {
   private static final int SECTOR_BYTES = 512;
   private static final int SECTORS_BEFORE = RunDigest.BEFORE_BYTES / SECTOR_BYTES;
@@ -37,7 +35,7 @@ final class DeviceParts implements VolumeParts {
 
   /// Makes the device.
   ///
-  /// @param name free, and known by whoever removes it if this process is killed
+  /// @param name unused, and recorded for cleanup in case this process is killed
   /// @param volume the device of the volume
   static DeviceParts open(
       HostCommands host, String name, String volume, List<Extent> parts, boolean writable)
@@ -50,7 +48,7 @@ final class DeviceParts implements VolumeParts {
     return new DeviceParts(host, name, Extent.sum(parts));
   }
 
-  /// One line for each part: where it begins, how long it is, and what is there, in sectors.
+  /// The device-mapper table: start, length and target of each extent, in sectors.
   static String table(String volume, List<Extent> parts) {
     var table = new StringBuilder("0 %d zero\n".formatted(SECTORS_BEFORE));
     long at = SECTORS_BEFORE;
@@ -79,7 +77,7 @@ final class DeviceParts implements VolumeParts {
     return sizeBytes;
   }
 
-  /// What is read in order comes from one `dd`, however many pieces it is.
+  /// Sequential reads share one `dd` process.
   @Override
   public ByteBuffer read(long position, int lengthBytes) throws StorageFailure {
     if (reading == null || reading.position() != position) {
@@ -99,7 +97,7 @@ final class DeviceParts implements VolumeParts {
     return reading.take(lengthBytes);
   }
 
-  /// The same; at its end it has the device make all of it durable.
+  /// So do sequential writes; `dd` syncs at its end.
   @Override
   public void write(long position, ByteBuffer bytes) throws StorageFailure {
     if (writing == null || writing.position() != position) {
@@ -120,7 +118,7 @@ final class DeviceParts implements VolumeParts {
     writing.give(bytes);
   }
 
-  /// Ends what goes on.
+  /// Ends the open `dd`.
   private void settle() throws StorageFailure {
     var read = reading;
     var written = writing;
@@ -134,7 +132,7 @@ final class DeviceParts implements VolumeParts {
     }
   }
 
-  /// A pool may ignore discards, and a part of a chunk is none.
+  /// Verifies the discard: a pool may ignore it, or a partial chunk.
   @Override
   public void empty() throws StorageFailure {
     settle();
@@ -171,13 +169,13 @@ final class DeviceParts implements VolumeParts {
     return HexFormat.of().parseHex(sum.split(" ", 2)[0]);
   }
 
-  /// The device is removed by who has marked it, be it after this or after a crash.
+  /// [OpenParts] removes the device, after this or after a crash.
   @Override
   public void close() throws StorageFailure {
     settle();
   }
 
-  /// Removes it, be it there or not. What has it open for a moment, as udev does, is waited for.
+  /// Removes the device if it exists. Retries while it is briefly open, as by udev.
   static void remove(HostCommands host, String name) throws StorageFailure {
     var command = Command.of("dmsetup", "remove", "--retry", name);
     var removed = host.run(command);

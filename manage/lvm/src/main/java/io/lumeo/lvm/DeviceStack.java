@@ -16,8 +16,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Looks at what lies below physical volumes, of which LVM knows nothing as long as they answer.
-/// `lsblk` tells the stack; arrays, loop devices and paths are asked only where there are any.
+/// Detects faults in the devices below physical volumes, which LVM does not see while I/O works.
+/// `lsblk` gives the stack; arrays, loop devices and paths are queried only if present.
 record DeviceStack(HostCommands host) {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
 
@@ -34,7 +34,7 @@ record DeviceStack(HostCommands host) {
       return Objects.toString(Json.at(device, name), "");
     }
 
-    /// The file in which the kernel tells more of it, or empty.
+    /// The sysfs file with its state, or empty.
     String stateFile() {
       var folder = field("kname").replaceFirst("^/dev/", "/sys/block/");
       if (field("type").startsWith("raid")) {
@@ -44,7 +44,7 @@ record DeviceStack(HostCommands host) {
     }
   }
 
-  /// What is wrong there.
+  /// The faults found.
   ///
   /// @param warnings is told when the host cannot say
   List<DeviceFault> faults(LvmReport report, List<String> warnings) throws StorageFailure {

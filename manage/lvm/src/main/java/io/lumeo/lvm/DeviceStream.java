@@ -11,9 +11,8 @@ import java.nio.channels.Pipe;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
-/// One command that goes on while pieces of what it writes are taken, or pieces of what it reads
-/// are given: behind ssh a command for each piece would cost more than the piece itself. For one
-/// thread.
+/// Streams data to or from one long-running command, since over ssh a command per buffer would cost
+/// more than the data. Not thread-safe.
 final class DeviceStream {
   private final HostCommands host;
   private final Pipe pipe;
@@ -27,16 +26,16 @@ final class DeviceStream {
     this.position = position;
   }
 
-  /// Begins a command whose output is taken.
+  /// Starts a command to read from.
   ///
-  /// @param position where in the device its output begins, for whoever asks
+  /// @param position the device offset at which its output begins
   static DeviceStream reading(HostCommands host, Command command, long position)
       throws StorageFailure {
     var pipe = pipe();
     return begin(host, pipe, command.to(pipe.sink()), pipe.sink(), position);
   }
 
-  /// Begins a command that is given its input.
+  /// Starts a command to write to.
   static DeviceStream writing(HostCommands host, Command command, long position)
       throws StorageFailure {
     var pipe = pipe();
@@ -51,7 +50,7 @@ final class DeviceStream {
     }
   }
 
-  /// @param end the command's end of the pipe, which goes with it
+  /// @param end the command's end of the pipe, closed when it exits
   private static DeviceStream begin(
       HostCommands host, Pipe pipe, Command command, Channel end, long position) {
     var task =
@@ -111,13 +110,13 @@ final class DeviceStream {
             "the way to a volume of %s broke: %s".formatted(host.host(), e.getMessage()), e);
   }
 
-  /// Says that nothing more is given, and waits until what was given is written.
+  /// Closes the command's input and waits until all is written.
   void finish() throws StorageFailure {
     close(pipe.sink());
     await();
   }
 
-  /// Wants nothing more. The command hears of that when it next writes, and may call it a failure.
+  /// Stops reading. The command may then fail on its next write, which is ignored.
   void abandon() throws StorageFailure {
     close(pipe.source());
     try {

@@ -5,11 +5,11 @@ import io.lumeo.storage.Health.State;
 import io.lumeo.storage.OwnTags;
 import org.jspecify.annotations.Nullable;
 
-/// How something is, in a sentence that a person can act on: what is wrong with what, what it means
-/// and the next step. What the kernel says now goes before what LVM reported.
+/// Derives the [Health] of groups, pools and volumes: what is wrong, what it means and the next
+/// step. Kernel status takes precedence over LVM's report.
 final class Diagnosis {
-  /// LVM has a pool's metadata checked when it starts the pool; Debian 12's takes the mark of
-  /// metadata that are well away only when it is told to.
+  /// LVM checks a pool's metadata on activation, but on Debian 12 it clears the needs-check flag of
+  /// sound metadata only if told to.
   private static final String RECHECK =
       "activate it again with `lvchange -ay --config"
           + " 'global/thin_check_options=[\"-q\",\"--clear-needs-check-flag\"]' %s`, which has it"
@@ -17,7 +17,7 @@ final class Diagnosis {
 
   private Diagnosis() {}
 
-  /// How a group is.
+  /// A group's health.
   ///
   /// @param systemId the host's own system id
   static Health of(GroupRow group, String systemId) {
@@ -49,7 +49,7 @@ final class Diagnosis {
     return !group.systemId().isEmpty() && !group.systemId().equals(systemId);
   }
 
-  /// How a thin pool is.
+  /// A thin pool's health.
   static Health ofPool(VolumeRow pool, @Nullable TargetStatus status) {
     var name = pool.fullName();
     return switch (status) {
@@ -132,10 +132,10 @@ final class Diagnosis {
         : Health.ok();
   }
 
-  /// How a volume or snapshot is.
+  /// A volume's health.
   static Health ofVolume(VolumeRow volume, @Nullable TargetStatus status) {
     var name = volume.fullName();
-    // First, as the kernel tells of the origin of such a merge as of a snapshot that is invalid.
+    // First, since the kernel reports the origin of a failed merge like an invalid snapshot.
     if (volume.mergeFailed()) {
       return new Health(
           State.FAILED,

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What a device holds, or one of its partitions.
+/// The content type of a device or partition.
 ///
 /// @param partition null for the whole device
 /// @param type as `blkid` calls it; empty if it recognises nothing
@@ -66,7 +66,7 @@ record DiskContent(String device, @Nullable Partition partition, String type, bo
         : "it holds %s, which Lumeo cannot look into".formatted(Words.printable(type));
   }
 
-  /// Its block device, for a program that is run by [#command].
+  /// The device path for a program run by [#command].
   String path() {
     return partition == null ? device : Confinement.RANGE;
   }

@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// A plan while it is being written. Its words are formats, as [String#formatted] takes them.
+/// Builder of a plan. Texts are [String#formatted] format strings.
 @SuppressWarnings("AnnotateFormatMethod")
 final class Drafting {
   private final String system;
@@ -57,8 +57,7 @@ final class Drafting {
     return this;
   }
 
-  /// Puts the group's metadata into our own store first, under a name that says of which group, at
-  /// which sequence, why and for which plan.
+  /// Adds steps that back up the group's metadata to Lumeo's backup folder, under a [BackupName].
   Drafting backUp() {
     var folder = site.rules().backupFolder().toString();
     var file = folder + "/" + backupName().fileName();
@@ -80,7 +79,7 @@ final class Drafting {
         .toLowerCase(Locale.ROOT);
   }
 
-  /// A plan that does nothing, as it is so already.
+  /// An empty plan: the state is as wanted.
   Draft<Step> alreadySo(String why) {
     steps.clear();
     expected.clear();

@@ -3,7 +3,7 @@ package io.lumeo.lvm;
 import io.lumeo.commands.helper.Vocabulary;
 import java.nio.file.Path;
 
-/// What the owner of a host may set about how it is changed.
+/// Per-host settings of the LVM driver.
 ///
 /// @param reservePercent the share of a group that is kept free for the growth of pools' metadata;
 ///   0 to 50. Nothing but a pool's metadata is extended into it
@@ -26,14 +26,14 @@ public record DriverRules(
     }
   }
 
-  /// 5 % of a group in reserve, 50 backups and all of the last 30 days, kept where a host keeps its
-  /// state if nobody says otherwise.
+  /// A reserve of 5 %, and 50 backups plus all of the last 30 days, kept in the default state
+  /// folder.
   public static DriverRules defaults() {
     return keepingStateIn(Path.of("/var/lib/lumeo"));
   }
 
-  /// The same for a host whose commands the helper runs: what root writes lies where nobody else
-  /// can put a link in its way.
+  /// The defaults for a host that uses the helper: root writes only where no other user can plant a
+  /// symlink.
   public static DriverRules throughHelper() {
     return new DriverRules(5, Path.of(Vocabulary.BACKUPS), 50, 30, Path.of(Vocabulary.INSPECTIONS));
   }

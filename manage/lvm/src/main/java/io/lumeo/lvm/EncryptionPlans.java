@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
 
 /// Plans that encrypt volumes with LUKS2, unlock and lock them.
 ///
-/// A key is a file on the host, which `cryptsetup` reads there. Its path is all that Lumeo knows,
-/// and writes into a tag of the volume: growth and inspections need the key again. Snapshots and
-/// clones have the same tag, as they have the same header.
+/// A key is a file on the host, read there by `cryptsetup`. Lumeo knows only its path and stores
+/// that in a volume tag, since growth and inspections need the key. Snapshots and clones share the
+/// header, and so the tag.
 final class EncryptionPlans {
   static final String TOOL = "cryptsetup";
 
-  /// What LUKS2 keeps for its header, and so what is less on a volume.
+  /// The LUKS2 header, which reduces the usable size.
   private static final long HEADER_BYTES = 16L << 20;
 
   private EncryptionPlans() {}
@@ -39,8 +39,8 @@ final class EncryptionPlans {
     }
   }
 
-  /// Adds the steps that encrypt a volume right after the same plan has made it, and unlock it.
-  /// Nothing else is ever encrypted, as that would be the end of what it holds.
+  /// Adds steps that encrypt and unlock a volume that this plan has just created. Existing volumes
+  /// are never encrypted: that would destroy their data.
   static void encrypt(Site site, Drafting draft, String name, Condition.Kind kind, String keyFile) {
     var full = site.in(name);
     var encryption =
@@ -73,8 +73,8 @@ final class EncryptionPlans {
         .formatted(site.in(name), Unlocked.path(Unlocked.nameFor(site.groupName(), name)));
   }
 
-  /// A thin volume shows its pool which blocks it uses in any case, and discards are how it gives
-  /// them back; of any other they would tell a thief of the disk what is empty, for nothing.
+  /// Allows discards for thin volumes only. Their pool sees block usage anyway and needs discards;
+  /// elsewhere they would only reveal the empty blocks to a thief.
   private static Step unlocking(Site site, String name, boolean isThin, String keyFile) {
     var device = Unlocked.nameFor(site.groupName(), name);
     return Step.of(
@@ -84,7 +84,7 @@ final class EncryptionPlans {
         .undoneBy(closing(device));
   }
 
-  /// The command that shows what is on an encrypted device as `/dev/mapper/NAME`.
+  /// The command that unlocks a device as `/dev/mapper/NAME`.
   ///
   /// @param option one more, or nothing
   static List<String> opening(String device, String keyFile, String name, String option) {
@@ -158,9 +158,8 @@ final class EncryptionPlans {
                     .formatted(volume.fullName())));
   }
 
-  /// Where the key of a snapshot is: where it was said to be when that was made, or since then of
-  /// its origin. Of a copy the origin is on another host, and what was said of any copy of the same
-  /// volume holds for all.
+  /// The key file of a snapshot: from its own tag, else its origin's. A copy's origin is on another
+  /// host, so the tag of any copy of the same volume is used.
   static String keyFileOf(Site site, VolumeRow snapshot) throws StorageFailure.Unsupported {
     var origin = OwnTags.originIn(snapshot.tags()).orElse(snapshot.originUuid());
     return OwnTags.keyFileIn(snapshot.tags())
@@ -235,9 +234,9 @@ final class EncryptionPlans {
     return content;
   }
 
-  /// The step that lets an unlocked device reach the end of its volume again.
+  /// The step that resizes the dm-crypt mapping to fill its volume.
   ///
-  /// @throws Refused if that takes a key that nobody knows of
+  /// @throws Refused if that needs a key and none is known
   static Step growth(VolumeRow volume, Unlocked unlocked) throws Refused {
     var arguments = new ArrayList<>(List.of(TOOL, "resize"));
     var keyFile = OwnTags.keyFileIn(volume.tags());

@@ -13,10 +13,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/// Has a file system judged by its own checker, and tells damage from what this host cannot judge.
+/// Runs a file system's checker, and distinguishes damage from what this host cannot verify.
 ///
-/// It is mounted once before, so that a clone's log is replayed: the checkers would complain of
-/// what the log still holds.
+/// It mounts once first to replay a clone's log; the checkers would report a dirty log as errors.
 record FileSystemCheck(
     HostCommands host, PrivateMount place, DiskContent content, Progress progress) {
   private static final int NOT_INSTALLED = 127;

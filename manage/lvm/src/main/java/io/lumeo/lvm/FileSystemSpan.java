@@ -13,18 +13,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// How much of its volume a file system spans, from its own tools, to the byte: a volume that is
-/// larger was extended and its file system was not. What `statfs` says is no answer, as ext4 leaves
-/// its tables out of it and XFS its log.
+/// Reads the exact size of file systems, to detect a volume that was extended without its file
+/// system. `statfs` is no use: ext4 leaves out its tables and XFS its log.
 final class FileSystemSpan {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
   private static final Duration BATCH_DEADLINE = Duration.ofMinutes(1);
 
-  /// How many one command is asked about: an argument vector has its limits.
+  /// Devices per command, as the argument vector is limited.
   private static final int BATCH = 100;
 
-  /// From how many on their tools are not asked: a process for each of two hundred takes as long as
-  /// all else that is asked of a host.
+  /// From this many on, superblocks are read directly: 200 processes take as long as the rest of an
+  /// inventory.
   private static final int MANY = 16;
 
   private static final Pattern EXT_BLOCKS = Pattern.compile("(?m)^Block count:\\s+(\\d+)$");
@@ -43,7 +42,7 @@ final class FileSystemSpan {
     return type.matches("ext[234]");
   }
 
-  /// Which file system is asked about.
+  /// A file system to measure.
   ///
   /// @param place the device, or the mount point of a mounted XFS, whose superblock on the device
   ///   may be old
@@ -52,8 +51,8 @@ final class FileSystemSpan {
       return Command.of(Stream.concat(tool().stream(), Stream.of(place)).toList()).within(DEADLINE);
     }
 
-    /// `xfs_info` looks a mount point up in a table that has tabs and line feeds escaped, and finds
-    /// none with such a name; what it runs then does.
+    /// `xfs_info` cannot find a mount point with a tab or line feed in its name, as its table
+    /// escapes them; `xfs_spaceman`, which it runs, can.
     private List<String> tool() {
       if (isExt(type)) {
         return List.of("dumpe2fs", "-h");
@@ -66,9 +65,8 @@ final class FileSystemSpan {
     }
   }
 
-  /// The answers that there are. Many questions are asked by few commands, as each costs a process
-  /// here and two there, on another host a round trip too; what is not answered so is asked alone.
-  /// Of very many the superblocks are read.
+  /// The sizes that can be read. Queries are batched, since each command costs three processes and
+  /// possibly a round trip; unanswered ones are retried alone. For very many, superblocks are read.
   static Map<Question, Long> ask(HostCommands host, List<Question> questions)
       throws StorageFailure {
     var answers = new HashMap<>(fromSuperblocks(host, questions));
@@ -113,9 +111,8 @@ final class FileSystemSpan {
     return answers;
   }
 
-  /// `find` writes the name of each place and then runs the tool on it. What the tool writes has
-  /// something that a stranger chose in it, a label: so a name that comes twice is not believed,
-  /// nor anything beside it.
+  /// `find` prints each path, then runs the tool on it. The tool's output includes an untrusted
+  /// label, so if a path appears twice the whole output is rejected.
   private static Map<Question, Long> together(HostCommands host, List<Question> questions)
       throws StorageFailure {
     var arguments = new ArrayList<>(List.of("find"));
@@ -154,7 +151,7 @@ final class FileSystemSpan {
     return answers;
   }
 
-  /// Empty when the tool is not there or does not know either.
+  /// Empty if the tool is missing or cannot tell.
   private static OptionalLong alone(HostCommands host, Question question) throws StorageFailure {
     try {
       var result = host.run(question.command());

@@ -5,7 +5,7 @@ import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
 import java.util.List;
 
-/// What growing a volume takes of its group, by how the volume is laid out.
+/// The extents that growing a volume takes from its group, given its layout.
 ///
 /// @param extents how many more extents the volume gets, rounded to its stripes
 /// @param taken how many extents that takes in all, copies included
@@ -27,8 +27,8 @@ record Footprint(long extents, long taken, long devices) {
     return new Footprint(rounded, rounded / spread.data() * spread.devices(), spread.devices());
   }
 
-  /// The same for whoever decides by how much a volume is to grow. What parity takes is reckoned as
-  /// another copy: too much rather than too little.
+  /// The layout, for choosing a growth size. Parity counts as a full copy, which errs on the large
+  /// side.
   static Layout layout(VolumeRow volume) {
     if (volume.segments().isEmpty()) {
       return Layout.PLAIN;
@@ -37,8 +37,7 @@ record Footprint(long extents, long taken, long devices) {
     return new Layout((int) spread.data(), (int) Math.ceilDiv(spread.devices(), spread.data()));
   }
 
-  /// On how many devices each stripe of a segment lies, and how many of them hold data that no
-  /// other does.
+  /// Stripe geometry of a segment: its devices, and how many of them hold distinct data.
   private record Spread(long devices, long data) {
     private static final long MOST = 1 << 10;
 
@@ -57,7 +56,7 @@ record Footprint(long extents, long taken, long devices) {
     }
   }
 
-  /// Guards that the group has that, and leaves its reserve.
+  /// Checks that the group has the space outside its reserve.
   void checkRoom(Site site) throws StorageFailure {
     if (taken > 0) {
       site.checkRoom(taken, List.of());
@@ -65,7 +64,7 @@ record Footprint(long extents, long taken, long devices) {
     }
   }
 
-  /// Guards that the group has that, be it from its reserve.
+  /// Checks for the space, reserve included.
   void checkRoomWithReserve(Site site, long besides) throws StorageFailure {
     site.checkRoomWithReserve(taken + besides);
     checkSpread(site);

@@ -9,23 +9,22 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 
-/// A metadata snapshot of a thin pool: a frozen root that `thin_ls` and `thin_delta` read while the
-/// pool goes on.
+/// Reserves a thin pool's metadata snapshot, which `thin_ls` and `thin_delta` read while the pool
+/// runs.
 ///
-/// There is one such root in a pool, and as long as it is held every metadata block that is
-/// replaced stays in use. So it is released whatever happens; a mark in `marks` survives a process
-/// that was killed before it could, and whoever comes next releases what that one left.
+/// A pool has only one, and it pins every metadata block that is replaced, so it is always
+/// released. If the process is killed first, a marker file in `marks` lets the next one release it.
 ///
 /// @param marks the folder of those marks
-/// @param locks keep two from reading one pool at once, each of whom would release the other's root
+/// @param locks allow one reader per pool, as each would release the other's snapshot
 record FrozenMetadata(HostCommands host, Path marks, ChangeLocks locks) {
   /// A pool whose metadata are full stops. LVM makes no thin snapshot beyond this either.
   private static final int MOST_METADATA_PERCENT = 75;
 
   private static final Duration AT_ONCE = Duration.ofSeconds(20);
 
-  /// What the kernel says when there is none: who was killed had not come to make it, or had
-  /// released it. One that was made outlives even a restart of the machine.
+  /// The kernel's error if none is reserved: the killed process had not reserved it yet, or had
+  /// released it. A reservation survives a reboot.
   private static final String NONE_IS_HELD = "Invalid argument";
 
   /// What is read meanwhile.
@@ -37,13 +36,13 @@ record FrozenMetadata(HostCommands host, Path marks, ChangeLocks locks) {
     T from(String device) throws StorageFailure;
   }
 
-  /// Whether there may be something of a pool that was left.
+  /// Whether the pool may have a leftover reservation.
   boolean isMarked(String poolUuid) {
     return Files.exists(marks.resolve(poolUuid));
   }
 
-  /// Lets go of what was left by processes that were killed while they read, in the pools that are
-  /// active. What cannot be let go of now stays marked.
+  /// Releases reservations that killed processes left in active pools. One that cannot be released
+  /// now stays marked.
   void letGoOfWhatWasLeft(HostState state) throws StorageFailure {
     for (var group : state.report().groups()) {
       for (var pool : group.volumes()) {
@@ -60,7 +59,7 @@ record FrozenMetadata(HostCommands host, Path marks, ChangeLocks locks) {
         release(device(pool), marks.resolve(pool.uuid()));
       }
     } catch (StorageFailure.CommandFailed notNow) {
-      // The host is none the worse for it, and the mark stays for whoever comes next.
+      // Harmless: the marker stays, so the next caller retries.
       return;
     }
   }
@@ -74,9 +73,8 @@ record FrozenMetadata(HostCommands host, Path marks, ChangeLocks locks) {
     return pool.group().replace("-", "--") + "-" + pool.name().replace("-", "--");
   }
 
-  /// Freezes a pool's metadata for as long as they are read. Whoever has the lock knows that a mark
-  /// is of nobody who still reads. What that one left may be what fills the metadata, so it is let
-  /// go of before they are judged.
+  /// Reserves the metadata snapshot while `reading` runs. Under the lock, any marker is stale. Its
+  /// snapshot may be what fills the metadata, so it is released before the space check.
   ///
   /// @throws StorageFailure.Refused if the pool has too little room for metadata
   <T> T during(HostState state, VolumeRow pool, Reading<T> reading) throws StorageFailure {
@@ -91,7 +89,7 @@ record FrozenMetadata(HostCommands host, Path marks, ChangeLocks locks) {
       try {
         host.expectSuccess(message(device, "reserve_metadata_snap"));
       } catch (StorageFailure.CommandFailed notReserved) {
-        // It is somebody else's: nobody may release it for them.
+        // Another program holds it, so it must not be released.
         remove(mark);
         throw notReserved;
       }
@@ -116,7 +114,7 @@ record FrozenMetadata(HostCommands host, Path marks, ChangeLocks locks) {
     return Command.of("dmsetup", "message", device + "-tpool", "0", words).within(AT_ONCE);
   }
 
-  /// Also for a thread that was told to stop: it would leave the root behind.
+  /// Also runs on an interrupted thread, or the snapshot would leak.
   private void release(String device, Path mark) throws StorageFailure {
     var interrupted = Thread.interrupted();
     try {

@@ -1,7 +1,6 @@
 package io.lumeo.lvm;
 
-/// The letters of `vg_attr`, from lvs(8) and `_vgstatus_disp` of lvm2: a cross-check of the named
-/// fields.
+/// Parsed `vg_attr`, after lvs(8) and `_vgstatus_disp` of lvm2: a cross-check of the named fields.
 ///
 /// @param allocation the letter of its allocation policy
 /// @param clustered whether it is of the clvmd kind, which LVM itself no longer opens

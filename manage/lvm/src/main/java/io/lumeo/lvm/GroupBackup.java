@@ -10,9 +10,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/// What a file of `vgcfgbackup` says of a group: as much as is needed to know whether going back to
-/// it is safe. LVM's text format is sections in braces with `key = value` lines in them, see
-/// lvm(8).
+/// Parses a `vgcfgbackup` file, as far as needed to decide whether restoring it is safe. The format
+/// is sections in braces with `key = value` lines; see lvm(8).
 ///
 /// @param volumes those that LVM shows, by uuid; not the invisible ones by which it keeps classic
 ///   snapshots

@@ -104,7 +104,7 @@ final class GroupPlans {
         .finished();
   }
 
-  /// Guards that going back takes nothing away that is there now, and gives no space twice.
+  /// Checks that the restore loses nothing that exists now and allocates no extent twice.
   private static void check(Site site, GroupBackup backup, String name) throws Refused {
     var group = site.groupName();
     if (!backup.groupUuid().equals(site.groupUuid())) {

@@ -14,12 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/// Plans that make volumes and the file systems on them larger, and give back what they do not
-/// need.
+/// Plans that extend volumes and their file systems, and trim them.
 ///
-/// Growth is two steps, each of which can be the last before a crash: "the volume is larger than
-/// its file system" is a state to be finished, not an error. On an encrypted volume it is three, as
-/// the device that shows it unlocked comes between.
+/// Growth takes two steps, and a crash may come between them: a volume larger than its file system
+/// is unfinished, not an error. An encrypted volume takes a third, for its dm-crypt mapping.
 final class GrowthPlans {
   private static final Set<String> EXT = Set.of("ext2", "ext3", "ext4");
 
@@ -118,7 +116,7 @@ final class GrowthPlans {
     draft.note("a volume is never made smaller again");
   }
 
-  /// The volume is as large as it is to be; perhaps what lies on it is not.
+  /// The volume has the wanted size; its file system may not.
   private static Draft<Step> finishGrowth(
       Site site, Drafting draft, VolumeRow volume, boolean withFileSystem) throws StorageFailure {
     if (withFileSystem && !fillsIt(site, volume)) {
@@ -147,7 +145,7 @@ final class GrowthPlans {
     return new Condition.FileSystemFills(volume.uuid(), volume.fullName()).holds(site.host());
   }
 
-  /// The steps that let the file system fill its volume, and what shows an encrypted one before it.
+  /// The steps that grow the dm-crypt mapping, if any, and then the file system.
   ///
   /// @param larger whether the volume is extended right before
   /// @throws Refused if it is of a type, or in a state, in which it cannot be grown safely
@@ -230,7 +228,7 @@ final class GrowthPlans {
       return List.of(growth);
     }
     Guards.hasTool(site.around(), "e2fsck", "e2fsprogs");
-    // e2fsck says 1 when it has mended something that it may mend without asking.
+    // e2fsck exits with 1 after safe automatic repairs.
     var check =
         Step.harmless(
                 "check the file system on %s".formatted(volume.fullName()),

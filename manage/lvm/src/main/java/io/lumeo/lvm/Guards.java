@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
 
-/// What is refused, each with one sentence: everything that is known to have lost people data, or
-/// that LVM is known to fail at half way.
+/// Safety checks for plans. Each refuses, in one sentence, something known to lose data or to make
+/// LVM fail halfway.
 final class Guards {
   /// lvmthin(7): what a pool's metadata can be at most, 15.8125 GiB.
   static final long LARGEST_METADATA_BYTES = 16_978_542_592L;
@@ -209,8 +209,8 @@ final class Guards {
     }
   }
 
-  /// What lies outside a pool is in no delta. It shows where a volume with an external origin has
-  /// no block, and so it does through the snapshots of that one, and theirs.
+  /// A delta omits data outside the pool. An external origin shows through the holes of a volume
+  /// and of all snapshots descended from it.
   static void canBeCarried(Site site, VolumeRow volume) throws Refused, Unsupported {
     visible(volume);
     isNotAPool(volume);
@@ -392,8 +392,8 @@ final class Guards {
     }
   }
 
-  /// LVM and the pool count the thin volumes made and removed, each for itself. Where they differ
-  /// one of them is older than the other, as after a `vgcfgrestore`.
+  /// LVM and the kernel each count thin volume creations and deletions. A mismatch means that one
+  /// is stale, as after `vgcfgrestore`.
   private static void transactionAgrees(VolumeRow pool, ThinPool running) throws Refused {
     for (var segment : pool.segments()) {
       var noted = segment.transactionId();
@@ -406,7 +406,7 @@ final class Guards {
     }
   }
 
-  /// More room for metadata can be what a pool lacks whose metadata are read-only.
+  /// Allows read-only metadata, since extending them may be the cure.
   static void poolTakesMetadata(HostState host, VolumeRow pool) throws Refused {
     var kernel = host.status().get(pool.uuid());
     boolean check =
@@ -434,8 +434,8 @@ final class Guards {
     }
   }
 
-  /// Each repair puts the metadata of before aside, and a second one would put those of the first
-  /// aside as if they were the original.
+  /// Each repair sets the old metadata aside; a second would pass off the first repair's result as
+  /// the original.
   static void wasNotRepaired(Site site, VolumeRow pool) throws Refused {
     for (var volume : site.group().volumes()) {
       if (volume.name().matches(Pattern.quote(pool.name()) + "_meta[0-9]+")) {
@@ -446,8 +446,8 @@ final class Guards {
     }
   }
 
-  /// The rule by which LVM itself refuses a new thin volume or snapshot, foreseen: see
-  /// `pool_below_threshold` of lvm2.
+  /// Anticipates LVM's own refusal of a new thin volume or snapshot: see `pool_below_threshold` of
+  /// lvm2.
   static void poolAdmits(Site site, VolumeRow pool) throws Refused, OutOfSpace {
     poolIsWell(site.host(), pool);
     if (site.host().isUsedExternally(pool)) {

@@ -8,17 +8,17 @@ import io.lumeo.storage.StorageFailure;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// A host's commands with failures as whoever looks after storage knows them.
+/// Runs a host's commands, mapping their errors to [StorageFailure].
 public record HostCommands(Commands commands) {
   private static final Pattern SUDO_REFUSES =
       Pattern.compile("sudo: .*password|not in the sudoers file|is not allowed to ");
 
-  /// Runs it; any exit status is an answer.
+  /// Runs it, whatever its exit status.
   public CommandResult run(Command command) throws StorageFailure {
     return call(command.toString(), () -> commands.run(command));
   }
 
-  /// The same host for somebody who is about to ask all of this, see [Commands#ahead].
+  /// The same host with these commands prefetched; see [Commands#ahead].
   HostCommands ahead(List<Command> questions) throws StorageFailure {
     return call("a look", () -> new HostCommands(commands.ahead(questions)));
   }
@@ -64,7 +64,7 @@ public record HostCommands(Commands commands) {
     return result.stdout();
   }
 
-  /// What to fail with when a command has ended with a status that is a failure.
+  /// The failure for a command that exited with an error status.
   public StorageFailure failed(Command command, CommandResult result) {
     return new StorageFailure.CommandFailed(
         "%s on %s ended with status %d: %s"

@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// All that was found on one host at one moment: what plans are made of.
+/// The state of one host at one moment: the planner's input.
 ///
-/// @param takenAt before the first look
+/// @param takenAt before the first query
 /// @param report what LVM says
 /// @param status what the kernel says, by the uuid of the volume; of active volumes only
 /// @param contents what lies on the volumes, by the uuid of the volume; of those looked at only
@@ -28,8 +28,8 @@ record HostState(
     warnings = List.copyOf(warnings);
   }
 
-  /// Whether LVM and the kernel tell of the same moment. Both count the thin volumes that are made
-  /// and removed, and somebody may have made one between the two looks.
+  /// Whether report and kernel status are consistent. Their transaction ids differ if a thin volume
+  /// was created or removed between the two reads.
   boolean isOfOneMoment() {
     return report.groups().stream()
         .flatMap(group -> group.volumes().stream())
@@ -53,21 +53,20 @@ record HostState(
     return Optional.ofNullable(contents.get(volume));
   }
 
-  /// What a probe recognises on a volume, and where it is in use. Of an encrypted volume that is
-  /// unlocked, it is what lies behind the encryption.
+  /// The probed content of a volume, and its mounts. For an unlocked encrypted volume, the
+  /// decrypted content.
   ///
   /// @param type as `blkid` names it, or empty when it recognised nothing
   /// @param usage `filesystem`, `crypto`, `raid`, `other`, or empty
   /// @param uuid its own, or empty
-  /// @param sizeBytes what the file system spans of the volume, to the byte, mounted or not, with
-  ///   what encryption keeps before it; null when that is not known
+  /// @param sizeBytes the exact end of the file system on the volume, mounted or not, including any
+  ///     LUKS header; null if unknown
   /// @param usedBytes what is used in it; null unless it is mounted
   /// @param availableBytes what an ordinary user may still write; null unless it is mounted
   /// @param mountPoints where it is mounted in the host's own namespace, shortest first
   /// @param mountedReadOnly whether the first of them is read-only
   /// @param ambivalent whether the probe saw signatures of several types
-  /// @param unlocked through which device it is seen when the volume is encrypted; null when that
-  ///   is locked, or not encrypted
+  /// @param unlocked the dm-crypt mapping; null if the volume is locked or not encrypted
   record Content(
       String type,
       String usage,
@@ -92,7 +91,7 @@ record HostState(
       return unlocked != null || isLocked();
     }
 
-    /// Whether it is encrypted and nobody can see what is on it.
+    /// Whether it is encrypted and locked.
     boolean isLocked() {
       return unlocked == null && type.equals(FileSystem.ENCRYPTED);
     }

@@ -27,12 +27,11 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// Runs the steps of one plan on a host, each as a command, and looks at the host afterwards. What
-/// a command says is heard, what the host looks like is believed. When a command does not end in
-/// time, it is not known what came of it.
+/// Runs the steps of one plan as commands on a host, and verifies each against the host's state,
+/// which counts for more than the exit status. After a timeout the result is unknown.
 final class HostSteps implements StepRunner<Step> {
-  /// Whoever looks at what lies on all of a host's volumes, as an agent does and `blkid` by itself,
-  /// has each of them open for a moment.
+  /// How long to wait for a volume to be closed: probes by an agent or `blkid` open each volume
+  /// briefly.
   static final Duration LET_GO = Duration.ofSeconds(3);
 
   static final Duration BETWEEN_LOOKS = Duration.ofMillis(200);
@@ -44,10 +43,10 @@ final class HostSteps implements StepRunner<Step> {
   private final List<String> said = new ArrayList<>();
   private HostState now;
 
-  /// Whether nothing of this plan has changed what LVM reports since the last look.
+  /// Whether LVM's report is unchanged by this plan since the last read.
   private boolean fresh = true;
 
-  /// Whether nothing of this plan was run at all since then.
+  /// Whether no step has run since then.
   private boolean newest = true;
 
   /// @param before the host as it was found; the group's lock is held since before that
@@ -59,14 +58,13 @@ final class HostSteps implements StepRunner<Step> {
     this.now = before;
   }
 
-  /// Looks at the host again, at no more than this plan's conditions ask for.
+  /// Rereads only the state that this plan's conditions need.
   @Override
   public void look() throws StorageFailure {
     look(draft.steps().stream().map(Step::done).toList());
   }
 
-  /// Looks at what these conditions are seen by: LVM's report, and what lies on the volumes that
-  /// must be looked into.
+  /// Reads what these conditions need: LVM's report and the contents of some volumes.
   private void look(List<Condition> conditions) throws StorageFailure {
     var volumes = toLookInto(conditions);
     boolean isOfContents = fresh && !volumes.isEmpty() && volumes.size() == conditions.size();
@@ -86,7 +84,7 @@ final class HostSteps implements StepRunner<Step> {
     return volumes;
   }
 
-  /// The host as it is after the plan; empty when something was run since it was looked at.
+  /// The state after the plan; empty if a step has run since the last read.
   Optional<HostState> seen() {
     return fresh ? Optional.of(now) : Optional.empty();
   }
@@ -106,7 +104,7 @@ final class HostSteps implements StepRunner<Step> {
     return step.harmless();
   }
 
-  /// A file system that has begun to grow is to be grown, be it the plan's only step.
+  /// A started file system growth must be finished, even as the plan's only step.
   @Override
   public boolean isToBeEnded(Step step) {
     return step.fills();
@@ -134,8 +132,8 @@ final class HostSteps implements StepRunner<Step> {
         && made().isEmpty();
   }
 
-  /// What may take something away is looked at right before it is done: again, when so much as a
-  /// backup was made since the last look.
+  /// A destructive step is checked against fresh state, even if only a backup has run since the
+  /// last read.
   @Override
   public Optional<String> hindrance(Step step) throws StorageFailure {
     boolean isSeen =
@@ -189,7 +187,7 @@ final class HostSteps implements StepRunner<Step> {
     return step.goodExits().contains(result.exit());
   }
 
-  /// Runs the preparation that was left out right before a step.
+  /// Runs the skipped preparation that precedes a step.
   ///
   /// @return whether there was one
   private boolean prepare(Step failed) throws CommandFailure, InterruptedException, StepFailed {
@@ -205,7 +203,7 @@ final class HostSteps implements StepRunner<Step> {
     return true;
   }
 
-  /// What may be repeated may be cut.
+  /// Repeatable steps may be cut short.
   private static Command command(Step step, Progress progress) {
     var deadline =
         step.done() instanceof Condition.Repeated
@@ -215,7 +213,7 @@ final class HostSteps implements StepRunner<Step> {
     return step.input().isEmpty() ? command : command.reading(step.input());
   }
 
-  /// A command whose end nobody saw may have done its work all the same.
+  /// A command that timed out or was cut off may have succeeded.
   private Optional<CommandResult> resultUnseen(Step step, CommandFailure failure)
       throws StorageFailure {
     var text =
@@ -238,7 +236,7 @@ final class HostSteps implements StepRunner<Step> {
       if (!saysYes) {
         throw new StepFailed(failure(step, result));
       }
-      // What is given an input repeats that, and of a backup its file tells.
+      // Skips echoed input, and backups, whose file is reported.
       if (step.input().isEmpty() && backup(step).isEmpty()) {
         result.stdout().lines().map(Words::printable).filter(l -> !l.isBlank()).forEach(said::add);
       }
@@ -291,9 +289,8 @@ final class HostSteps implements StepRunner<Step> {
     }
   }
 
-  /// Where the origin could not be suspended, as its file system was frozen, LVM leaves a device of
-  /// it behind, because of which the group could not be deactivated any more. The kernel removes
-  /// none that is in use.
+  /// If a frozen file system kept the origin from being suspended, LVM leaves its `-real` device
+  /// behind, which blocks deactivating the group. The kernel removes none that is in use.
   private void letGoOfHalfBuilt() throws StorageFailure {
     var origin = now.report().volume(Planner.target(draft.plan().change()));
     if (origin.isPresent()) {
@@ -313,8 +310,7 @@ final class HostSteps implements StepRunner<Step> {
     return made;
   }
 
-  /// What the group has less or more than before, as it is now, not as it was planned, and what was
-  /// said.
+  /// The observed change in the group's free space, and the commands' output.
   @Override
   public List<String> effects() {
     var effects = new ArrayList<String>();

@@ -8,8 +8,8 @@ import io.lumeo.storage.StorageFailure.Unreachable;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// A host's commands, and whether one of them hangs inside the kernel: then the host gets no more
-/// changes until somebody has looked at it, as each would hang behind the first.
+/// Detects a command that hangs in the kernel, and then blocks changes to the host until it is read
+/// successfully, as each would hang too.
 final class HostWatch implements Commands {
   private final Commands commands;
 
@@ -50,7 +50,7 @@ final class HostWatch implements Commands {
     }
   }
 
-  /// Guards that nothing hangs.
+  /// Refuses if a command hangs.
   void checkNotStuck() throws Unreachable {
     var hanging = stuck.get();
     if (!hanging.isEmpty()) {
@@ -60,7 +60,7 @@ final class HostWatch implements Commands {
     }
   }
 
-  /// A look at the whole host has succeeded, so LVM answers again.
+  /// Resets the detector after the host was read successfully.
   void answers() {
     stuck.set("");
   }

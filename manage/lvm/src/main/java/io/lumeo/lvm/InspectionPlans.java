@@ -8,8 +8,7 @@ import io.lumeo.storage.StorageFailure;
 import java.util.List;
 import java.util.TreeSet;
 
-/// The plan for the throw-away clone that an inspection looks into. Its tag says what it is, so one
-/// that was left behind is known and removed.
+/// Plans the temporary clone of an inspection. Its tag lets a leftover clone be found and removed.
 final class InspectionPlans {
   private static final String NAME = "lumeo-verify-";
 

@@ -17,8 +17,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// A host's LVM as the model sees it: groups and thin pools are pools, what users write to are
-/// volumes, and the parts that LVM hides stay hidden. Everything is known by its uuid.
+/// Maps a host's LVM state to an [Inventory]: groups and thin pools become pools, visible logical
+/// volumes become volumes. All are identified by uuid.
 final class InventoryMapping {
 
   private final HostState state;
@@ -83,7 +83,7 @@ final class InventoryMapping {
     return Math.clamp(group.freeBytes(), 0, group.sizeBytes());
   }
 
-  /// LVM writes a group's metadata anew beside the old, so half of the area is all they can have.
+  /// LVM writes new group metadata beside the old, so only half of the area is usable.
   private static @Nullable Usage metadata(GroupRow group) {
     long room = group.metadataSizeBytes() / 2;
     return room == 0
@@ -234,8 +234,8 @@ final class InventoryMapping {
         || layout.startsWith("raid");
   }
 
-  /// What it is a snapshot of. A copy of a snapshot from elsewhere is one of the volume there,
-  /// whatever it shares blocks with here.
+  /// The origin's uuid. For a copy it is the volume on the source system, whatever it shares blocks
+  /// with here.
   private static @Nullable String origin(VolumeRow volume) {
     if (!volume.originUuid().isEmpty() && OwnTags.copiedIn(volume.tags()).isEmpty()) {
       return volume.originUuid();
@@ -255,7 +255,7 @@ final class InventoryMapping {
         content.unlocked() == null ? null : content.unlocked().path());
   }
 
-  /// As `df` counts: what only root may still write is neither used nor there.
+  /// As in `df`: blocks reserved for root are neither used nor available.
   private static @Nullable Usage usage(Content content) {
     var used = content.usedBytes();
     var available = content.availableBytes();

@@ -7,8 +7,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// What the kernel says of the volumes of a host that are active, without any of LVM's locks and
-/// without making a pool write out its metadata.
+/// Reads `dmsetup status` of a host's active volumes, without LVM's locks and without forcing a
+/// metadata commit.
 final class KernelStatus {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
 
@@ -20,9 +20,8 @@ final class KernelStatus {
     this.host = host;
   }
 
-  /// The status of every active volume that says more than that it is there, by its uuid. The names
-  /// of devices follow from those of volumes; only if one of them is no longer there is it asked
-  /// which device is which, as it may have another name by now.
+  /// The status of each active volume that has a useful one, by uuid. Device names are derived from
+  /// volume names; only if one is missing, as after a rename, are the uuids queried.
   ///
   /// @param report of this moment or an earlier one
   Map<String, TargetStatus> read(LvmReport report) throws StorageFailure {
@@ -75,8 +74,8 @@ final class KernelStatus {
     return byVolume;
   }
 
-  /// A volume can have several devices. Its usage is told by the one with the pool, by the hidden
-  /// `real` one of an origin, or by the volume itself; the store of a snapshot says nothing.
+  /// A volume can have several devices. Usage comes from the `tpool` layer, an origin's hidden
+  /// `real` layer or the volume itself, never from a snapshot's store.
   private static boolean tells(String layer, TargetStatus status) {
     return List.of("", "tpool", "real").contains(layer) && !(status instanceof TargetStatus.Other);
   }

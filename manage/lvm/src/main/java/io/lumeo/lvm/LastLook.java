@@ -5,9 +5,8 @@ import java.time.InstantSource;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The last look at a host, for whoever plans within seconds of it. It is kept for no longer than
-/// that, nor once something is changed from here; what others change is seen when a plan is
-/// applied. Safe for use by several threads.
+/// Caches the latest [HostState] for a few seconds of planning. Any change made here invalidates
+/// it; changes by others are detected when a plan is applied. Thread-safe.
 final class LastLook {
   static final Duration KEPT = Duration.ofSeconds(10);
 
@@ -19,27 +18,27 @@ final class LastLook {
     this.clock = clock;
   }
 
-  /// How many changes have begun or ended so far: to be asked before the host is looked at.
+  /// The count of changes begun or ended; get it before reading the host.
   synchronized long changes() {
     return changes;
   }
 
-  /// Keeps what was seen, unless something was changed meanwhile.
+  /// Caches the state, unless a change overlapped it.
   synchronized void keep(HostState seen, long changesBefore) {
     if (changes == changesBefore) {
       state = seen;
     }
   }
 
-  /// Something is changed from now on.
+  /// Marks the start of a change.
   ///
-  /// @return what its end is to be told with
+  /// @return the token for [#end]
   synchronized long begin() {
     state = null;
     return ++changes;
   }
 
-  /// It has ended, and this was seen at its end; which is not all if others changed something too.
+  /// Marks the end of a change, and caches its final state unless another change overlapped.
   synchronized void end(long begun, Optional<HostState> seen) {
     state = changes == begun ? seen.orElse(null) : null;
     changes++;

@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Tells damage from raw data where `blkid` recognises nothing, by what a file system or a
-/// partition table keeps elsewhere on the device.
+/// Distinguishes damage from raw data where `blkid` finds no signature, by searching for backup
+/// superblocks and partition tables.
 record LostSignature(HostCommands host, DiskContent content, Progress progress) {
   /// `xfs_repair` tries the usual places first. Then it reads all of the device, which for raw data
   /// is in vain.

@@ -3,8 +3,8 @@ package io.lumeo.lvm;
 import java.util.ArrayList;
 import java.util.List;
 
-/// How LVM is called, always: through the one program, with settings that make its answers the same
-/// on every host whatever its `lvm.conf` says.
+/// Builds LVM command lines: always through `lvm`, with settings that make the output independent
+/// of `lvm.conf`.
 public final class LvmCommand {
 
   /// Plain bytes, seconds since the epoch, no prefixes. Tried on 2.03.16 and 2.03.40.

@@ -4,7 +4,7 @@ import io.lumeo.storage.SnapshotNames;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// What LVM demands of a volume's name besides its alphabet, from lvm(8) and its sources.
+/// LVM's rules for volume names besides the alphabet, from lvm(8) and its sources.
 final class LvmNameRules {
   /// No name may begin with one of these.
   static final List<String> RESERVED_BEGINNINGS = List.of("snapshot", "pvmove");

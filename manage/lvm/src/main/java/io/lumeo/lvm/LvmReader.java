@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Looks at a host, changing nothing. Safe for use by several threads.
+/// Reads the [HostState] of a host. Thread-safe.
 final class LvmReader {
   private static final Duration REPORT_DEADLINE = Duration.ofMinutes(2);
   private static final Duration DEADLINE = Duration.ofSeconds(20);
@@ -42,13 +42,13 @@ final class LvmReader {
     return read(false);
   }
 
-  /// The same with every setting, and as they are now.
+  /// The same in full detail, bypassing the cache.
   HostState readClosely() throws StorageFailure {
     answers.forget();
     return read(true);
   }
 
-  /// Has settings and tools looked for again, as something is decided by them or has changed them.
+  /// Invalidates cached settings and tools, before a decision or after a change.
   void forgetSettings() {
     answers.forget();
   }
@@ -62,7 +62,7 @@ final class LvmReader {
     return state.isOfOneMoment() ? state : readAll(closely);
   }
 
-  /// This reader after it has asked what every look begins with, and this.
+  /// A reader with the usual commands and `others` prefetched.
   private LvmReader ahead(List<Command> others) throws StorageFailure {
     var questions = new ArrayList<>(List.of(reportCommand(false)));
     SettingsReader.USUAL.stream().filter(answers::lacks).forEach(questions::add);
@@ -93,9 +93,8 @@ final class LvmReader {
     return warnings;
   }
 
-  /// As much as plans are made of: the report; of what lies on volumes only those of these uuids;
-  /// and what the kernel says only where there are thin pools, as it alone knows whether one is
-  /// well.
+  /// Reads what planning needs: the report, the contents of these volumes only, and, if there are
+  /// thin pools, the kernel status, which alone shows their health.
   HostState read(Set<String> volumes) throws StorageFailure {
     var state =
         ahead(volumes.isEmpty() ? List.of() : List.of(MountTable.COMMAND)).readOnly(volumes);
@@ -121,8 +120,7 @@ final class LvmReader {
         .anyMatch(VolumeRow::isThinPool);
   }
 
-  /// The same host a little later, when only its LVM may have changed, and how far the file systems
-  /// on these volumes reach.
+  /// Rereads only LVM's report and the contents of these volumes.
   HostState again(HostState before, Set<String> volumes) throws StorageFailure {
     var takenAt = clock.instant();
     var report = report();
@@ -135,7 +133,7 @@ final class LvmReader {
         before.warnings());
   }
 
-  /// The same host with what lies on these volumes looked at anew.
+  /// Rereads only the contents of these volumes.
   HostState withContents(HostState before, Set<String> volumes) throws StorageFailure {
     return new HostState(
         before.takenAt(),
@@ -153,7 +151,7 @@ final class LvmReader {
 
   /// The version of the host's LVM.
   LvmVersion version() throws StorageFailure {
-    // Where the kernel has no device mapper it fails, after it has said what is asked for.
+    // Without a device mapper it fails, but only after printing the version.
     var output = host.run(Command.of("lvm", "version").within(DEADLINE));
     return LvmVersion.parse(output.stdout())
         .orElseThrow(() ->
@@ -162,14 +160,13 @@ final class LvmReader {
                     .formatted(host.host(), output.complaint())));
   }
 
-  /// To others than root LVM reports nothing. Where they may take its locks it says it succeeded,
-  /// and a host in need would look well.
+  /// LVM reports nothing to non-root users, yet succeeds if they may take its locks. A failing host
+  /// would then look healthy.
   private static boolean saysNotRoot(String message) {
     return message.contains("Running as a non-root user") || message.contains("Permission denied");
   }
 
-  /// LVM's report; when that is no JSON, because a message got into it, LVM is asked once more to
-  /// keep quiet.
+  /// LVM's report. If a stray message has broken the JSON, retries once in quiet mode.
   LvmReport report() throws StorageFailure {
     try {
       return report(false);
@@ -207,7 +204,7 @@ final class LvmReader {
         "LVM on %s tells only root what there is; be root, or say --sudo".formatted(host.host()));
   }
 
-  /// Without the kernel's word a report is still worth having.
+  /// The report is still useful without kernel status.
   private Map<String, TargetStatus> status(LvmReport report, List<String> warnings)
       throws StorageFailure {
     if (report.groups().isEmpty()) {
@@ -221,7 +218,7 @@ final class LvmReader {
     }
   }
 
-  /// What lies on one device, which need not be LVM's.
+  /// The content of any block device.
   ///
   /// @throws StorageFailure.NotFound if there is no such block device
   Content probe(String device) throws StorageFailure {
@@ -240,6 +237,6 @@ final class LvmReader {
     }
   }
 
-  /// What a remote shell answers for a program it does not have.
+  /// A shell's exit status for a missing program.
   private static final int COMMAND_NOT_FOUND = 127;
 }

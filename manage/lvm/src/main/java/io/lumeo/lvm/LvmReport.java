@@ -3,7 +3,7 @@ package io.lumeo.lvm;
 import java.util.List;
 import java.util.Optional;
 
-/// What `lvm fullreport` says of one host, each group with what is in it.
+/// The parsed `lvm fullreport` of one host, by volume group.
 ///
 /// @param groups the volume groups
 /// @param freeDevices physical volumes that belong to no group

@@ -2,7 +2,7 @@ package io.lumeo.lvm;
 
 import java.util.Map;
 
-/// What the host's LVM is configured to do, as `lvmconfig` says.
+/// The host's LVM configuration, from `lvmconfig`.
 ///
 /// @param thinPools how it extends thin pools that have no profile of their own
 /// @param snapshots how it extends classic snapshots
@@ -24,7 +24,7 @@ record LvmSettings(
     profiles = Map.copyOf(profiles);
   }
 
-  /// When and by how much LVM extends by itself.
+  /// LVM's autoextend threshold and step.
   ///
   /// @param thresholdPercent the fill at which it does; 100 means never
   /// @param stepPercent by how much of the size

@@ -42,12 +42,11 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// The LVM of one host: this one, or one behind ssh, as its [Commands] go.
+/// The LVM driver: the [StorageSystem] of one host, local or over ssh.
 ///
-/// What is decided is decided by [Planner], as a pure function of what was read; what is done is
-/// done by a [PlanExecution], step by step through a [PlanJournal] in the state folder. Safe for
-/// use by several threads; changes to one group run one at a time, those of other processes
-/// included.
+/// [Planner] decides, as a pure function of the host's state; [PlanExecution] applies, step by
+/// step, with a [PlanJournal] in the state folder. Thread-safe; changes to one group are
+/// serialised, also across processes.
 public final class LvmSystem implements StorageSystem {
   private static final String INSPECTION = "a snapshot";
 
@@ -68,10 +67,10 @@ public final class LvmSystem implements StorageSystem {
   private final OldBackups oldBackups;
   private final LastLook lastLook;
 
-  /// As it was at some time, to know by what names its volumes go.
+  /// Some earlier state, used only for volume names.
   private volatile @Nullable HostState known;
 
-  /// What the last inventory or checkup was made of, with what lies on the volumes.
+  /// The state behind the last inventory or checkup, with volume contents.
   private volatile @Nullable HostState inventoried;
 
   /// A host's LVM.
@@ -232,9 +231,8 @@ public final class LvmSystem implements StorageSystem {
     return draft(named, PlanId.at(clock.instant(), random), look(named)).plan();
   }
 
-  /// What is decided by it is looked at again when it is applied; and LVM itself refuses a volume
-  /// in a pool that is fuller than its settings allow. Who is refused by what was so, or told that
-  /// nothing is to be done, is answered by what is so now.
+  /// Cached state is safe: applying rereads it, and LVM itself refuses a volume in a pool above its
+  /// threshold. A refusal or an empty plan is confirmed against fresh state.
   @Override
   public Plan planFromLastLook(Change change) throws StorageFailure {
     var state = lastLook.recent();
@@ -264,9 +262,8 @@ public final class LvmSystem implements StorageSystem {
         : planner.plan(state, Surroundings.NONE, change, PlanId.at(clock.instant(), random)).plan();
   }
 
-  /// The change with its new devices called what LVM calls them. A device has many names, and links
-  /// such as those in `/dev/disk/by-id` are what its owner writes down; but what was added is
-  /// looked for by the name that LVM reports.
+  /// The change with its new devices under LVM's names. Users give links such as `/dev/disk/by-id`,
+  /// but the postcondition looks for the name that LVM reports.
   private Change byLvmsNames(Change change) throws StorageFailure {
     if (!(change instanceof Change.AddDevices add)) {
       return change;
@@ -396,8 +393,8 @@ public final class LvmSystem implements StorageSystem {
     }
   }
 
-  /// The right to do what a plan says. A trim takes hours and changes nothing of its group, which
-  /// must be able to grow meanwhile: it keeps only another trim of its volume waiting.
+  /// Takes the lock for a plan. A trim takes hours and must not block its group's growth, so it
+  /// locks only its volume.
   private ChangeLocks.Held hold(Plan plan) throws StorageFailure {
     return plan.change() instanceof Change.Trim(var volume)
         ? locks.take(volume, "volume " + volume)
@@ -426,8 +423,8 @@ public final class LvmSystem implements StorageSystem {
     }
   }
 
-  /// Makes the plan once more from the host as it is now: guards and preconditions are looked at
-  /// again, and nothing is run but what would be planned now.
+  /// Replans against the current state, so guards and preconditions are rechecked and only an
+  /// identical plan runs.
   private Draft<Step> again(Plan plan, HostState state) throws StorageFailure {
     var group = group(plan, state);
     if (group.sequence() != plan.sequence()) {
@@ -496,11 +493,11 @@ public final class LvmSystem implements StorageSystem {
     }
   }
 
-  /// The clones of inspections that did not come to their end, each as the plan that removes it.
-  /// That plan has the name of the one that made the clone, so it is the same whenever one looks.
+  /// Purge plans for the clones of interrupted inspections. Each has the id of the plan that
+  /// created the clone, so it is stable between calls.
   ///
-  /// What was mounted when its process was killed is mounted still, and in use. It is told of all
-  /// the same: whoever removes it unmounts it first, and what forbids that is found out then.
+  /// A clone may still be mounted by a killed process. It is listed anyway: removal unmounts it
+  /// first, and finds any obstacle then.
   private List<Draft<Step>> leftClones(HostState state) throws StorageFailure {
     var drafts = new ArrayList<Draft<Step>>();
     for (var group : state.report().groups()) {
@@ -521,7 +518,7 @@ public final class LvmSystem implements StorageSystem {
     return drafts;
   }
 
-  /// Whether no process is at an inspection any more, be it this one or another.
+  /// Whether no process, this one included, still runs the inspection.
   private boolean isAbandoned(String inspection) throws StorageFailure {
     try (var held = locks.takeIfFree(inspection, INSPECTION).orElse(null)) {
       if (held != null) {
@@ -590,7 +587,7 @@ public final class LvmSystem implements StorageSystem {
   public Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure {
     commands.checkNotStuck();
     var id = PlanId.at(clock.instant(), random);
-    // By this others see that its clone is not one that was left behind.
+    // The lock tells others that the clone is not a leftover.
     try (var _ = locks.take(id.text(), INSPECTION)) {
       try {
         return inspect(id, request, progress);

@@ -5,15 +5,14 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// Something that LVM says beside its report, and no field of the report does. Of a duplicate
-/// physical volume, for one, the report has only the device that LVM has chosen.
+/// A warning that LVM prints beside its report and that no field shows. For a duplicate physical
+/// volume, say, the report has only the device that LVM chose.
 ///
 /// @param subject what it is about, as its kind says
 /// @param detail what else its kind tells, or empty
 public record LvmWarning(Kind kind, String subject, String detail) {
 
-  /// Each with LVM's wording, of which a message has to contain one. The pattern's groups are
-  /// subject and detail.
+  /// Kinds of warning, matched by LVM's wording. The pattern's groups are subject and detail.
   public enum Kind {
     /// A device that is not used, and the uuid of the physical volume that it claims to be.
     DUPLICATE("Not using device (\\S+) for PV ([\\w!#-]+)"),

@@ -19,8 +19,8 @@ import tools.jackson.core.JsonToken;
 import tools.jackson.core.ObjectReadContext;
 import tools.jackson.core.json.JsonFactory;
 
-/// What is mounted on a host, from `findmnt`. It asks each file system how full it is, and one
-/// whose server is gone would never answer: so those of networks are left out.
+/// A host's mount table, from `findmnt`. Network file systems are left out: it queries each one's
+/// usage, and would hang on a dead server.
 final class MountTable {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
   private static final JsonFactory FACTORY = new JsonFactory();
@@ -45,7 +45,7 @@ final class MountTable {
 
   private final List<Mount> mounts;
 
-  /// Those whose place something else was mounted over: it leads elsewhere now.
+  /// Mounts hidden by a later mount on the same path.
   private final Set<Mount> covered;
 
   private final Map<String, List<Mount>> byDevice;

@@ -6,12 +6,12 @@ import io.lumeo.storage.Words;
 import java.util.Collection;
 import java.util.regex.Pattern;
 
-/// Which names LVM accepts for a volume, from lvm(8) and its sources: a name that is refused here
-/// would be refused there, or would be taken for an option or for another group's volume.
+/// Validates volume names, tags and paths, after lvm(8) and its sources. It refuses what LVM would
+/// refuse, or would take for an option or another group's volume.
 final class Names {
   private static final Pattern FORM = Pattern.compile("[a-zA-Z0-9+_.][a-zA-Z0-9+_.-]*");
 
-  /// What a device name holds of LVM's own devices of that sort.
+  /// The form of a device path.
   private static final Pattern DEVICE = Pattern.compile("/dev/[A-Za-z0-9+_.:@/-]+");
 
   private static final int LONGEST_TAG = 1024;
@@ -22,14 +22,13 @@ final class Names {
 
   private Names() {}
 
-  /// Guards what a caller wants to put on a volume or take from it: tags of LVM's form, and none of
-  /// those by which Lumeo knows its own.
+  /// Checks tags to add or remove: valid for LVM, and not reserved by Lumeo.
   static void checkTags(Collection<String> tags) throws Refused {
     checkForm(tags);
     OwnTags.checkNotReserved(tags);
   }
 
-  /// Guards the tags of what is about to be made: that Lumeo made it may be said in advance.
+  /// Checks the tags of a new volume, which may include the managed tag.
   static void checkTagsOfNew(Collection<String> tags) throws Refused {
     checkForm(tags);
     OwnTags.checkOfNew(tags);

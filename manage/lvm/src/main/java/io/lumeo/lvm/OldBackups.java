@@ -12,16 +12,15 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Removes backups of groups that have had their time. They are looked for once an hour, and when
-/// that was is a mark in a folder: whoever changes a host by one command after the other is a new
-/// process each time.
+/// Deletes expired metadata backups, at most once an hour. The last run is recorded in a marker
+/// file, since each CLI command is a new process.
 ///
 /// @param marks the folder of the marks, one a group
 record OldBackups(HostCommands host, DriverRules rules, Path marks, InstantSource clock) {
   private static final Duration LOOKED_FOR_EVERY = Duration.ofHours(1);
 
-  /// The outcome of a change, with what was removed after it; that it could not be is no reason to
-  /// call the change failed.
+  /// Prunes, and adds the result to a change's outcome. A failure to prune does not fail the
+  /// change.
   Outcome removeAfter(Outcome outcome, GroupRow group) {
     try {
       var mark = marks.resolve(group.uuid());

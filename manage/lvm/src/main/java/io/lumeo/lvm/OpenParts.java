@@ -13,12 +13,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/// The parts of volumes that are open on a host, each with a mark and a lock by which others see
-/// whether somebody still carries it: what a process that was killed has left keeps a snapshot in
-/// use that nobody can see in use.
+/// Tracks open [DeviceParts] by a marker file and a lock each, so that devices of killed processes
+/// are found and removed: they would invisibly keep a snapshot open.
 ///
-/// @param marks the folder of the marks, each called as its device; it names the volume that is to
-///   be inactive again
+/// @param marks the folder of the markers, each named as its device and naming the volume to
+///     deactivate afterwards
 record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation activation) {
   private static final String PREFIX = "lumeo-parts-";
 
@@ -27,7 +26,7 @@ record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation ac
   /// @param group the uuid of its group
   record Inactive(String group, String uuid) {}
 
-  /// Gives a volume a device, or takes that away.
+  /// Activates or deactivates a volume.
   @FunctionalInterface
   interface Activation {
     void set(Inactive volume, boolean active) throws StorageFailure;
@@ -54,7 +53,7 @@ record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation ac
     }
   }
 
-  /// Says that there is, or will be, a device of that name.
+  /// Records the device before it is created.
   void mark(String name, Optional<Inactive> inactive) throws StorageFailure {
     var mark = marks.resolve(name);
     try {
@@ -66,7 +65,7 @@ record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation ac
     }
   }
 
-  /// The mark goes last: what cannot be done now is done by whoever comes next.
+  /// The marker is deleted last, so that a failed cleanup is retried.
   private void letGo(String name) throws StorageFailure {
     DeviceParts.remove(host, name);
     var mark = marks.resolve(name);
@@ -82,12 +81,12 @@ record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation ac
     locks.forget(name);
   }
 
-  /// Whether there may be something that was left.
+  /// Whether there may be leftovers.
   boolean isAnyMarked() throws StorageFailure {
     return !marked().isEmpty();
   }
 
-  /// Lets go of what was left by processes that were killed.
+  /// Removes the devices left by killed processes.
   void letGoOfWhatWasLeft() throws StorageFailure {
     for (var name : marked()) {
       letGoIfLeft(name);
@@ -100,7 +99,7 @@ record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation ac
         letGo(name);
       }
     } catch (StorageFailure.CommandFailed notNow) {
-      // It stays marked for whoever comes next, and keeps nobody from other volumes.
+      // It stays marked for a retry, and blocks no other volume.
       return;
     }
   }
@@ -116,7 +115,7 @@ record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation ac
     }
   }
 
-  /// Parts whose mark goes with them.
+  /// Parts that clean up on close.
   private record Marked(OpenParts place, VolumeParts parts, String name, ChangeLocks.Held held)
       implements VolumeParts {
     @Override
@@ -144,7 +143,7 @@ record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation ac
       return parts.digest();
     }
 
-    /// Also for a thread that was told to stop: it would leave the device behind.
+    /// Also runs on an interrupted thread, or the device would leak.
     @Override
     public void close() throws StorageFailure {
       boolean interrupted = Thread.interrupted();

@@ -5,9 +5,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// Where the extents of a volume lie, in words that are the same for LVM's report and for a backup
-/// of its metadata. Of what is made of other volumes they say of what kind it is: those others are
-/// in the group as well.
+/// Describes where a volume's extents lie, in one form for LVM's report and for a metadata backup.
+/// Segments on other volumes give only their type, as those volumes are in the group too.
 final class Places {
   private Places() {}
 

@@ -8,9 +8,8 @@ import io.lumeo.storage.StorageFailure.Unsupported;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// What making a change would take: a pure function of what was found on the host. The same host,
-/// the same change and the same name of a plan give the same steps, so a plan is checked before its
-/// first step by making it again.
+/// Turns a change into a plan, as a pure function of host state. The same state, change and plan id
+/// give the same steps, so a plan is validated before its first step by replanning.
 ///
 /// Who plans what: [SnapshotPlans], [CopyPlans], [RollBackPlans], [VolumePlans], [EncryptionPlans],
 /// [GrowthPlans], [PoolPlans], [GroupPlans], [MaintenancePlans], [TrashPlans].
@@ -143,8 +142,8 @@ record Planner(String system, DriverRules rules) {
     };
   }
 
-  /// Whether a change is decided by how the host's LVM is configured: by the fill at which a pool
-  /// takes no more volumes, or by where profiles are.
+  /// Whether a change depends on LVM's configuration: the autoextend threshold or the profile
+  /// folder.
   static boolean dependsOnSettings(Change change) {
     return switch (change) {
       case Change.CreateSnapshot _,

@@ -18,10 +18,9 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Plans for thin pools: their data, their metadata with the spare that LVM keeps for its repair,
-/// and what they do by themselves.
+/// Plans for thin pools: data, metadata and its repair spare, options and autoextend.
 final class PoolPlans {
-  /// What LVM reckons a chunk's metadata to take.
+  /// LVM's estimate of metadata per chunk.
   private static final long METADATA_BYTES_PER_CHUNK = 64;
 
   /// Beyond this LVM chooses larger chunks instead of more metadata.
@@ -34,7 +33,7 @@ final class PoolPlans {
   /// A profile under which LVM never extends, whatever the host's settings say.
   private static final String NEVER = "lumeo-never";
 
-  /// How LVM calls what a repaired pool had for metadata before.
+  /// LVM's suffix for a pool's metadata from before a repair.
   static final String OLD_METADATA = "_meta0";
 
   /// As text, metadata take several times their size.
@@ -229,8 +228,7 @@ final class PoolPlans {
         .finished();
   }
 
-  /// What LVM takes besides when a pool's data become more than its metadata are reckoned to do
-  /// for.
+  /// The extra extents that LVM takes when a pool's data outgrow its metadata estimate.
   private static long extendedWithIt(Site site, VolumeRow pool, long dataExtents)
       throws StorageFailure {
     long chunk = UsageMapping.chunkBytes(pool);
@@ -352,8 +350,8 @@ final class PoolPlans {
         .finished();
   }
 
-  /// Keeps what can be read of a pool's metadata beside the backup of its group's, where no fault
-  /// of the group reaches it. LVM lets them be read while the pool is inactive, and only then.
+  /// Dumps a pool's readable metadata beside the group's backup, safe from faults of the group. LVM
+  /// allows this only while the pool is inactive.
   private static void dumpMetadata(Site site, Drafting draft, VolumeRow pool) {
     var metadata = part(site, pool, "metadata_lv", "_tmeta");
     var name = metadata.fullName();

@@ -12,12 +12,12 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A folder of a host where file systems are mounted that nobody else there sees. Each program gets
-/// a mount of its own, which ends with it: see [Confinement].
+/// A mount point for private mounts. Each program gets its own mount, which ends with it: see
+/// [Confinement].
 ///
-/// What may not be written to is mounted without its log (`noload`, `norecovery`). An XFS gets
-/// `nouuid`, as its origin is mounted beside it. An ext gets `errors=remount-ro`, as its superblock
-/// could otherwise tell the host to panic.
+/// Read-only devices are mounted without log replay (`noload`, `norecovery`). XFS gets `nouuid`, as
+/// its origin is mounted too. Ext gets `errors=remount-ro`, as its superblock could otherwise make
+/// the host panic.
 final class PrivateMount implements AutoCloseable {
   private static final String SAFE = "nosuid,nodev,noexec";
   private static final String WITHOUT_LINKS = SAFE + ",nosymfollow";
@@ -129,7 +129,7 @@ final class PrivateMount implements AutoCloseable {
     }
   }
 
-  /// Removes the folder of an inspection that did not come to its end.
+  /// Removes the folder of an interrupted inspection.
   static void removeLeftover(HostCommands host, Path folder) throws StorageFailure {
     new PrivateMount(host, folder).close();
   }

@@ -11,18 +11,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 
-/// What a host answered in the last minutes, for questions about what seldom changes: how its LVM
-/// is configured, which programs it has. Each costs as much as the report of a whole host.
+/// Caches, for a few minutes, the results of commands about what seldom changes: LVM's
+/// configuration and installed programs. Each costs as much as a full report.
 ///
-/// Whoever decides by an answer [forgets][#forget] what was heard before. Safe for use by several
-/// threads.
+/// Call [#forget] before a decision that depends on them. Thread-safe.
 final class RecentAnswers {
   static final Duration KEPT = Duration.ofMinutes(5);
 
   private final HostCommands host;
   private final InstantSource clock;
 
-  /// Another one after each time that it was forgotten: what was asked before comes too late then.
+  /// Replaced on invalidation, so that a command still in flight cannot store a stale result.
   private final AtomicReference<Map<String, Answer>> heard;
 
   private record Answer(Instant at, CommandResult result) {
@@ -42,24 +41,23 @@ final class RecentAnswers {
     this.heard = heard;
   }
 
-  /// The same answers, where what is missing is asked for through another way to the host.
+  /// The same cache, with misses run through `other`.
   RecentAnswers through(HostCommands other) {
     return new RecentAnswers(other, clock, heard);
   }
 
-  /// Whether the host would have to be asked.
+  /// Whether it is not cached.
   boolean lacks(Command command) {
     var known = heard.get().get(command.toString());
     return known == null || !known.isRecent(clock.instant());
   }
 
-  /// What the host says, or said lately; any exit status is an answer, and one that is no success
-  /// is asked for again by the next.
+  /// The cached or fresh result, whatever its exit status. Only successes are cached.
   CommandResult run(Command command) throws StorageFailure {
     return run(command, CommandResult::succeeded);
   }
 
-  /// The same where something else than success tells which answers hold for a while.
+  /// The same, caching the results that `holds` accepts.
   CommandResult run(Command command, Predicate<CommandResult> holds) throws StorageFailure {
     var since = heard.get();
     var now = clock.instant();
@@ -74,7 +72,7 @@ final class RecentAnswers {
     return result;
   }
 
-  /// Has the host asked again.
+  /// Empties the cache.
   void forget() {
     heard.set(new ConcurrentHashMap<>());
   }

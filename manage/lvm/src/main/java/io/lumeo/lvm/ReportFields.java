@@ -3,8 +3,8 @@ package io.lumeo.lvm;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The report that LVM is asked for: all of every group, under one lock each, by one command. All
-/// fields are known to 2.03.16 and to 2.03.40, so that no version need be told from another here.
+/// Builds the `lvm fullreport` command: all groups at once, under one lock each. Both 2.03.16 and
+/// 2.03.40 know all its fields, so no version check is needed.
 final class ReportFields {
   private static final String GROUP =
       "vg_uuid,vg_name,vg_attr,vg_size,vg_free,vg_extent_size,vg_extent_count,vg_free_count,"
@@ -30,15 +30,15 @@ final class ReportFields {
       "lv_uuid,segtype,seg_start_pe,seg_size_pe,stripes,stripe_size,chunk_size,region_size,"
           + "thin_count,discards,zero,transaction_id,thin_id,seg_monitor,devices,metadata_devices";
 
-  /// Nobody asks for these, but they cannot be left out: the shortest there is.
+  /// Unused, but this report cannot be omitted; the shortest field.
   private static final String DEVICE_SEGMENT = "pvseg_start";
 
   private ReportFields() {}
 
   /// The argument vector.
   ///
-  /// @param quiet whether LVM is told to keep to itself what is no report: for the second try,
-  ///   after a message was found in the middle of the JSON
+  /// @param quiet whether to suppress LVM's messages: for the retry after one has corrupted the
+  ///     JSON
   static List<String> arguments(boolean quiet) {
     var all = new ArrayList<String>();
     if (quiet) {

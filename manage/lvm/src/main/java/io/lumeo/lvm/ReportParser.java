@@ -16,10 +16,9 @@ import tools.jackson.core.ObjectReadContext;
 import tools.jackson.core.json.JsonFactory;
 import tools.jackson.core.json.JsonReadFeature;
 
-/// Reads what `lvm fullreport` writes as JSON, in every dialect of `json` and `json_std`: values
-/// quoted or not, lists as arrays or joined by commas, `""`, `null` and `-1` for what is not known,
-/// a `log` beside the report or none, messages before it, escapes that JSON does not have. What is
-/// new in it is passed over.
+/// Parses the JSON of `lvm fullreport`, in every dialect of `json` and `json_std`: values quoted or
+/// not, lists as arrays or joined by commas, `""`, `null` and `-1` for unknown, with or without a
+/// `log`, leading messages, invalid escapes. Unknown parts are skipped.
 ///
 /// One pass, and the names of fields are shared: ten thousand volumes take a fraction of a second.
 final class ReportParser {
@@ -29,8 +28,8 @@ final class ReportParser {
           .enable(JsonReadFeature.ALLOW_UNESCAPED_CONTROL_CHARS)
           .build();
 
-  /// LVM's own letters, those that only its first versions used among them. What is kept of a group
-  /// or pool here lies in files with their names, so a host must not choose others.
+  /// LVM's uuid alphabet, including that of its first versions. Uuids become file names here, so a
+  /// host must not send other characters.
   private static final Pattern UUID = Pattern.compile("[A-Za-z0-9!#-]+");
 
   private static final Set<String> IDENTITIES = Set.of("vg_uuid", "lv_uuid");

@@ -8,10 +8,10 @@ import io.lumeo.storage.StorageFailure.Refused;
 import java.util.List;
 import java.util.TreeSet;
 
-/// Plans that make a volume what a snapshot of it is, by LVM's merge.
+/// Plans the rollback of a volume to a snapshot, by LVM's merge.
 ///
-/// A merge uses the snapshot up. So one that is still wanted is first renamed, and a snapshot of it
-/// takes its name and tags; the renamed one is merged.
+/// A merge consumes the snapshot. To keep it, it is renamed, a snapshot of it takes its name and
+/// tags, and the renamed one is merged.
 final class RollBackPlans {
   private static final String MERGING_NAME = "lumeo-merge-";
 
@@ -121,7 +121,7 @@ final class RollBackPlans {
     draft.note("a merge cannot be stopped or taken back; other snapshots of the volume stay");
   }
 
-  /// What brings a delayed merge about.
+  /// How to complete a deferred merge.
   static String completion(String volume) {
     return "the merge into %1$s waits until %1$s is not in use: unmount it, then run: lumeo lvm volume activate %1$s"
         .formatted(volume);

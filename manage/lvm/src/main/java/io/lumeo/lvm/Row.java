@@ -5,11 +5,11 @@ import java.util.Map;
 import java.util.OptionalDouble;
 import java.util.OptionalLong;
 
-/// One row of an LVM report: field name → text, in one dialect whatever LVM's version spoke. Lists
-/// are joined by commas; a field that is absent, empty or null in JSON is not in the map.
+/// One row of an LVM report: field name → text, normalised across LVM versions. Lists are joined by
+/// commas; absent, empty and null fields are not in the map.
 ///
-/// A number that is not one is unknown, as is LVM's own `-1`: a report must not become unreadable
-/// because one field of one volume is odd.
+/// A malformed number, like LVM's `-1`, reads as unknown: one odd field must not make a report
+/// unreadable.
 record Row(Map<String, String> fields) {
 
   Row {

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 record SegmentRow(Row row) {
   private static final Pattern AREA = Pattern.compile("(.+)\\((\\d{1,18})\\)");
 
-  /// So many extents in a row, from one of a device on.
+  /// A run of extents on one device.
   ///
   /// @param device its path, or the name of a hidden volume
   record Area(String device, long extent, long count) {

@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Asks LVM how it is configured, rather than read `lvm.conf`: defaults, included files, tags and
-/// profiles are its business. What is asked about nothing that is there is not asked.
+/// Reads LVM's configuration by `lvmconfig`, not from `lvm.conf`, so that LVM resolves defaults,
+/// includes, tags and profiles. Queries that nothing needs are skipped.
 final class SettingsReader {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
   private static final Pattern SETTING =
@@ -30,7 +30,7 @@ final class SettingsReader {
           "activation/monitoring",
           "config/profile_dir");
 
-  /// What is asked of a host on which nothing is monitored, if that matters.
+  /// Tests for dmeventd where no pool is monitored.
   static final Command MONITOR = Command.of("pgrep", "-x", "dmeventd").within(DEADLINE);
 
   /// What is asked of every host with thin pools.
@@ -44,8 +44,8 @@ final class SettingsReader {
 
   /// What holds for a host.
   ///
-  /// @param closely whether all is asked; else only what matters to the thin pools and groups that
-  ///   the report names
+  /// @param closely whether to read everything, or only what the report's thin pools and groups
+  ///     need
   LvmSettings read(LvmReport report, boolean closely) throws StorageFailure {
     var pools = pools(report).toList();
     boolean monitored =
@@ -60,7 +60,7 @@ final class SettingsReader {
         extension(settings, "thin_pool"),
         extension(settings, "snapshot"),
         !settings.getOrDefault("monitoring", "1").equals("0"),
-        // That a pool is monitored LVM was told by dmeventd when it made the report.
+        // A monitored pool proves that dmeventd answered during the report.
         monitored || (closely && monitorAlive()),
         byProfile,
         settings.getOrDefault("profile_dir", "/etc/lvm/profile"),
@@ -104,8 +104,8 @@ final class SettingsReader {
     return result.succeeded() ? extension(parse(result.stdout()), "thin_pool") : Extension.OFF;
   }
 
-  /// What is asked for is what holds without us, so `--config` sets nothing. It is there for hosts
-  /// without an `lvm.conf`, where `lvmconfig` fails when it has no settings at all to begin with.
+  /// The `--config` is empty so as to override nothing. It is needed on hosts without `lvm.conf`,
+  /// where `lvmconfig` fails if it has no settings at all.
   static Command config(String... arguments) {
     var all =
         new ArrayList<>(List.of("lvm", "lvmconfig", "--type", "full", "--config", "global{}"));

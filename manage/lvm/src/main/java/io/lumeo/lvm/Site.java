@@ -12,8 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// Where a change happens: one volume group, the host it was found on and the rules that hold
-/// there.
+/// The context of one plan: its volume group, the host's state and the driver's rules.
 record Site(HostState host, Surroundings around, DriverRules rules, PlanId id, Group group) {
 
   String groupUuid() {
@@ -78,8 +77,7 @@ record Site(HostState host, Surroundings around, DriverRules rules, PlanId id, G
         .orElse(0);
   }
 
-  /// Guards that so many extents can be given, from these devices or from any, and the reserve is
-  /// kept.
+  /// Checks that these devices, or any, have so many free extents outside the reserve.
   void checkRoom(long extents, Collection<String> devices) throws OutOfSpace, Refused {
     checkRoom(extents, devices, reserveExtents());
   }
@@ -114,7 +112,7 @@ record Site(HostState host, Surroundings around, DriverRules rules, PlanId id, G
     return Math.ceilDiv(group.group().extentCount() * rules.reservePercent(), 100);
   }
 
-  /// What is free where something may be put.
+  /// Free extents on allocatable devices.
   private long freeExtents(Collection<String> devices) {
     return group.devices().stream()
         .filter(DeviceRow::allocatable)
@@ -123,8 +121,8 @@ record Site(HostState host, Surroundings around, DriverRules rules, PlanId id, G
         .sum();
   }
 
-  /// How much a volume can grow by without a gap between where it ends and where it goes on. Empty
-  /// for what lies on hidden volumes, as RAID does: LVM knows where these end.
+  /// The free extents directly after a volume's end. Empty if it lies on hidden volumes, as RAID
+  /// does: only LVM knows where those end.
   OptionalLong extentsBehind(VolumeRow volume) {
     var ends = volume.segments().isEmpty() ? List.<Area>of() : volume.segments().getLast().areas();
     return ends.stream().allMatch(end -> device(end).isPresent())
@@ -148,7 +146,7 @@ record Site(HostState host, Surroundings around, DriverRules rules, PlanId id, G
         - end.end();
   }
 
-  /// The devices with so much free, where something may be put.
+  /// The number of allocatable devices with so much free.
   long devicesWithRoom(long extents) {
     return group.devices().stream()
         .filter(DeviceRow::allocatable)

@@ -19,13 +19,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// The files of one file system that somebody else wrote.
+/// Reads files from an untrusted file system.
 ///
-/// The host never follows its links: they would lead to the host's own files. They are read as text
-/// and resolved here, with the file system as the root, as in a `chroot`. Each command costs a
-/// mount, so many paths are asked about at once.
+/// The host never follows its symlinks, which could lead to host files. They are read as text and
+/// resolved here, as in a `chroot`. Each command costs a mount, so paths are batched.
 final class SnapshotFiles {
-  /// Names in one path, with those of its links. This ends loops of links.
+  /// Maximum components per path, links included; ends link loops.
   private static final int MOST_STEPS = 256;
 
   private static final int LONGEST_PATH = 4095;
@@ -93,7 +92,7 @@ final class SnapshotFiles {
     return walk(path, new LinkedHashSet<>());
   }
 
-  /// @param unknown gets what was not asked about yet; until then it is taken for a folder
+  /// @param unknown collects paths not yet loaded, which count as folders until then
   private Optional<Node> walk(String path, Set<String> unknown) {
     var ahead = new ArrayDeque<>(names(path));
     var at = ROOT;
@@ -146,7 +145,7 @@ final class SnapshotFiles {
     }
   }
 
-  /// Sums come in the order of the files. If one is missing, halving finds out whose.
+  /// Sums come in file order. If one is missing, bisection finds which.
   private void sumUp(List<String> files) throws StorageFailure, NotMounted {
     var result = run(Stream.concat(Stream.of("sha256sum", "--"), files.stream()).toList());
     var lines =

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Plans for snapshots and clones.
 ///
-/// No file system is frozen for them: LVM does that itself when it suspends the origin, and a
-/// freeze by hand before it makes the snapshot fail half-built.
+/// They freeze no file system: LVM does so when it suspends the origin, and an earlier manual
+/// freeze makes the snapshot fail half-built.
 final class SnapshotPlans {
   /// More classic snapshots than that make each write of their origin a slow one.
   private static final int MANY_CLASSIC_SNAPSHOTS = 2;
@@ -116,8 +116,8 @@ final class SnapshotPlans {
         arguments);
   }
 
-  /// The options of `lvcreate` for all that holds another volume's file system, and so its UUID and
-  /// label: activated at boot, it could be mounted in that one's place.
+  /// The `lvcreate` options for a volume that shares another's file system UUID and label: if
+  /// activated at boot, it could be mounted instead.
   ///
   /// @param active whether it is activated this once
   static List<String> skippedAtBoot(boolean active) {
@@ -203,8 +203,8 @@ final class SnapshotPlans {
         .undoneBy(LvmCommand.of("lvremove", "-y", site.in(name)));
   }
 
-  /// The options that put a caller's tags on what is made, and ours. What has the header of an
-  /// encrypted volume has the same key.
+  /// The options that add the caller's tags and Lumeo's. A snapshot of an encrypted volume inherits
+  /// its key tag.
   static List<String> tagsOf(Site site, Collection<String> tags, @Nullable String originUuid) {
     var all = new TreeSet<>(tags);
     all.add(OwnTags.MANAGED);

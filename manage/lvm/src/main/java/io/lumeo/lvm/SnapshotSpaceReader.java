@@ -15,15 +15,15 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/// What volumes and snapshots hold alone, by `thin_ls` and `thin_delta` on the frozen metadata of
-/// their pool.
+/// Measures the exclusive space of volumes and snapshots, by `thin_ls` and `thin_delta` on a
+/// metadata snapshot.
 record SnapshotSpaceReader(HostCommands host, FrozenMetadata frozen) {
-  /// What takes longer is not worth a pool whose metadata cannot be reused.
+  /// Short, as the metadata snapshot pins the pool's metadata blocks.
   private static final Duration DEADLINE = Duration.ofMinutes(1);
 
   private static final Duration DELTA_DEADLINE = Duration.ofSeconds(10);
 
-  /// How many pairs of snapshots are compared; the newer ones then count with what is theirs alone.
+  /// Maximum snapshot pairs compared; newer snapshots then count only their exclusive bytes.
   private static final int MOST_DELTAS = 32;
 
   private static final int DELTA_LIMIT_BYTES = 8 << 20;
@@ -63,7 +63,7 @@ record SnapshotSpaceReader(HostCommands host, FrozenMetadata frozen) {
         var ending = Optional.<Long>empty();
         if (next != null && deltas-- > 0) {
           ending = onlyInFirst(metadata, id, ThinDelta.id(next));
-          // What takes too long once does so again.
+          // After one timeout, skip the rest.
           deltas = ending.isPresent() ? deltas : 0;
         }
         spaces.add(new SnapshotSpace(snapshot.uuid(), alone, Math.max(alone, ending.orElse(0L))));
@@ -123,8 +123,7 @@ record SnapshotSpaceReader(HostCommands host, FrozenMetadata frozen) {
         .toList();
   }
 
-  /// What comes after each snapshot in its line: the next one of the same origin, after the last
-  /// the origin itself.
+  /// Each snapshot's successor: the next snapshot of the same origin, or finally the origin.
   private static Map<String, VolumeRow> newer(List<VolumeRow> thin) {
     var next = new HashMap<String, VolumeRow>();
     thin.forEach(volume -> next.put(volume.uuid(), volume));
@@ -177,7 +176,7 @@ record SnapshotSpaceReader(HostCommands host, FrozenMetadata frozen) {
           ? Optional.of(DeltaAnswer.of(result.stdout()).bytes())
           : Optional.empty();
     } catch (StorageFailure.TimedOut tooLong) {
-      // What is its alone is known, and is the least that it gives back.
+      // The exclusive bytes remain as a lower bound.
       return Optional.empty();
     }
   }

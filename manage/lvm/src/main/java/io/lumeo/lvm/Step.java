@@ -5,16 +5,15 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// One step of a plan with all that running it takes.
+/// One plan step: a command, its conditions and its undo.
 ///
 /// @param title what it does, for people: `extend vg/data to 1 GiB`
 /// @param arguments the exact argument vector
 /// @param input what the command reads; empty for nothing
 /// @param undo the argument vector that takes it back, run only while `done` holds; empty when
 ///   nothing takes it back
-/// @param requires what must be so right before the command
-/// @param done what is so afterwards. A command that said it succeeded has not until this holds,
-///   and one that said it failed has not failed when it does
+/// @param requires its preconditions
+/// @param done its postcondition. This decides success, not the exit status
 /// @param harmless whether nothing need be taken back of it: a backup, a check
 /// @param goodExits which exit statuses are a success
 /// @param deadline how long the command may take
@@ -33,7 +32,7 @@ record Step(
 
   static final Duration SHORT = Duration.ofMinutes(5);
 
-  /// For what goes through all of a volume: a merge, a check, a trim, a file system's growth.
+  /// For work on a whole volume: merge, check, trim, file system growth.
   static final Duration LONG = Duration.ofHours(12);
 
   Step {
@@ -68,7 +67,7 @@ record Step(
         LvmCommand.of(BACK_UP, "-f", file, groupName));
   }
 
-  /// The file in which it keeps a group's metadata, if that is what it does.
+  /// The backup file, if this step backs up a group's metadata.
   Optional<String> backup() {
     return arguments.contains(BACK_UP) && arguments.contains("-f")
         ? Optional.of(arguments.get(arguments.indexOf("-f") + 1))
@@ -80,7 +79,7 @@ record Step(
         title, arguments, input, newUndo, requires, done, harmless, goodExits, deadline);
   }
 
-  /// The same, when nothing need be taken back of it though one sees that it was done.
+  /// The same step, observable but needing no undo.
   Step leavingNothing() {
     return new Step(title, arguments, input, undo, requires, done, true, goodExits, deadline);
   }
@@ -105,31 +104,30 @@ record Step(
         title, arguments, input, undo, requires, done, harmless, List.of(exits), deadline);
   }
 
-  /// Whether it only lets what lies on a volume fill that one. Such a step changes nothing that LVM
-  /// reports, and once it has begun it is to be ended.
+  /// Whether it only grows a volume's content. Such a step changes nothing in LVM's report, and
+  /// must be finished once begun.
   boolean fills() {
     return done instanceof Condition.FileSystemFills || done instanceof Condition.ShowsAll;
   }
 
-  /// Whether it is run again, whatever the state is, when a plan that had come so far is finished.
+  /// Whether it is rerun, regardless of state, when an interrupted plan is finished.
   boolean isRepeated() {
     return done instanceof Condition.Repeated || done instanceof Condition.FileSystemFills;
   }
 
-  /// Whether it only makes a folder for what comes after it. Such a step is run when that has
-  /// failed without it: but for the first time on a host, the folder is there.
+  /// Whether it only creates a folder for the next step. The folder usually exists, so it runs only
+  /// after that step has failed.
   boolean isPreparation() {
     return harmless && arguments.getFirst().equals("mkdir");
   }
 
-  /// Whether something may be lost when it is done to the wrong thing: nothing takes it back, and
-  /// it does more than make a volume larger.
+  /// Whether it could lose data on the wrong target: it has no undo, and is no mere extension.
   boolean takesAway() {
     return undo.isEmpty()
         && !(done instanceof Condition.Sized || done instanceof Condition.MetadataSized);
   }
 
-  /// As others see it.
+  /// Its public form.
   Plan.Step shown() {
     return new Plan.Step(title, arguments, undo);
   }

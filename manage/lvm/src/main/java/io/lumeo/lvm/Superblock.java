@@ -13,15 +13,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 
-/// The beginning of a device with a file system, which says how far that reaches.
+/// Reads the file system size from an ext or XFS superblock.
 ///
 /// @param bytes the first [#BYTES]
 record Superblock(ByteBuffer bytes) {
   static final int BYTES = 2048;
   private static final Duration DEADLINE = Duration.ofMinutes(1);
 
-  /// `struct ext4_super_block`, little-endian, from its place on: how many blocks there are, in two
-  /// halves of which the upper counts only with the feature `64bit`, and of how many bytes.
+  /// `struct ext4_super_block`, little-endian: the block count in two halves (the upper only with
+  /// feature `64bit`), and the block size.
   private static final int EXT = 1024;
 
   private static final int EXT_BLOCKS = EXT + 4;
@@ -37,8 +37,8 @@ record Superblock(ByteBuffer bytes) {
   private static final int XFS_BLOCK_BYTES = 4;
   private static final int XFS_BLOCKS = 8;
 
-  /// Reads those of some devices by one process. Where one cannot be read none is believed, as what
-  /// lies on a device could look like the answer for the next.
+  /// Reads several devices with one process. If one fails, all are rejected, as device content
+  /// could imitate the next header.
   static Map<String, Superblock> read(HostCommands host, List<String> devices)
       throws StorageFailure {
     try {
@@ -55,7 +55,7 @@ record Superblock(ByteBuffer bytes) {
     return Command.of(arguments).within(DEADLINE).writingBytes();
   }
 
-  /// Before each stands a line with its name, and a line feed before that but for the first.
+  /// Parses `head -v`: a header line precedes each, with a line feed between them.
   static Map<String, Superblock> parse(String output, List<String> devices) {
     var found = new HashMap<String, Superblock>();
     int at = 0;

@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// What a plan needs to know of a host besides its LVM, looked up for the one change.
+/// Extra inputs of a plan besides LVM's state, looked up for one change.
 ///
 /// @param devices what lies on the devices that the change names, by path
 /// @param missingTools those of the programs it would run that the host does not have

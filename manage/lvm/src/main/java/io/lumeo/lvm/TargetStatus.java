@@ -2,8 +2,7 @@ package io.lumeo.lvm;
 
 import java.util.Set;
 
-/// What the kernel says of one device-mapper device, from `dmsetup status`: how full it is, without
-/// LVM's locks.
+/// The parsed `dmsetup status` of one device-mapper device: its usage, read without LVM's locks.
 sealed interface TargetStatus {
 
   /// A thin pool that works.

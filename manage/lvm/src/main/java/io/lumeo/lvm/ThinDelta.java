@@ -6,9 +6,9 @@ import io.lumeo.storage.Extent;
 import io.lumeo.storage.StorageFailure;
 import org.jspecify.annotations.Nullable;
 
-/// Asks `thin_delta` where two thin devices of one pool differ; [DeltaAnswer] reads what it says.
+/// Compares two thin devices of one pool with `thin_delta`; [DeltaAnswer] parses the output.
 ///
-/// @param frozen by which the pool goes on meanwhile
+/// @param frozen keeps the metadata readable
 record ThinDelta(HostCommands host, FrozenMetadata frozen) {
   /// Where a thin snapshot differs from another one of its pool.
   ///

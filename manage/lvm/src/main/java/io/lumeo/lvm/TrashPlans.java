@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// Plans that remove, in two acts: into the trash, from where all comes back, and out of it for
-/// good. The trash is a name and two tags on the volume itself, so it needs no memory of ours.
+/// Plans that move volumes to the trash, restore them and purge them. The trash is a name and two
+/// tags on the volume itself, so Lumeo keeps no state for it.
 final class TrashPlans {
   static final String TRASH_NAME = "lumeo-trash-";
 
@@ -47,7 +47,7 @@ final class TrashPlans {
     return draft.finished();
   }
 
-  /// What is in the trash may leave it sooner, since somebody needs its space; never later.
+  /// The expiry of a trashed volume may be brought forward to free space, never postponed.
   private static Draft<Step> sooner(Drafting draft, VolumeRow volume, Instant until)
       throws StorageFailure {
     if (OwnTags.trashedUntilIn(volume.tags()).filter(end -> !until.isBefore(end)).isPresent()) {
@@ -123,7 +123,7 @@ final class TrashPlans {
     return volume;
   }
 
-  /// Removes a volume that was found to be one that may go.
+  /// Removes a volume that has passed the guards.
   static Draft<Step> removal(Drafting draft, VolumeRow volume) {
     var tags = new TreeSet<>(volume.tags());
     return draft
@@ -146,8 +146,7 @@ final class TrashPlans {
         .finished();
   }
 
-  /// A clone that an inspection left behind has had its time at once, and so has a copy that never
-  /// became whole.
+  /// Leftover inspection clones and incomplete copies may be purged at once.
   private static void hasHadItsTime(Site site, VolumeRow volume) throws Refused {
     if (volume.tags().contains(OwnTags.VERIFY) || OwnTags.isArriving(volume.tags())) {
       return;

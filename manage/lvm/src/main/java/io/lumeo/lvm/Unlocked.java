@@ -8,14 +8,13 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/// The device through which an encrypted volume is read and written while it is unlocked, made by
-/// the kernel's dm-crypt.
+/// The dm-crypt mapping of an unlocked encrypted volume.
 ///
 /// @param name what it is called in `/dev/mapper`
 /// @param offsetBytes where on the volume it begins: what is before that is LUKS's header
 /// @param sizeBytes how much of the volume it shows
-/// @param asksForKey whether the volume's key is in the kernel's keyring, where LUKS2 puts it: then
-///   `cryptsetup` makes the device larger only for who has a key
+/// @param asksForKey whether the key is in the kernel keyring, as with LUKS2: then
+///     `cryptsetup resize` needs the key file
 /// @param discards whether it passes discards on
 record Unlocked(
     String name, long offsetBytes, long sizeBytes, boolean asksForKey, boolean discards) {
@@ -44,8 +43,8 @@ record Unlocked(
     return "/dev/mapper/" + name;
   }
 
-  /// What it is called when Lumeo unlocks a volume. Dashes are doubled as LVM does it, and LVM has
-  /// no device that ends so: the two never want the same name.
+  /// Lumeo's name for a volume's mapping. Dashes are doubled as in LVM, which never uses this
+  /// suffix, so names cannot collide.
   static String nameFor(String group, String volume) {
     return "%s-%s-crypt".formatted(group.replace("-", "--"), volume.replace("-", "--"));
   }

@@ -1,6 +1,6 @@
 package io.lumeo.lvm;
 
-/// A report that is no JSON, whatever was forgiven.
+/// Thrown if a report is not even lenient JSON.
 final class UnreadableReport extends Exception {
   private static final long serialVersionUID = 1;
 

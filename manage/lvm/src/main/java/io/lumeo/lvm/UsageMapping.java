@@ -4,8 +4,8 @@ import io.lumeo.storage.Usage;
 import java.util.OptionalDouble;
 import org.jspecify.annotations.Nullable;
 
-/// How full a volume is: to the block where the kernel says it, else from LVM's percentages, which
-/// have two decimals.
+/// Computes a volume's usage: exactly from kernel status, else from LVM's percentages, which have
+/// two decimals.
 final class UsageMapping {
   private UsageMapping() {}
 

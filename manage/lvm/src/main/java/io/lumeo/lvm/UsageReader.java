@@ -6,9 +6,9 @@ import io.lumeo.storage.UsageSample;
 import java.util.ArrayList;
 import java.util.List;
 
-/// How full a host's pools, thin volumes and snapshots are now, from the kernel alone: cheap enough
-/// for every few seconds. What is allocated of a group is not in it: that changes with LVM's
-/// metadata only, and a report tells it.
+/// Samples the usage of pools, thin volumes and snapshots from the kernel alone, cheaply enough for
+/// every few seconds. Group allocation is left out: it changes only with LVM's metadata, and comes
+/// from the report.
 final class UsageReader {
   private final HostCommands host;
 
@@ -18,8 +18,7 @@ final class UsageReader {
 
   /// Samples of what is known and active.
   ///
-  /// @param known an earlier look at the host: it knows names and the sizes that never change. What
-  ///   has been made since is not in the answer
+  /// @param known an earlier state, for names and fixed sizes. Volumes created since are left out
   List<UsageSample> usage(HostState known) throws StorageFailure {
     var kernel = new KernelStatus(host.ahead(List.of(KernelStatus.COMMAND)));
     var statuses = kernel.read(known.report());

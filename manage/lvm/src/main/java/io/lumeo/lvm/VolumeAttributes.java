@@ -3,8 +3,8 @@ package io.lumeo.lvm;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// The ten letters of `lv_attr`, as lvs(8) and `lv_attr_dup_with_info_and_seg_status` of lvm2 give
-/// them. The named fields of a report say most of this better; where both speak they are compared.
+/// Parsed `lv_attr`: its ten letters, after lvs(8) and `lv_attr_dup_with_info_and_seg_status` of
+/// lvm2. The report's named fields are preferred; where both exist they are compared.
 ///
 /// A letter that is not known, from an LVM newer than this program, is the `OTHER` of its position.
 record VolumeAttributes(

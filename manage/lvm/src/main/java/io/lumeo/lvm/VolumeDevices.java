@@ -8,12 +8,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Which block device of the kernel is which volume or pool: what the kernel counts, it counts by
-/// device.
+/// Maps kernel device numbers to volumes and pools, since I/O statistics are per device.
 public final class VolumeDevices {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
 
-  /// What is asked for it.
+  /// The query command.
   public static final Command COMMAND =
       Command.of(
               "dmsetup",
@@ -47,7 +46,7 @@ public final class VolumeDevices {
     return devices;
   }
 
-  /// What lies below a volume sees its requests once more, and is not counted.
+  /// Lower layers see the same requests again, so they are not counted.
   private static boolean isWhatIsWrittenTo(String layer) {
     return List.of("", "tpool").contains(layer);
   }

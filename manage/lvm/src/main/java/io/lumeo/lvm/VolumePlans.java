@@ -153,8 +153,8 @@ final class VolumePlans {
         .within(Step.LONG);
   }
 
-  /// What lvmpolld runs for a merge, in the foreground. Beside it or another of its kind it does no
-  /// harm: whichever finds the merge at its end first removes the snapshot.
+  /// Runs lvmpolld's merge polling in the foreground. Concurrent pollers are harmless: the first to
+  /// see the merge end removes the snapshot.
   private static Step awaitMerge(VolumeRow volume, VolumeRow snapshot) {
     return Step.of(
             "wait until %s is merged".formatted(snapshot.fullName()),

@@ -116,9 +116,8 @@ record VolumeRow(Row row, List<SegmentRow> segments) {
     return row.numberOrZero("origin_size");
   }
 
-  /// When it was made, null when LVM does not say. A snapshot that was copied because a merge uses
-  /// it up is as old as it was: else it would pass for the newest of today, and the real one would
-  /// be deleted.
+  /// The creation time, or null if unknown. A snapshot recreated for a merge keeps the original's
+  /// time; otherwise retention would take it for today's newest and delete the real one.
   @Nullable Instant createdAt() {
     var before = OwnTags.createdIn(row.list("lv_tags"));
     if (before.isPresent()) {
@@ -241,9 +240,9 @@ record VolumeRow(Row row, List<SegmentRow> segments) {
     return role().contains("thicksnapshot");
   }
 
-  /// Whether it is thin and serves as a snapshot. LVM calls so all that `lvcreate -s` made, which
-  /// is also how a virtual machine or a container gets its disk. Of what Lumeo made the tags tell,
-  /// even after LVM has forgotten the origin; of the rest, whether it is set up to be written.
+  /// Whether it is a thin snapshot in purpose. LVM calls anything from `lvcreate -s` one, including
+  /// VM and container disks. For Lumeo's volumes tags decide, even after LVM forgets the origin;
+  /// for others, whether it is set up for writing.
   boolean isThinSnapshot() {
     var tags = tags();
     if (!isThin() || tags.contains(OwnTags.CLONE)) {

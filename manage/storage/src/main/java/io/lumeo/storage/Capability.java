@@ -1,6 +1,6 @@
 package io.lumeo.storage;
 
-/// What can be done with a pool or a volume.
+/// An operation a pool or volume supports.
 public enum Capability {
   /// Snapshots that share blocks with their origin and need no size.
   THIN_SNAPSHOT,

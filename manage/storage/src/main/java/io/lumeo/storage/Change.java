@@ -7,8 +7,8 @@ import java.util.Locale;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/// A change that somebody wants. Volumes and pools are named by uuid. All sizes are bytes. A system
-/// that needs whole units rounds them up, and its plan says so.
+/// A requested change to storage. Volumes and pools are named by uuid. All sizes are bytes. A
+/// system that needs whole units rounds them up, and its plan says so.
 public sealed interface Change {
   /// Which kind of change it is, as people read it: `extend-volume`.
   default String kind() {
@@ -115,7 +115,7 @@ public sealed interface Change {
       SortedSet<String> tags)
       implements Change {}
 
-  /// What was written into it is the whole snapshot: from now on nobody writes to it.
+  /// Marks a copy as complete and makes it read-only.
   record CompleteCopy(String volume) implements Change {}
 
   /// A thin pool in a volume group.
@@ -158,7 +158,7 @@ public sealed interface Change {
   /// @param quotaBytes 0 for no limit
   record SetQuota(String volume, long quotaBytes) implements Change {}
 
-  /// Lets a file system fill the volume it lies on: the second half of an extension that was cut.
+  /// Grows a file system to fill its volume: the second half of an interrupted extension.
   record GrowFileSystem(String volume) implements Change {}
 
   /// Extends the store of a classic snapshot.
@@ -174,7 +174,7 @@ public sealed interface Change {
 
   record AddDevices(String pool, List<String> devices) implements Change {}
 
-  /// Makes `volume` what `snapshot` is.
+  /// Rolls `volume` back to `snapshot`.
   ///
   /// @param keepSnapshot whether the snapshot is still wanted afterwards
   /// @param safetySnapshot the name of a snapshot of the present content to take first, or null
@@ -185,7 +185,7 @@ public sealed interface Change {
   /// Returns what the file system on a volume has freed to its pool.
   record Trim(String volume) implements Change {}
 
-  /// Says what becomes of a discard.
+  /// Sets a pool's discard mode.
   ///
   /// @param mode `ignore`, `nopassdown` or `passdown`
   record SetDiscards(String pool, String mode) implements Change {}
@@ -221,13 +221,12 @@ public sealed interface Change {
 
   record Activate(String volume, boolean active) implements Change {}
 
-  /// Lets what is on an encrypted volume be read and written.
+  /// Unlocks an encrypted volume.
   ///
-  /// @param keyFile where on the host its key is, which is remembered; null for where it was said
-  ///   to be before
+  /// @param keyFile the key file on the host, which is remembered; null for the remembered one
   record Unlock(String volume, @Nullable String keyFile) implements Change {}
 
-  /// Ends that what is on an encrypted volume can be read.
+  /// Locks an encrypted volume.
   record Lock(String volume) implements Change {}
 
   record Rename(String volume, String newName) implements Change {}
@@ -248,7 +247,7 @@ public sealed interface Change {
   /// people ask for this; policies use [Trash] and [Purge].
   record Delete(String volume) implements Change {}
 
-  /// Sets or clears what the system does by itself when a pool fills; null turns it off.
+  /// Sets a pool's autoextend rule; null turns it off.
   record SetSelfExtension(String pool, Pool.@Nullable SelfExtension rule) implements Change {}
 
   /// Puts a volume group's metadata back as a backup has it.

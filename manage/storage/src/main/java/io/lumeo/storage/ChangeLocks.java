@@ -20,9 +20,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 
-/// One writer per pool or volume group: who comes later waits its turn, for another process only
-/// for so long. The kernel drops the lock on the file when its process ends, however it ends, so no
-/// lock is ever left behind.
+/// File locks that allow one writer per pool or volume group. Threads queue; another process is
+/// awaited only for a limited time. The kernel drops a lock when its process ends, so none is left
+/// behind.
 ///
 /// Safe for use by several threads.
 public final class ChangeLocks {
@@ -50,7 +50,7 @@ public final class ChangeLocks {
     this.patience = patience;
   }
 
-  /// The right to change one pool or group, given up by closing it.
+  /// A held lock, released by closing it.
   public record Held(ReentrantLock queue, FileChannel channel) implements AutoCloseable {
     @Override
     public void close() throws CommandFailed {
@@ -64,7 +64,7 @@ public final class ChangeLocks {
     }
   }
 
-  /// Waits until nobody changes it, and takes the right to.
+  /// Waits for the lock and takes it.
   ///
   /// @param uuid of the pool or group
   /// @param what it is, for people: `group vg`
@@ -122,7 +122,7 @@ public final class ChangeLocks {
     }
   }
 
-  /// Leaves nothing of the lock of what never comes again. For whoever has it.
+  /// Deletes a lock that is never needed again. The caller must hold it.
   public void forget(String uuid) throws CommandFailed {
     queues.remove(uuid);
     try {
@@ -132,7 +132,7 @@ public final class ChangeLocks {
     }
   }
 
-  /// What there are locks of, be they held or left by a process that was killed.
+  /// The names of all locks, held or left by a killed process.
   public List<String> known() throws CommandFailed {
     try (var files = Files.exists(folder) ? Files.list(folder) : Stream.<Path>empty()) {
       return files

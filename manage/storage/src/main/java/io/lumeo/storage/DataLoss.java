@@ -3,7 +3,7 @@ package io.lumeo.storage;
 import java.util.Locale;
 import java.util.Optional;
 
-/// What a change takes away that somebody may still want: what a person is told before it is made.
+/// Describes the data that a change would destroy, to warn the user beforehand.
 public final class DataLoss {
   private DataLoss() {}
 
@@ -69,7 +69,7 @@ public final class DataLoss {
         });
   }
 
-  /// In the trash it has a name that nobody gave it.
+  /// For a trashed volume, uses its former name.
   private static String volume(Inventory inventory, String uuid) {
     var volume = inventory.volume(uuid);
     if (volume.isEmpty()) {

@@ -4,9 +4,9 @@ import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// What a change has made different, in figures: `sequence` is the pool's, a uuid is a size in
-/// bytes of what has that uuid, and `UUID metadata` that of a thin pool's metadata. What was made
-/// has no figure before, what is gone none after.
+/// The figures before and after a change. Keys: `sequence` for the pool's sequence, a uuid for a
+/// size in bytes, `UUID metadata` for a thin pool's metadata size. A new object has no value
+/// before, a removed one none after.
 public record Difference(SortedMap<String, Long> before, SortedMap<String, Long> after) {
   /// Of what nobody has measured.
   public static final Difference NONE = new Difference(new TreeMap<>(), new TreeMap<>());
@@ -19,7 +19,7 @@ public record Difference(SortedMap<String, Long> before, SortedMap<String, Long>
     after = Collections.unmodifiableSortedMap(new TreeMap<>(after));
   }
 
-  /// Of two looks, of which both may say much that is the same.
+  /// Keeps only the entries that differ.
   public static Difference between(SortedMap<String, Long> then, SortedMap<String, Long> since) {
     var before = new TreeMap<>(then);
     before.entrySet().removeAll(since.entrySet());

@@ -3,7 +3,7 @@ package io.lumeo.storage;
 import java.util.List;
 import java.util.SortedSet;
 
-/// A plan with all that running it takes: what others see, and the steps behind it.
+/// An executable plan: the public [Plan] and the driver's steps behind it.
 ///
 /// @param <S> what its system runs as one step
 /// @param volumes the uuids of volumes that it changes and that were there before

@@ -3,7 +3,7 @@ package io.lumeo.storage;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A part of a volume, in bytes.
+/// A byte range of a volume.
 public record Extent(long offset, long lengthBytes) {
 
   public Extent {
@@ -23,7 +23,7 @@ public record Extent(long offset, long lengthBytes) {
     return extents.stream().mapToLong(Extent::lengthBytes).sum();
   }
 
-  /// How much they take where space is given out in whole units.
+  /// The space they take when allocated in whole units.
   ///
   /// @param extents in ascending order, none overlapping another
   public static long coveredBytes(List<Extent> extents, long unitBytes) {
@@ -37,7 +37,7 @@ public record Extent(long offset, long lengthBytes) {
     return units * unitBytes;
   }
 
-  /// The same in ascending order, with neighbours as one and nothing beyond the volume's end.
+  /// Sorts the extents, merges neighbours and clips them to the volume's size.
   ///
   /// @param extents which do not overlap
   public static List<Extent> tidy(List<Extent> extents, long volumeBytes) {

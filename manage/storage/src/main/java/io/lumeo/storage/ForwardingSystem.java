@@ -5,9 +5,9 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// A system that stands before another and leaves to it all that it does not do itself.
+/// Base class for decorators: delegates every call to another [StorageSystem].
 public abstract class ForwardingSystem implements StorageSystem {
-  /// The one behind.
+  /// The delegate.
   protected final StorageSystem system;
 
   protected ForwardingSystem(StorageSystem system) {

@@ -1,6 +1,6 @@
 package io.lumeo.storage;
 
-/// How something is, in one word and, where it is not well, one sentence.
+/// Health of a pool or volume: a state and, unless OK, a one-sentence reason.
 ///
 /// @param reason what is wrong and what it means; empty when [State#OK]
 public record Health(State state, String reason) {

@@ -2,7 +2,7 @@ package io.lumeo.storage;
 
 import java.util.List;
 
-/// What looking into a snapshot showed.
+/// The result of inspecting a snapshot.
 ///
 /// @param findings each check made, in order
 /// @param copied the files that were copied out

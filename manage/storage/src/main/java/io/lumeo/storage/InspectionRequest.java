@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// What to look at in a snapshot.
+/// A request to inspect a snapshot.
 ///
 /// Paths begin at the root of its file system. On a partitioned disk they are looked for in every
 /// partition, unless they name one: `2:/etc/fstab`.

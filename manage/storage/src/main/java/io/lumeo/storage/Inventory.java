@@ -7,7 +7,7 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// All that one system holds, at one moment.
+/// A system's pools, volumes and devices.
 ///
 /// @param system the name of the system
 /// @param warnings what the system's own tools complained of, one line each

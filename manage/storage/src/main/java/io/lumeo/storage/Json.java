@@ -88,7 +88,7 @@ public final class Json {
     return text.toString();
   }
 
-  /// A long list is written item by item: of its trees there is never more than one.
+  /// Streams a list item by item, so only one item's tree is in memory at a time.
   private static void write(@Nullable Object value, ObjectWriteContext context, Writer to) {
     try (var out = FACTORY.createGenerator(context, to)) {
       if (value instanceof Collection<?> items) {

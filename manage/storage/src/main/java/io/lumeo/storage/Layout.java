@@ -1,10 +1,10 @@
 package io.lumeo.storage;
 
-/// How what a pool or volume grows by lies on the devices of its group.
+/// The striping and mirroring with which a pool or volume grows.
 ///
-/// @param stripes on so many devices at once, so that it grows by so many units at least
+/// @param stripes devices written in parallel, so it grows by at least so many units
 /// @param copies how often each byte is stored
 public record Layout(int stripes, int copies) {
-  /// On one device after the other, and once.
+  /// Linear, with a single copy.
   public static final Layout PLAIN = new Layout(1, 1);
 }

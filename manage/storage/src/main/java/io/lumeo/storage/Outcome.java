@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What came of a plan.
+/// The result of a plan.
 ///
 /// @param volumes the uuids of volumes that were made or changed
 /// @param effects what is different now, in words with figures

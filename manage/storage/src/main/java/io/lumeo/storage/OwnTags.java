@@ -11,9 +11,8 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// The tags that Lumeo puts on what it makes. They are kept beside the volume, by LVM or in the
-/// pool's catalogue, so they survive a rename, a move to another host and the loss of everything
-/// that Lumeo remembers.
+/// Lumeo's own volume tags. They are stored with the volume, by LVM or in the pool's catalogue, so
+/// they survive a rename, a move to another host and the loss of Lumeo's state.
 public final class OwnTags {
   /// Lumeo made it. Policies remove nothing without this tag, and on LVM nobody does.
   public static final String MANAGED = "lumeo.managed";
@@ -41,7 +40,7 @@ public final class OwnTags {
   private static final String INSTALLATION = "lumeo.installation=";
   private static final String KEY_FILE = "lumeo.key-file=";
 
-  /// What begins tags that only programs read, those of policies too.
+  /// Prefixes of machine-only tags, including those of policies.
   private static final List<String> FOR_PROGRAMS =
       List.of(RUN, ORIGIN, COPY, CREATED, INSTALLATION, "lumeo.of=", "lumeo.scheduled=");
 
@@ -62,14 +61,14 @@ public final class OwnTags {
     return COPY + snapshotUuid;
   }
 
-  /// A copy that is not whole yet and began as a copy of another snapshot.
+  /// An incomplete copy, with the snapshot that it is based on.
   ///
-  /// @param base the uuid of that other one where it was taken, or null if it began empty
+  /// @param base the base's uuid on the source, or null if the copy began empty
   public static String arriving(@Nullable String base) {
     return ARRIVING + (base == null ? NOTHING : base);
   }
 
-  /// A copy of a snapshot that was made then, and in the place of which it stands, to the second.
+  /// The creation time, to the second, of the snapshot that this one copies or replaces.
   public static String created(Instant at) {
     return CREATED + at.getEpochSecond();
   }
@@ -99,9 +98,8 @@ public final class OwnTags {
     return valueOf(KEY_FILE, tags);
   }
 
-  /// The tags of something as an installation sees them. On what another one has made, the tags by
-  /// which policies and the trash know their own have that one's id behind them, `web@3f2a…`, and
-  /// so mean nothing here but to people.
+  /// Tags as one installation sees them. On another installation's volumes, policy and trash tags
+  /// get that one's id appended, `web@3f2a…`, so that nothing here acts on them.
   public static SortedSet<String> seenBy(String installation, SortedSet<String> tags) {
     var other = otherThan(installation, tags);
     return other.isEmpty()
@@ -161,8 +159,7 @@ public final class OwnTags {
     return valueOf(ARRIVING, tags).isPresent();
   }
 
-  /// The uuid of the snapshot, on another system, that a copy was of when it began; empty if it
-  /// began empty, or is whole.
+  /// The source uuid of an incomplete copy's base; empty if it began empty, or is complete.
   public static Optional<String> arrivingOnIn(Collection<String> tags) {
     return valueOf(ARRIVING, tags).filter(base -> !base.equals(NOTHING));
   }
@@ -187,8 +184,7 @@ public final class OwnTags {
     return instantOf(TRASH_UNTIL, tags);
   }
 
-  /// When the snapshot was made in whose place this one stands; empty for most, which are their
-  /// own.
+  /// The creation time of the snapshot that this one copies or replaces; usually empty.
   public static Optional<Instant> createdIn(Collection<String> tags) {
     return instantOf(CREATED, tags);
   }
@@ -206,8 +202,8 @@ public final class OwnTags {
         .findFirst();
   }
 
-  /// Guards that nobody holds what is to be removed. Whoever decided so may have looked before the
-  /// hold was made: of many snapshots the last is removed minutes after the decision.
+  /// Refuses to remove a held volume. A hold may be newer than the decision to remove: in a long
+  /// batch, the last snapshot goes minutes later.
   ///
   /// @param name of what is to be removed, for people
   /// @throws Refused naming who holds it
@@ -220,8 +216,7 @@ public final class OwnTags {
     }
   }
 
-  /// Guards what a caller wants to put on a volume or take from it: none of the tags by which Lumeo
-  /// knows its own.
+  /// Refuses to add or remove any of Lumeo's reserved tags.
   ///
   /// @throws Refused naming the first that is
   public static void checkNotReserved(Collection<String> tags) throws Refused {
@@ -234,13 +229,12 @@ public final class OwnTags {
     }
   }
 
-  /// As [#checkNotReserved], of what is about to be made: that Lumeo made it may be said in
-  /// advance.
+  /// As [#checkNotReserved] for a new volume, which may have [#MANAGED].
   public static void checkOfNew(Collection<String> tags) throws Refused {
     checkNotReserved(tags.stream().filter(tag -> !tag.equals(MANAGED)).toList());
   }
 
-  /// The tags that are not ours to set anew: policies' and people's.
+  /// The unreserved tags: those of policies and users.
   public static Set<String> without(Collection<String> tags) {
     return tags.stream().filter(tag -> !isReserved(tag)).collect(Collectors.toSet());
   }

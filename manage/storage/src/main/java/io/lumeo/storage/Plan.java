@@ -2,7 +2,7 @@ package io.lumeo.storage;
 
 import java.util.List;
 
-/// How a change would be made: everything that is going to happen, in order, before anything does.
+/// The ordered steps that would make a change, computed before anything is done.
 ///
 /// @param id unique, and sorts by time
 /// @param pool the uuid of the pool (a volume group for LVM) whose sequence the plan holds for

@@ -19,7 +19,7 @@ public record PlanEntry<S>(Draft<S> draft, Instant begunAt, List<State> states, 
   /// Of the file format. Raise it when a record in the journal changes its components.
   private static final int VERSION = 3;
 
-  /// How far a step is. It is noted before the step is begun and after its result was seen.
+  /// A step's state, journaled before it starts and after its result is seen.
   public enum State {
     WAITING,
     /// It may have been begun. Whether it was, and what came of it, only the system knows.

@@ -11,12 +11,12 @@ import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// One plan on its way: its steps one after the other, each written to the journal before it is
-/// begun, and looked for in the system afterwards.
+/// Executes one plan: journals each step before it starts, and verifies it against the system
+/// afterwards.
 ///
-/// **When a step fails** and it is known what came of it, what was done before is taken back, if
-/// all of it can be; else the plan stays unfinished, to be finished later. **When it is not
-/// known**, as after a timeout, nothing more is done, and the plan stays unfinished.
+/// **If a step fails** with a known result, the earlier steps are undone if all can be; otherwise
+/// the plan stays unfinished, to be finished later. **If the result is unknown**, as after a
+/// timeout, execution stops and the plan stays unfinished.
 ///
 /// @param <S> what the system runs as one step
 public final class PlanExecution<S> {
@@ -27,7 +27,7 @@ public final class PlanExecution<S> {
 
   /// A plan to be run, or one that was begun.
   ///
-  /// @param system has looked already; what is changed is locked since before that
+  /// @param system with state that was read under the lock of what is changed
   public PlanExecution(
       StepRunner<S> system,
       PlanJournal<PlanEntry<S>> journal,
@@ -49,10 +49,9 @@ public final class PlanExecution<S> {
     }
   }
 
-  /// Finishes a plan that somebody began: if something of it has been done, the rest is; if nothing
-  /// has, it stays at that, as what it asked for may no longer be wanted. A volume that was to
-  /// become what a snapshot is, and has not, is not made so later: what was written to it since
-  /// would be lost.
+  /// Finishes an interrupted plan. If any step took effect, the rest run; if none did, it is
+  /// dropped, as it may no longer be wanted. A rollback that has not happened is not done late: it
+  /// would lose what was written since.
   public Outcome finish() throws StorageFailure {
     recognise();
     if (entry.stepsDone() < stepCount() && system.isMoot()) {
@@ -79,12 +78,12 @@ public final class PlanExecution<S> {
     }
   }
 
-  /// Takes back what somebody began: all of it, or nothing where one step cannot be taken back.
+  /// Undoes an interrupted plan: all of it, or nothing if one step cannot be undone.
   public Outcome undo() throws StorageFailure {
     recognise();
     var taken = effective();
     for (int i = 0; i < stepCount(); i++) {
-      // Of a repeated step that has begun nobody can see how far it came.
+      // The progress of a begun repeatable step cannot be observed.
       boolean begun = is(i, State.BEGUN) && system.isRepeated(step(i));
       if ((taken.contains(i) || (begun && !system.isHarmless(step(i))))
           && !system.canBeTakenBack(step(i))) {
@@ -97,7 +96,7 @@ public final class PlanExecution<S> {
         Result.UNDONE, taken.isEmpty() ? "nothing of it had been done" : "it was taken back");
   }
 
-  /// Looks at the system for what came of a step whose end nobody saw.
+  /// Checks the system for the result of interrupted steps.
   private void recognise() throws StorageFailure {
     system.look();
     for (int i = 0; i < stepCount(); i++) {
@@ -117,8 +116,8 @@ public final class PlanExecution<S> {
     return false;
   }
 
-  /// Whether a volume is still to become what a snapshot is: until that is done, all that was can
-  /// be taken back. The snapshot that keeps what the volume held is as old as the plan.
+  /// Whether a rollback is still pending, so that all steps so far can be undone. Its safety
+  /// snapshot is as old as the plan, and lacks later writes.
   private boolean wouldOverwriteWhatIsNewer() {
     return entry.draft().plan().change() instanceof Change.RollBack
         && effective().stream().allMatch(i -> system.canBeTakenBack(step(i)));
@@ -162,7 +161,7 @@ public final class PlanExecution<S> {
 
   // --- after a failure
 
-  /// Takes back what was done, or leaves the plan to be finished, and gives what is to be thrown.
+  /// Undoes the plan or leaves it unfinished, and returns the failure to throw.
   private StorageFailure afterFailure(StorageFailure failure) throws StorageFailure {
     system.look();
     var taken = effective();
@@ -182,7 +181,7 @@ public final class PlanExecution<S> {
     return failure;
   }
 
-  /// The steps of which something is to be seen, the one that failed among them.
+  /// The steps with a visible effect, including the failed one.
   private List<Integer> effective() {
     var steps = new ArrayList<Integer>();
     for (int i = 0; i < stepCount(); i++) {

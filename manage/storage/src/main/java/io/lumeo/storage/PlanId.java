@@ -4,8 +4,8 @@ import java.time.Instant;
 import java.util.Locale;
 import java.util.random.RandomGenerator;
 
-/// The name of one plan: a [Ulid]. What the plan makes carries it in a tag, so that a restart knows
-/// its own half-made things.
+/// A plan's id: a [Ulid]. What the plan creates is tagged with it, so that recovery recognises
+/// half-made volumes.
 public record PlanId(String text) {
 
   /// Checks its form.
@@ -25,8 +25,8 @@ public record PlanId(String text) {
     return Ulid.isOne(text);
   }
 
-  /// When the plan was made. Deciding code asks this and no clock, so that the same plan is made
-  /// again when it is looked at once more before its first step.
+  /// When the plan was made. Planners use this instead of a clock, so that replanning before the
+  /// first step gives the same plan.
   public Instant moment() {
     return new Ulid(text).moment();
   }

@@ -13,9 +13,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// Where plans that were begun are written down before each step and after it: one file each, which
-/// is replaced as a whole and is on the disk before the step is begun. So whatever was done to a
-/// system, there is a file that says so.
+/// Write-ahead journal of running plans: one file each, replaced atomically before and after every
+/// step and synced before the step starts. So every change to a system is on record.
 ///
 /// Safe for use by several threads as long as each writes another plan.
 ///
@@ -23,7 +22,7 @@ import java.util.function.Function;
 public final class PlanJournal<E extends PlanJournal.Entry> {
   private static final String ENDING = ".json";
 
-  /// How many plans that have ended are kept, for whoever wants to know what happened.
+  /// How many ended plans are kept as history.
   private static final int ENDED_KEPT = 200;
 
   private final Path folder;

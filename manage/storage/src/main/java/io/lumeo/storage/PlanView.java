@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A plan as programs read it.
+/// The JSON form of a plan.
 ///
 /// @param host the system it is for
 /// @param change which kind of change: `extend-volume`

@@ -4,7 +4,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/// What volumes draw their space from.
+/// A thin pool or volume group.
 ///
 /// @param uuid its identity, for life; names may change
 /// @param traits its fixed properties, as its driver declares them
@@ -34,7 +34,7 @@ public record Pool(
     Layout layout,
     @Nullable Options options) {
 
-  /// A pool whose data lie plainly, without options.
+  /// A linear pool without options.
   public Pool(
       String uuid,
       String name,
@@ -65,7 +65,7 @@ public record Pool(
         null);
   }
 
-  /// What a pool's system does by itself when the pool fills.
+  /// A pool's autoextend rule.
   ///
   /// @param thresholdPercent the fill at which the system extends, 50 to 99
   /// @param stepPercent by how much of its size

@@ -2,7 +2,7 @@ package io.lumeo.storage;
 
 import java.time.Duration;
 
-/// Hears how far something has come, and can stop it.
+/// Progress listener and cancellation signal.
 public interface Progress {
 
   /// Hears that so much is done.
@@ -13,10 +13,10 @@ public interface Progress {
   /// Whether to stop at the next place where stopping loses nothing.
   boolean isCancelled();
 
-  /// How long something may take now that can be cut without loss: a check, a trim. It is not asked
-  /// on its way whether to stop.
+  /// The time limit for work that can be killed without loss, such as a check or a trim. Such work
+  /// does not poll for cancellation.
   ///
-  /// @param longest what it may take if nobody is in a hurry
+  /// @param longest the limit if there is no hurry
   default Duration atMost(Duration longest) {
     return longest;
   }

@@ -3,10 +3,10 @@ package io.lumeo.storage;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
-/// How long one waits for what nobody tells the end of, such as another process' lock: the kernel
-/// tells only who waits for one without end. So one looks again and again.
+/// A polling loop with a deadline, for events without notification, such as the release of another
+/// process's file lock: the kernel offers no timed wait.
 ///
-/// Belongs to one thread and one waiting, which begins when it is made.
+/// For one thread and one wait, which starts at construction.
 public final class RetryWindow {
   private final long endNanos;
   private final Duration pause;
@@ -18,9 +18,9 @@ public final class RetryWindow {
     this.pause = pause;
   }
 
-  /// Waits until it is time to look again.
+  /// Pauses until the next attempt.
   ///
-  /// @return false when one has waited long enough, or the thread is interrupted and stays so
+  /// @return false after the deadline, or if the thread is interrupted; the flag stays set
   public boolean goesOn() {
     if (Thread.currentThread().isInterrupted() || System.nanoTime() - endNanos >= 0) {
       return false;

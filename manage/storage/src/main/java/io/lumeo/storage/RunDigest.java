@@ -4,11 +4,11 @@ import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
-/// The sum of a run of bytes: the SHA-256 of the run between two margins of zeroes. A host shows a
-/// run as a device for a while, and the margins keep its programs from taking that for the file
-/// system that the run is a part of; so they are in the sum that the host computes.
+/// The SHA-256 of a byte run between two margins of zeroes. A host maps a run as a temporary
+/// device, padded so that its programs do not take it for the file system it comes from; the host's
+/// checksum thus includes the margins.
 public final class RunDigest {
-  /// How many zeroes are before the run: all that `blkid` knows is recognised by less.
+  /// Leading zeroes: more than any `blkid` probe needs.
   public static final int BEFORE_BYTES = 4 << 20;
 
   /// How many zeroes are behind it, where RAID, ZFS and GPT leave their marks too.

@@ -1,6 +1,6 @@
 package io.lumeo.storage;
 
-/// A step has failed, and it is known what was done of it.
+/// Thrown if a step fails with a known result.
 public final class StepFailed extends Exception {
   private static final long serialVersionUID = 1;
   private final StorageFailure failure;
@@ -10,7 +10,7 @@ public final class StepFailed extends Exception {
     this.failure = failure;
   }
 
-  /// What whoever wanted the plan is told.
+  /// The failure to report to the caller.
   public StorageFailure failure() {
     return failure;
   }

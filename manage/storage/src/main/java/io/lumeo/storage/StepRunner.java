@@ -4,22 +4,21 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
-/// How one system runs the steps of one plan, and sees what came of them. What is asked of it is
-/// answered from its last look.
+/// A driver's executor for the steps of one plan. Its queries are answered from the state it read
+/// last.
 ///
 /// @param <S> what it runs as one step
 public interface StepRunner<S> {
 
-  /// Looks at the system again.
+  /// Rereads the system's state.
   void look() throws StorageFailure;
 
   // --- what a step is
 
-  /// Whether nobody can see that it was done, so that it is done again when a plan that had come so
-  /// far is finished.
+  /// Whether its effect is unobservable, so that it is rerun when an interrupted plan is finished.
   boolean isRepeated(S step);
 
-  /// Whether something takes it back.
+  /// Whether it can be undone.
   boolean canBeTakenBack(S step);
 
   /// Whether nothing need be taken back of it: a backup, a check.
@@ -27,45 +26,43 @@ public interface StepRunner<S> {
     return false;
   }
 
-  /// Whether the plan has to go on once it was begun, be it seen or not.
+  /// Whether the plan must be finished once this step has begun.
   default boolean isToBeEnded(S step) {
     return false;
   }
 
-  /// The file in which it keeps the pool's metadata, if that is what it does.
+  /// The backup file, if the step backs up the pool's metadata.
   default Optional<String> backup(S step) {
     return Optional.empty();
   }
 
   // --- what one sees of it
 
-  /// Whether one sees that it is done; never so of what is repeated.
+  /// Whether it is observed to be done; never for a repeated step.
   boolean isDone(S step);
 
-  /// Whether something of it is to be seen, be it half done.
+  /// Whether it has a visible effect, even a partial one.
   default boolean isToBeSeen(S step) {
     return isDone(step);
   }
 
-  /// What keeps it from being run now, in words that follow a colon; looks again where that is
-  /// needed to know.
+  /// Why it cannot run now, as a clause to follow a colon. Rereads the state if necessary.
   Optional<String> hindrance(S step) throws StorageFailure;
 
-  /// Whether all that the plan is about is gone, so that there is nothing left to do.
+  /// Whether all of the plan's targets are gone, so nothing is left to do.
   default boolean isMoot() {
     return false;
   }
 
   // --- doing
 
-  /// Runs it, and looks whether it is done. What the command says is heard, what the system looks
-  /// like is believed.
+  /// Runs it and verifies the result. The system's state counts for more than the exit status.
   ///
   /// @throws StepFailed if it is known that it was not done
   /// @throws StorageFailure if that is not known; then nothing more is done
   void run(S step, Progress progress) throws StepFailed, StorageFailure;
 
-  /// Takes back a step of which something is to be seen, and looks whether that was done.
+  /// Undoes a step that has a visible effect, and verifies that.
   ///
   /// @throws StorageFailure if it was not
   void takeBack(S step) throws StorageFailure;
@@ -75,7 +72,7 @@ public interface StepRunner<S> {
   /// The uuids of the volumes that the plan made.
   Collection<String> made();
 
-  /// What is different now and was not expected so exactly, in words with figures.
+  /// Observed effects beyond the expected ones, in words with figures.
   List<String> effects();
 
   /// What is different now, in figures.

@@ -1,7 +1,7 @@
 package io.lumeo.storage;
 
-/// A failure that whoever looks after storage can meet, each with its own type. The message is one
-/// line: what happened, to what, why, and what to do.
+/// A failure of a storage operation, with a subtype per cause. The message is one line: what
+/// happened, to what, why, and what to do.
 public abstract sealed class StorageFailure extends Exception {
   private static final long serialVersionUID = 1;
 
@@ -97,7 +97,7 @@ public abstract sealed class StorageFailure extends Exception {
     }
   }
 
-  /// The system tells or does this only for root, or for somebody else than who asks.
+  /// The caller lacks the rights, usually root's.
   public static final class Denied extends StorageFailure {
     private static final long serialVersionUID = 1;
 

@@ -4,11 +4,11 @@ import java.util.Collection;
 import java.util.Locale;
 import java.util.Optional;
 
-/// What was probably meant by a word that is not known.
+/// Suggests corrections for mistyped words.
 public final class Suggestions {
   private Suggestions() {}
 
-  /// The one of `known` that `word` is most likely a slip of, if any is near enough.
+  /// The closest of `known` to `word`, if any is near enough.
   public static Optional<String> meant(String word, Collection<String> known) {
     var limit = Math.max(1, word.length() / 3);
     var best = Optional.<String>empty();

@@ -4,8 +4,8 @@ import java.time.Instant;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 
-/// A name that is unique everywhere and sorts by time: 48 bits of milliseconds and 80 of chance, in
-/// 26 letters of Crockford's base 32.
+/// A ULID: a globally unique id that sorts by time, with 48 bits of milliseconds and 80 random bits
+/// in 26 letters of Crockford's base 32.
 ///
 /// @see <a href="https://github.com/ulid/spec">The ULID specification</a>
 public record Ulid(String text) {

@@ -1,6 +1,6 @@
 package io.lumeo.storage;
 
-/// How much of something is used, in bytes.
+/// Total and used space, in bytes.
 ///
 /// @param sizeBytes what there is, at least 0
 /// @param usedBytes what is in use, 0 to `sizeBytes`

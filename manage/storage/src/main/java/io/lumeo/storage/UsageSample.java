@@ -2,7 +2,7 @@ package io.lumeo.storage;
 
 import org.jspecify.annotations.Nullable;
 
-/// How full one pool or volume is now.
+/// Current usage of a pool or volume.
 ///
 /// @param uuid of the pool or volume
 /// @param data use of its data: a pool's blocks, a thin volume's mapped bytes, a classic snapshot's

@@ -5,7 +5,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/// What is written to: a volume, or the snapshot of one.
+/// A volume or a snapshot.
 ///
 /// @param uuid its identity, for life; names and origins may change
 /// @param name unique in its pool
@@ -87,7 +87,7 @@ public record Volume(
         new Attributes(active ? path : null, null, null));
   }
 
-  /// A volume that lies plainly.
+  /// A linear volume.
   public Volume(
       String uuid,
       String name,
@@ -164,7 +164,7 @@ public record Volume(
         attributes);
   }
 
-  /// The same as full and as well as it is by now.
+  /// The same with new usage and health.
   public Volume withUsage(@Nullable Usage newData, Health newHealth) {
     return new Volume(
         uuid,

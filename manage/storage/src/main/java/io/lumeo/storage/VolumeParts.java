@@ -2,8 +2,7 @@ package io.lumeo.storage;
 
 import java.nio.ByteBuffer;
 
-/// Parts of one volume, one after the other as a single run of bytes, for whoever carries them to
-/// another system. For one thread.
+/// Extents of one volume as a single byte run, for copying to another system. Not thread-safe.
 public interface VolumeParts extends AutoCloseable {
   /// The most that is read or written at once.
   int MOST_BYTES = 4 << 20;
@@ -26,10 +25,10 @@ public interface VolumeParts extends AutoCloseable {
   /// Makes all of them read as zeroes, and gives back what space they take where that is possible.
   void empty() throws StorageFailure;
 
-  /// The sum of the whole run as it is stored, as [RunDigest] counts it, computed where it lies.
+  /// The [RunDigest] of the stored run, computed on the system that holds it.
   byte[] digest() throws StorageFailure;
 
-  /// Lets go of the volume, which then is as active as before.
+  /// Releases the volume and restores its activation state.
   @Override
   void close() throws StorageFailure;
 }

@@ -7,9 +7,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// Which devices `cryptsetup` is let at for others: volumes of LVM, and to be encrypted only one on
-/// which nothing is. To look at a path is not enough, as a disk has many, and of what is encrypted
-/// anew nothing is left.
+/// Restricts the helper's `cryptsetup` to LVM volumes, and formatting to blank ones. Checking the
+/// path is not enough: a disk has many, and formatting destroys its data.
 ///
 /// @param commands what runs `blkid`
 /// @param devices where the kernel describes block devices, each by its number

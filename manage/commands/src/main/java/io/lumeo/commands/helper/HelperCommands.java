@@ -16,8 +16,8 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 
-/// Runs programs on this host: what the [helper][HelperServer] does for others by it, with root's
-/// rights, and everything else, such as a policy's hooks, with those of this process.
+/// Runs allowlisted programs as root through the [helper][HelperServer], and all others, such as a
+/// policy's hooks, with the rights of this process.
 ///
 /// Safe for use by several threads. A thread that is interrupted hangs up, and the helper ends the
 /// command.

@@ -25,10 +25,10 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import jdk.net.ExtendedSocketOptions;
 
-/// Runs as root what the [Vocabulary] has, for those who may ask.
+/// The root helper: runs [Vocabulary] commands for set users.
 ///
-/// The kernel says who is at the other end; nobody can pass for another. Each connection brings one
-/// command; when its other end hangs up, the command is ended.
+/// Peers are identified by kernel socket credentials. Each connection carries one command, which is
+/// killed if the peer hangs up.
 public final class HelperServer implements AutoCloseable {
   /// As `stat` gives them.
   private static final int FILE_TYPE = 0170000;
@@ -137,7 +137,7 @@ public final class HelperServer implements AutoCloseable {
     }
   }
 
-  /// Keyboards, terminals and the memory lie in `/dev` as well, and can be read there.
+  /// `/dev` also gives access to keyboards, terminals and memory.
   private static boolean isAboutDisksOnly(Command command) throws IOException {
     for (var word : command.arguments()) {
       if (word.startsWith("/dev/") && Files.exists(Path.of(word)) && !isDisk(Path.of(word))) {

@@ -5,16 +5,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/// One kind of command that the helper runs, as a line of words with places to fill:
+/// A pattern for command lines that the helper may run:
 ///
 /// ```
 /// lvm lvremove {CONFIG} [-y]* {LV}+
 /// ```
 ///
-/// A word stands for itself. `{TYPE}` stands for any word of that type. What is in brackets is one
-/// of several, each of one or more words, and may come as often as one likes; `{TYPE}+` is at least
-/// one word of the type. Words are compared whole and from left to right, without going back: what
-/// is allowed can be seen by reading.
+/// A word matches itself. `{TYPE}` matches any word of that type, `{TYPE}+` one or more. Brackets
+/// hold alternatives of one or more words, repeated any number of times. Whole words are matched
+/// left to right without backtracking, so patterns are easy to audit.
 final class Phrase {
   /// Takes words from a position on, and says where it ended; -1 if they do not fit.
   private interface Part {

@@ -9,18 +9,17 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// All that the helper does for others.
+/// The helper's command allowlist.
 ///
-/// Whoever may ask it can destroy volumes, as that is what managing them takes, but can become root
-/// by none of this: no program of theirs is run, no setting of LVM's is theirs, nothing is written
-/// where they say but in the helper's own folders, and no path leads out of where it begins.
+/// A client can destroy volumes, as managing them requires, but cannot become root: it chooses no
+/// program and no LVM setting, files are written only in the helper's own folders, and no path
+/// escapes its prefix.
 ///
-/// They control what is in a volume, links included. So it is mounted with `nosymfollow` only, and
-/// no program runs there that resolves links by itself, as `realpath` does.
+/// Clients control volume contents, symlinks included. So volumes are mounted only with
+/// `nosymfollow`, and no program that resolves links itself, like `realpath`, runs there.
 ///
-/// Keys of encrypted volumes lie where systemd looks for them too, `/etc/cryptsetup-keys.d`, and
-/// only there: by a key file of one's own choosing one could find out whether a guess of what is in
-/// a file of root's is right.
+/// Key files must be in `/etc/cryptsetup-keys.d`, as for systemd. An arbitrary key path would let a
+/// client test guesses at the content of root's files.
 public final class Vocabulary {
   /// Where the helper keeps backups of groups' metadata; its own, so that nobody can put a link in
   /// their place.

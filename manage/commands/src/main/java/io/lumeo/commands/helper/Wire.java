@@ -14,8 +14,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Map;
 
-/// What is said over the socket: one command, one answer, then both hang up. Numbers are
-/// big-endian, texts are their length in bytes and UTF-8.
+/// The helper's wire protocol: one command and one reply per connection. Numbers are big-endian;
+/// strings are a byte length followed by UTF-8.
 final class Wire {
   private static final int GREETING = 0x4c554d32; // LUM2
   private static final int MOST_WORDS = 65_536;

@@ -1,3 +1,3 @@
-/// What lets a process without rights of its own look after this host: a helper that runs as root,
-/// does a fixed list of things and nothing else, and is asked through a Unix socket.
+/// Privilege separation: a root helper that runs a fixed list of commands for unprivileged
+/// processes, over a Unix socket.
 package io.lumeo.commands.helper;
