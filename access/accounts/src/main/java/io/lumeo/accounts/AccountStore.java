@@ -61,7 +61,7 @@ final class AccountStore {
   private static final String NO_PASSWORD = "";
 
   /// Last use is recorded at most this often, as each write flushes the disk.
-  private static final Duration NOTED = Duration.ofMinutes(1);
+  private static final Duration LAST_USE_INTERVAL = Duration.ofMinutes(1);
 
   private final Database database;
 
@@ -134,7 +134,7 @@ final class AccountStore {
   }
 
   /// The same for somebody whom its provider calls by this subject.
-  boolean addVouched(User user, String subject) {
+  boolean addExternal(User user, String subject) {
     return add(user, NO_PASSWORD, subject);
   }
 
@@ -207,7 +207,7 @@ final class AccountStore {
   }
 
   /// A stored session, with its user's current role.
-  private record Kept(Session session, Instant seen) {}
+  private record StoredSession(Session session, Instant seen) {}
 
   /// A session that has not ended and was used since `idleSince`. Its use is noted.
   Optional<Session> session(String hash, Instant now, Instant idleSince) {
@@ -223,22 +223,22 @@ final class AccountStore {
                     Accounts.OWNER,
                     now.toEpochMilli(),
                     idleSince.toEpochMilli())
-                .map((row, _) -> kept(row))
+                .map((row, _) -> storedSession(row))
                 .findOne());
-    if (found.isPresent() && found.get().seen().plus(NOTED).isBefore(now)) {
+    if (found.isPresent() && found.get().seen().plus(LAST_USE_INTERVAL).isBefore(now)) {
       noteUse(handle -> {
         noteUser(handle, found.get().session().user(), now);
         return handle.execute(
             "UPDATE account_session SET seen = ? WHERE hash = ?", now.toEpochMilli(), hash);
       });
     }
-    return found.map(Kept::session);
+    return found.map(StoredSession::session);
   }
 
   /// The owner came by a link, and is no user of the table.
-  private static Kept kept(ResultSet row) throws SQLException {
+  private static StoredSession storedSession(ResultSet row) throws SQLException {
     var role = row.getString("role");
-    return new Kept(
+    return new StoredSession(
         new Session(
             row.getString("user"),
             role == null ? Role.ADMINISTRATOR : Role.valueOf(role),
@@ -348,7 +348,7 @@ final class AccountStore {
   }
 
   private static boolean isDue(@Nullable Instant noted, Instant now) {
-    return noted == null || noted.plus(NOTED).isBefore(now);
+    return noted == null || noted.plus(LAST_USE_INTERVAL).isBefore(now);
   }
 
   boolean removeToken(String id) {

@@ -24,7 +24,7 @@ public final class Accounts {
   public static final Duration SESSION = Duration.ofDays(7);
 
   /// The same for OIDC users: short, so that losing access at the provider soon takes effect here.
-  public static final Duration VOUCHED_SESSION = Duration.ofHours(12);
+  public static final Duration EXTERNAL_SESSION = Duration.ofHours(12);
 
   static final Duration IDLE = Duration.ofHours(12);
   static final Duration LINK = Duration.ofMinutes(10);
@@ -41,7 +41,7 @@ public final class Accounts {
   private final InstantSource clock;
   private final Passwords passwords;
   private final Secrets secrets = new Secrets();
-  private final LogInRateLimit limits = new LogInRateLimit();
+  private final LogInRateLimit rateLimit = new LogInRateLimit();
 
   private Accounts(AccountStore store, InstantSource clock, Passwords passwords) {
     this.store = store;
@@ -150,19 +150,19 @@ public final class Accounts {
   }
 
   private boolean isPassword(String user, String password, Optional<String> hash, String address) {
-    var counted = counted(user);
-    if (limits.begin(counted, address, now()).isPositive()) {
+    var rateLimitKey = rateLimitKey(user);
+    if (rateLimit.begin(rateLimitKey, address, now()).isPositive()) {
       return false;
     }
     var isRight = passwords.matches(password, hash.orElse(null));
     if (isRight) {
-      limits.succeeded(counted, address);
+      rateLimit.succeeded(rateLimitKey, address);
     }
     return isRight;
   }
 
   /// Invalid names share one key, or the rate limiter would store arbitrary input.
-  private static String counted(String user) {
+  private static String rateLimitKey(String user) {
     return NAME.matcher(user).matches() ? user : NOBODY;
   }
 
@@ -179,7 +179,7 @@ public final class Accounts {
   /// @param address where the attempt comes from
   public LogIn logIn(String user, String password, String address) {
     var now = now();
-    var wait = limits.waitFor(counted(user), address, now);
+    var wait = rateLimit.waitFor(rateLimitKey(user), address, now);
     if (wait.isPositive()) {
       return new LogIn.TooMany(wait);
     }
@@ -205,59 +205,59 @@ public final class Accounts {
 
   /// Gets an identity from a provider.
   @FunctionalInterface
-  public interface Inquiry {
+  public interface IdentityLookup {
     ExternalIdentity ask() throws IOException;
   }
 
   /// Logs in a user authenticated by a provider. The first log-in creates the user; each updates
   /// the role.
   ///
-  /// @param inquiry not called if the address is rate-limited
+  /// @param lookup not called if the address is rate-limited
   /// @param address where the attempt comes from
   /// @throws IOException if the provider does not vouch
-  public LogIn logIn(Inquiry inquiry, String address) throws IOException {
-    var wait = limits.begin(address, now());
+  public LogIn logIn(IdentityLookup lookup, String address) throws IOException {
+    var wait = rateLimit.begin(address, now());
     if (wait.isPositive()) {
       return new LogIn.TooMany(wait);
     }
-    var vouched = inquiry.ask();
-    limits.succeeded(address);
-    return logIn(vouched);
+    var identity = lookup.ask();
+    rateLimit.succeeded(address);
+    return logIn(identity);
   }
 
-  private LogIn logIn(ExternalIdentity vouched) {
-    var known = store.user(vouched.provider(), vouched.subject());
-    var role = vouched.role();
+  private LogIn logIn(ExternalIdentity identity) {
+    var known = store.user(identity.provider(), identity.subject());
+    var role = identity.role();
     if (role == null) {
       known.ifPresent(user -> store.endSessions(user.name()));
       return new LogIn.Barred(
           "none of the groups of '%s' has a role here; ask an administrator for one"
-              .formatted(vouched.name()));
+              .formatted(identity.name()));
     }
-    return known.isPresent() ? comeBack(known.get(), role) : welcome(vouched, role);
+    return known.isPresent() ? logInKnownUser(known.get(), role) : logInNewUser(identity, role);
   }
 
-  private LogIn comeBack(User user, Role role) {
+  private LogIn logInKnownUser(User user, Role role) {
     store.setRole(user.name(), role);
-    return enter(user, role, VOUCHED_SESSION, now());
+    return enter(user, role, EXTERNAL_SESSION, now());
   }
 
   /// An existing user keeps the name; otherwise a provider that lets people choose names would
   /// allow impersonation.
-  private LogIn welcome(ExternalIdentity vouched, Role role) {
+  private LogIn logInNewUser(ExternalIdentity identity, Role role) {
     var now = now();
-    var user = new User(nameOf(vouched), role, false, vouched.provider(), now, null);
-    return !user.name().equals(OWNER) && store.addVouched(user, vouched.subject())
-        ? enter(user, role, VOUCHED_SESSION, now)
+    var user = new User(nameOf(identity), role, false, identity.provider(), now, null);
+    return !user.name().equals(OWNER) && store.addExternal(user, identity.subject())
+        ? enter(user, role, EXTERNAL_SESSION, now)
         : new LogIn.Barred(
             "there is another user '%s' here already; ask an administrator to remove it"
                 .formatted(user.name()));
   }
 
   /// The provider's name for the user, made valid here.
-  private static String nameOf(ExternalIdentity vouched) {
-    var name = NAME.matcher(vouched.name().replaceAll("[^\\p{L}\\p{Nd}._@-]", "-"));
-    return name.find() ? name.group() : "user-" + Secrets.hash(vouched.subject()).substring(0, 8);
+  private static String nameOf(ExternalIdentity identity) {
+    var name = NAME.matcher(identity.name().replaceAll("[^\\p{L}\\p{Nd}._@-]", "-"));
+    return name.find() ? name.group() : "user-" + Secrets.hash(identity.subject()).substring(0, 8);
   }
 
   /// A one-time code that logs in [OWNER] within ten minutes. People may have to copy it in a URL,
@@ -276,7 +276,7 @@ public final class Accounts {
     if (store.takeLink(Secrets.hash(link), now)) {
       return begin(OWNER, Role.ADMINISTRATOR, SESSION, now);
     }
-    var wait = limits.begin(NOBODY, address, now);
+    var wait = rateLimit.begin(NOBODY, address, now);
     return wait.isPositive() ? new LogIn.TooMany(wait) : new LogIn.Refused();
   }
 

@@ -29,8 +29,8 @@ final class LogInRateLimit {
 
   /// How long until the next attempt is accepted; zero for now.
   synchronized Duration waitFor(String user, String address, Instant now) {
-    var one = waitFor(person(user, address), MOST_FOR_USER, now);
-    var other = waitFor(place(address), MOST_FOR_ADDRESS, now);
+    var one = waitFor(userKey(user, address), MOST_FOR_USER, now);
+    var other = waitFor(addressKey(address), MOST_FOR_ADDRESS, now);
     return one.compareTo(other) > 0 ? one : other;
   }
 
@@ -56,16 +56,16 @@ final class LogInRateLimit {
 
   /// The same for an attempt that names no user.
   synchronized Duration begin(String address, Instant now) {
-    var wait = waitFor(place(address), MOST_FOR_ADDRESS, now);
+    var wait = waitFor(addressKey(address), MOST_FOR_ADDRESS, now);
     if (wait.isZero()) {
-      failed(place(address), MOST_FOR_ADDRESS, now);
+      failed(addressKey(address), MOST_FOR_ADDRESS, now);
     }
     return wait;
   }
 
   synchronized void failed(String user, String address, Instant now) {
-    failed(person(user, address), MOST_FOR_USER, now);
-    failed(place(address), MOST_FOR_ADDRESS, now);
+    failed(userKey(user, address), MOST_FOR_USER, now);
+    failed(addressKey(address), MOST_FOR_ADDRESS, now);
   }
 
   private void failed(String key, int most, Instant now) {
@@ -85,28 +85,28 @@ final class LogInRateLimit {
 
   /// A correct password clears the user's failures.
   synchronized void succeeded(String user, String address) {
-    failures.remove(person(user, address));
+    failures.remove(userKey(user, address));
     succeeded(address);
-    known.add("user %s at %s".formatted(user, place(address)));
+    known.add("user %s at %s".formatted(user, addressKey(address)));
     if (known.size() > MOST_KEPT) {
       known.removeFirst();
     }
   }
 
   synchronized void succeeded(String address) {
-    var times = failures.get(place(address));
+    var times = failures.get(addressKey(address));
     if (times != null) {
       times.pollLast();
     }
   }
 
-  private String person(String user, String address) {
-    var here = "user %s at %s".formatted(user, place(address));
+  private String userKey(String user, String address) {
+    var here = "user %s at %s".formatted(user, addressKey(address));
     return known.contains(here) ? here : "user " + user;
   }
 
   /// IPv6 counts per /64, since one client controls the whole network.
-  private static String place(String address) {
+  private static String addressKey(String address) {
     return "address "
         + (address.contains(":")
             ? HexFormat.of().formatHex(InetAddress.ofLiteral(address).getAddress(), 0, 8)

@@ -23,13 +23,13 @@ final class Passwords {
   private static final int HASH_CHARACTERS = 53;
 
   private final BcryptFunction function;
-  private final String nobodys;
+  private final String dummyHash;
 
   /// @param cost the logarithm of the work for each
   Passwords(int cost) {
     this.function = BcryptFunction.getInstance(Bcrypt.B, cost);
     // A dummy hash; computing a real one would add the time of a log-in to every start.
-    this.nobodys = "$2b$%02d$%s".formatted(cost, ".".repeat(HASH_CHARACTERS));
+    this.dummyHash = "$2b$%02d$%s".formatted(cost, ".".repeat(HASH_CHARACTERS));
   }
 
   /// The cost that a setting names, within bcrypt's range.
@@ -62,7 +62,7 @@ final class Passwords {
   /// Whether the password matches the hash. Takes as long without a hash, so that timing does not
   /// reveal which users exist.
   synchronized boolean matches(String password, @Nullable String hash) {
-    var stored = hash == null ? nobodys : hash;
+    var stored = hash == null ? dummyHash : hash;
     var isRight = !password.isEmpty() && preemptibly(() -> padded(password, stored));
     return isRight && hash != null;
   }

@@ -20,7 +20,7 @@ public record Attempt(String secret) {
   private static final Pattern SECRET = Pattern.compile("[0-9a-f]{64}");
 
   /// @throws IllegalArgumentException if the secret is malformed, as a guessable one would protect
-  ///     nothing
+  ///   nothing
   public Attempt {
     if (!SECRET.matcher(secret).matches()) {
       throw new IllegalArgumentException("this is no secret of an attempt");
@@ -42,17 +42,17 @@ public record Attempt(String secret) {
   /// The `state` parameter, echoed through the browser. A reply without it may be forged by another
   /// site.
   String state() {
-    return made("state");
+    return derive("state");
   }
 
   /// The `nonce` claim, which binds the ID token to this attempt.
   String nonce() {
-    return made("nonce");
+    return derive("nonce");
   }
 
   /// The PKCE verifier, which makes a stolen code useless.
   String verifier() {
-    return made("verifier");
+    return derive("verifier");
   }
 
   /// The PKCE challenge, sent in advance.
@@ -65,7 +65,7 @@ public record Attempt(String secret) {
         state().getBytes(StandardCharsets.UTF_8), shown.getBytes(StandardCharsets.UTF_8));
   }
 
-  private String made(String purpose) {
+  private String derive(String purpose) {
     return hash(purpose + " " + secret);
   }
 

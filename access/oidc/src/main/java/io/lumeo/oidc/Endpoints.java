@@ -11,21 +11,21 @@ import org.jspecify.annotations.Nullable;
 /// @param authorization where people log in
 /// @param token where a code is redeemed
 /// @param keys it signs with, as a JWK set
-/// @param person the UserInfo endpoint, or null
+/// @param userInfo the UserInfo endpoint, or null
 /// @param end where people log out, or null
 /// @param takesBasic whether the client secret goes in a Basic header, not in the body
 record Endpoints(
     URI authorization,
     URI token,
     URI keys,
-    @Nullable URI person,
+    @Nullable URI userInfo,
     @Nullable URI end,
     boolean takesBasic) {
   private static final String DOCUMENT = "/.well-known/openid-configuration";
 
-  static Endpoints ask(URI issuer, Questions questions) throws Unavailable {
+  static Endpoints discover(URI issuer, ProviderHttpClient http) throws Unavailable {
     var address = URI.create(issuer.toString().replaceFirst("/$", "") + DOCUMENT);
-    return read(questions.get(address).wanted().json(), issuer);
+    return read(http.get(address).requireOk().json(), issuer);
   }
 
   private static Endpoints read(Map<String, Object> document, URI issuer) throws Unavailable {

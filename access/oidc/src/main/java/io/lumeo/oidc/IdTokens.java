@@ -46,15 +46,16 @@ final class IdTokens {
   private final JWKSource<SecurityContext> keys;
 
   /// @param keys the provider's JWK set, refetched when a token names an unknown key. Tokens come
-  ///     straight from the provider, so nobody else can trigger that
-  IdTokens(Client client, URI keys, Questions questions, InstantSource clock) throws Unavailable {
+  ///   straight from the provider, so nobody else can trigger that
+  IdTokens(Client client, URI keys, ProviderHttpClient http, InstantSource clock)
+      throws Unavailable {
     this.client = client;
     this.clock = clock;
     try {
       this.keys =
           JWKSourceBuilder.<SecurityContext>create(
                   keys.toURL(),
-                  _ -> new Resource(questions.get(keys).wanted().body(), "application/json"))
+                  _ -> new Resource(http.get(keys).requireOk().body(), "application/json"))
               .refreshAheadCache(false)
               .rateLimited(false)
               .build();

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// No request is sent, and little is loaded, before the first log-in. Thread-safe.
 public final class Provider {
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   /// How long a discovery document, and a failure to get it, are cached.
   private static final Duration KEPT = Duration.ofHours(1);
@@ -49,18 +49,18 @@ public final class Provider {
 
   private final Client client;
   private final InstantSource clock;
-  private final Questions questions;
-  private final ReentrantLock turn = new ReentrantLock();
+  private final ProviderHttpClient http;
+  private final ReentrantLock lock = new ReentrantLock();
   private @Nullable Found found;
 
   public Provider(Client client, InstantSource clock) {
-    this(client, clock, PATIENCE);
+    this(client, clock, TIMEOUT);
   }
 
-  Provider(Client client, InstantSource clock, Duration patience) {
+  Provider(Client client, InstantSource clock, Duration timeout) {
     this.client = client;
     this.clock = clock;
-    this.questions = new Questions(patience, client.authority());
+    this.http = new ProviderHttpClient(timeout, client.authority());
   }
 
   /// Its address.
@@ -127,13 +127,13 @@ public final class Provider {
       throw new Refused("%s lets nobody in: %s".formatted(issuer(), shown(reply.error())));
     }
     var known = find();
-    var answer = redeem(code, attempt, back, known.endpoints());
-    if (!(answer.get("id_token") instanceof String token)) {
+    var response = redeem(code, attempt, back, known.endpoints());
+    if (!(response.get("id_token") instanceof String token)) {
       throw new Unavailable("%s gives no 'id_token' for a code".formatted(issuer()));
     }
     var claims = new HashMap<>(known.tokens().check(token, attempt).getClaims());
     if (groups(claims).isEmpty()) {
-      more(answer, claims, known.endpoints()).forEach(claims::putIfAbsent);
+      fetchUserInfo(response, claims, known.endpoints()).forEach(claims::putIfAbsent);
     }
     return new Identity(String.valueOf(claims.get("sub")), name(claims), groups(claims), token);
   }
@@ -153,10 +153,10 @@ public final class Provider {
 
   /// One thread fetches and the others wait, so a hanging provider delays each only once.
   private Known find() throws Unavailable {
-    turn.lock();
+    lock.lock();
     try {
       if (found == null || !clock.instant().isBefore(found.until())) {
-        found = look();
+        found = discover();
       }
       if (found.known() != null) {
         return found.known();
@@ -165,14 +165,14 @@ public final class Provider {
           found.failure() == null ? "" : String.valueOf(found.failure().getMessage()),
           found.failure());
     } finally {
-      turn.unlock();
+      lock.unlock();
     }
   }
 
-  private Found look() {
+  private Found discover() {
     try {
-      var endpoints = Endpoints.ask(client.issuer(), questions);
-      var tokens = new IdTokens(client, endpoints.keys(), questions, clock);
+      var endpoints = Endpoints.discover(client.issuer(), http);
+      var tokens = new IdTokens(client, endpoints.keys(), http, clock);
       return new Found(new Known(endpoints, tokens), null, clock.instant().plus(KEPT));
     } catch (Unavailable e) {
       return new Found(null, e, clock.instant().plus(FAILURE_KEPT));
@@ -188,30 +188,30 @@ public final class Provider {
     body.put("code", code);
     body.put("redirect_uri", back.toString());
     body.put("code_verifier", attempt.verifier());
-    var question =
+    var request =
         HttpRequest.newBuilder(endpoints.token())
             .header("Accept", "application/json")
             .header("Content-Type", "application/x-www-form-urlencoded");
     var secret = secret();
     if (secret != null && endpoints.takesBasic()) {
-      question.header("Authorization", "Basic " + basic(secret));
+      request.header("Authorization", "Basic " + basic(secret));
     } else {
       body.put("client_id", client.id());
       if (secret != null) {
         body.put("client_secret", secret);
       }
     }
-    var answer = questions.ask(question.POST(BodyPublishers.ofString(form(body))));
-    if (answer.status() == 400 && "invalid_grant".equals(answer.json().get("error"))) {
+    var response = http.send(request.POST(BodyPublishers.ofString(form(body))));
+    if (response.status() == 400 && "invalid_grant".equals(response.json().get("error"))) {
       throw new Refused(
           "%s does not know this code, or no longer; begin again".formatted(issuer()));
     }
-    if (answer.status() == 400 || answer.status() == 401) {
+    if (response.status() == 400 || response.status() == 401) {
       throw new Unavailable(
           "%s does not take this server for its client '%s': %s"
-              .formatted(issuer(), client.id(), shown(answer.json().get("error"))));
+              .formatted(issuer(), client.id(), shown(response.json().get("error"))));
     }
-    return answer.wanted().json();
+    return response.requireOk().json();
   }
 
   private @Nullable String secret() throws Unavailable {
@@ -238,21 +238,21 @@ public final class Provider {
   }
 
   /// Some providers keep tokens small and give groups only at the UserInfo endpoint.
-  private Map<String, Object> more(
-      Map<String, Object> answer, Map<String, Object> claims, Endpoints endpoints)
+  private Map<String, Object> fetchUserInfo(
+      Map<String, Object> response, Map<String, Object> claims, Endpoints endpoints)
       throws ProviderException {
-    if (endpoints.person() == null || !(answer.get("access_token") instanceof String access)) {
+    if (endpoints.userInfo() == null || !(response.get("access_token") instanceof String access)) {
       return Map.of();
     }
-    var question =
-        HttpRequest.newBuilder(endpoints.person())
+    var request =
+        HttpRequest.newBuilder(endpoints.userInfo())
             .header("Accept", "application/json")
             .header("Authorization", "Bearer " + access);
-    var person = questions.ask(question).wanted().json();
-    if (!String.valueOf(claims.get("sub")).equals(person.get("sub"))) {
+    var userInfo = http.send(request).requireOk().json();
+    if (!String.valueOf(claims.get("sub")).equals(userInfo.get("sub"))) {
       throw new Refused("%s speaks of two different people".formatted(issuer()));
     }
-    return person;
+    return userInfo;
   }
 
   /// What people call themselves; the subject is often only a number.

@@ -39,7 +39,7 @@ public record Command(
   ///
   /// @param source what the command reads, to its end, in place of an input; or null
   /// @param sink receives stdout as it comes, instead of a buffer; or null. If it fails, the
-  ///     command's pipe is closed. The sink itself is not closed
+  ///   command's pipe is closed. The sink itself is not closed
   public record Streams(@Nullable ReadableByteChannel source, @Nullable WritableByteChannel sink) {
     /// All is kept.
     public static final Streams NONE = new Streams(null, null);

@@ -26,7 +26,7 @@ public interface Commands {
   /// as one batch, and the returned instance serves their results.
   ///
   /// @throws CommandFailure if the host cannot be asked at all
-  default Commands ahead(List<Command> questions) throws CommandFailure, InterruptedException {
+  default Commands ahead(List<Command> commands) throws CommandFailure, InterruptedException {
     return this;
   }
 }

@@ -34,20 +34,20 @@ public final class LocalCommands implements Commands {
 
   @Override
   public CommandResult run(Command command) throws CommandFailure, InterruptedException {
-    Encoding.check(command.arguments());
-    return sudo ? runEnclosed(command) : runDirectly(command);
+    ArgumentEncoding.check(command.arguments());
+    return sudo ? runWrapped(command) : runDirectly(command);
   }
 
   /// By one `sudo`.
   @Override
-  public Commands ahead(List<Command> questions) throws CommandFailure, InterruptedException {
-    return sudo ? PrefetchedCommands.ask(this, true, questions, this::runAsRoot) : this;
+  public Commands ahead(List<Command> commands) throws CommandFailure, InterruptedException {
+    return sudo ? PrefetchedCommands.prefetch(this, true, commands, this::runAsRoot) : this;
   }
 
   private CommandResult runDirectly(Command command) throws CommandFailure, InterruptedException {
     var line = new ArrayList<>(command.arguments());
     line.set(0, find(command));
-    return new ProcessRun(command, host(), command.deadline(), Ending.BY_SIGNALS)
+    return new ProcessRun(command, host(), command.deadline(), Terminator.BY_SIGNALS)
         .run(builder(command, line));
   }
 
@@ -75,15 +75,15 @@ public final class LocalCommands implements Commands {
   }
 
   /// A root process cannot be killed from here, so `timeout` enforces the deadline.
-  private CommandResult runEnclosed(Command command) throws CommandFailure, InterruptedException {
-    var enclosure = new Enclosure(command, true);
-    return enclosure.interpret(runAsRoot(enclosure, enclosure.arguments()), host());
+  private CommandResult runWrapped(Command command) throws CommandFailure, InterruptedException {
+    var wrapper = new CommandWrapper(command, true);
+    return wrapper.interpret(runAsRoot(wrapper, wrapper.arguments()), host());
   }
 
-  private CommandResult runAsRoot(Enclosure enclosure, List<String> arguments)
+  private CommandResult runAsRoot(CommandWrapper wrapper, List<String> arguments)
       throws CommandFailure, InterruptedException {
-    var command = enclosure.command();
-    var run = new ProcessRun(command, host(), enclosure.outerDeadline(), Ending.BY_SIGNALS);
-    return enclosure.run(run, builder(command, arguments));
+    var command = wrapper.command();
+    var run = new ProcessRun(command, host(), wrapper.outerDeadline(), Terminator.BY_SIGNALS);
+    return wrapper.run(run, builder(command, arguments));
   }
 }

@@ -15,30 +15,30 @@ final class PrefetchedCommands implements Commands {
   private static final Set<Integer> NOT_STARTED = Set.of(126, 127);
 
   private final Commands host;
-  private final Map<Command, CommandResult> answers;
+  private final Map<Command, CommandResult> results;
 
-  private PrefetchedCommands(Commands host, Map<Command, CommandResult> answers) {
+  private PrefetchedCommands(Commands host, Map<Command, CommandResult> results) {
     this.host = host;
-    this.answers = new ConcurrentHashMap<>(answers);
+    this.results = new ConcurrentHashMap<>(results);
   }
 
   /// Runs a wrapped command on the host.
   @FunctionalInterface
-  interface Way {
+  interface Transport {
     /// Runs it to its end.
     ///
-    /// @param inShort supplies the text for messages and the deadline
+    /// @param summary supplies the text for messages and the deadline
     /// @param arguments the wrapped command line
-    CommandResult run(Enclosure inShort, List<String> arguments)
+    CommandResult run(CommandWrapper summary, List<String> arguments)
         throws CommandFailure, InterruptedException;
   }
 
   /// Runs the commands under one `env`, one `timeout` and at most one `sudo`, with the longest of
   /// their deadlines. Those unanswered by then run alone on demand, so one that hangs blocks no
   /// other.
-  static Commands ask(Commands host, boolean sudo, List<Command> questions, Way way)
+  static Commands prefetch(Commands host, boolean sudo, List<Command> commands, Transport transport)
       throws CommandFailure, InterruptedException {
-    var plain = questions.stream().filter(PrefetchedCommands::isPlain).toList();
+    var plain = commands.stream().filter(PrefetchedCommands::isBatchable).toList();
     if (plain.size() < 2) {
       return host;
     }
@@ -47,37 +47,37 @@ final class PrefetchedCommands implements Commands {
     // Random, so that no program's output can forge it.
     var mark = UUID.randomUUID().toString();
     var script = ShellQuoting.script(plain.stream().map(Command::arguments).toList(), mark);
-    var answer =
-        way.run(
-            new Enclosure(Command.of(programs).within(deadline), sudo),
-            new Enclosure(Command.of("sh", "-c", script).within(deadline), sudo).arguments());
-    return new PrefetchedCommands(host, answers(plain, answer, mark));
+    var result =
+        transport.run(
+            new CommandWrapper(Command.of(programs).within(deadline), sudo),
+            new CommandWrapper(Command.of("sh", "-c", script).within(deadline), sudo).arguments());
+    return new PrefetchedCommands(host, results(plain, result, mark));
   }
 
   /// Whether it can be batched.
-  private static boolean isPlain(Command question) {
-    return question.environment().isEmpty()
-        && question.input() == null
-        && !question.binary()
-        && question.streams().equals(Command.Streams.NONE);
+  private static boolean isBatchable(Command command) {
+    return command.environment().isEmpty()
+        && command.input() == null
+        && !command.binary()
+        && command.streams().equals(Command.Streams.NONE);
   }
 
-  private static Map<Command, CommandResult> answers(
-      List<Command> questions, CommandResult answer, String mark) {
-    var answers = new HashMap<Command, CommandResult>();
-    var stdout = new Parts(answer.stdout(), mark);
-    var stderr = new Parts(answer.stderr(), mark);
-    for (var question : questions) {
+  private static Map<Command, CommandResult> results(
+      List<Command> commands, CommandResult result, String mark) {
+    var results = new HashMap<Command, CommandResult>();
+    var stdout = new Parts(result.stdout(), mark);
+    var stderr = new Parts(result.stderr(), mark);
+    for (var command : commands) {
       if (!stdout.next() || !stderr.next()) {
         break; // It was cut or ended here: the others are asked when somebody wants to know.
       }
       if (!NOT_STARTED.contains(stdout.exit)) {
-        answers.put(
-            question,
-            new CommandResult(stdout.exit, stdout.text, stderr.text, answer.duration(), false));
+        results.put(
+            command,
+            new CommandResult(stdout.exit, stdout.text, stderr.text, result.duration(), false));
       }
     }
-    return answers;
+    return results;
   }
 
   /// Splits a batch's output: each part ends with a line of the marker and the exit status.
@@ -113,7 +113,7 @@ final class PrefetchedCommands implements Commands {
 
   @Override
   public CommandResult run(Command command) throws CommandFailure, InterruptedException {
-    var answer = answers.remove(command);
-    return answer == null ? host.run(command) : answer;
+    var result = results.remove(command);
+    return result == null ? host.run(command) : result;
   }
 }

@@ -16,8 +16,8 @@ import java.util.Set;
 /// Runs one process to its end.
 ///
 /// @param deadline after which it is killed: the command's own, or longer if a wrapper enforces
-///     that
-record ProcessRun(Command command, String host, Duration deadline, Ending ending) {
+///   that
+record ProcessRun(Command command, String host, Duration deadline, Terminator terminator) {
 
   /// How long a process may take to heed a signal, and its output to be read after its end.
   private static final Duration GRACE = Duration.ofSeconds(2);
@@ -132,11 +132,11 @@ record ProcessRun(Command command, String host, Duration deadline, Ending ending
   private boolean end(Process process) {
     var tree = new LinkedHashSet<ProcessHandle>();
     gather(process, tree);
-    tree.forEach(ending::ask);
+    tree.forEach(terminator::terminate);
     if (!areGone(tree)) {
       // Those that are left may have started more, and their children may have lost their parents.
       gather(process, tree);
-      tree.forEach(ending::kill);
+      tree.forEach(terminator::kill);
     }
     return areGone(tree);
   }

@@ -86,24 +86,24 @@ public final class SshCommands implements Commands, AutoCloseable {
 
   @Override
   public CommandResult run(Command command) throws CommandFailure, InterruptedException {
-    var enclosure = new Enclosure(command, sudo);
-    return enclosure.interpret(reach(enclosure, remote(enclosure.arguments())), host());
+    var wrapper = new CommandWrapper(command, sudo);
+    return wrapper.interpret(reach(wrapper, remote(wrapper.arguments())), host());
   }
 
   /// One process here, one session there.
   @Override
-  public Commands ahead(List<Command> questions) throws CommandFailure, InterruptedException {
-    return PrefetchedCommands.ask(this, sudo, questions, this::reach);
+  public Commands ahead(List<Command> commands) throws CommandFailure, InterruptedException {
+    return PrefetchedCommands.prefetch(this, sudo, commands, this::reach);
   }
 
-  private CommandResult reach(Enclosure enclosure, List<String> arguments)
+  private CommandResult reach(CommandWrapper wrapper, List<String> arguments)
       throws CommandFailure, InterruptedException {
     var line = sshLine();
     line.add(ShellQuoting.line(arguments));
-    Encoding.check(line);
-    var command = enclosure.command();
-    var run = new ProcessRun(command, host(), enclosure.outerDeadline(), Ending.BY_SIGNALS);
-    return reached(command, enclosure.run(run, new ProcessBuilder(line)));
+    ArgumentEncoding.check(line);
+    var command = wrapper.command();
+    var run = new ProcessRun(command, host(), wrapper.outerDeadline(), Terminator.BY_SIGNALS);
+    return reached(command, wrapper.run(run, new ProcessBuilder(line)));
   }
 
   private static List<String> remote(List<String> arguments) {
@@ -177,7 +177,7 @@ public final class SshCommands implements Commands, AutoCloseable {
     var goodbye = Command.of(line).within(Duration.ofSeconds(10)).keeping(4096);
     try {
       // Without a connection it fails, which is as good.
-      new ProcessRun(goodbye, host(), goodbye.deadline(), Ending.BY_SIGNALS)
+      new ProcessRun(goodbye, host(), goodbye.deadline(), Terminator.BY_SIGNALS)
           .run(new ProcessBuilder(line));
     } catch (CommandFailure notEnded) {
       // It ends by itself when nobody has used it for two minutes.

@@ -134,9 +134,9 @@ class LocalCommandsTest {
   @Test
   void oneThatCannotBeKilledIsStuckAndNotWaitedFor() throws Exception {
     var deaf =
-        new Ending() {
+        new Terminator() {
           @Override
-          public void ask(ProcessHandle process) {}
+          public void terminate(ProcessHandle process) {}
 
           @Override
           public void kill(ProcessHandle process) {}
@@ -187,7 +187,7 @@ class LocalCommandsTest {
 
   @Test
   void lettersThatJavaCannotPassOnAreRefusedAndNotReplaced() {
-    assertThatThrownBy(() -> Encoding.check(List.of("rm", "/data/ä"), US_ASCII))
+    assertThatThrownBy(() -> ArgumentEncoding.check(List.of("rm", "/data/ä"), US_ASCII))
         .isInstanceOf(CommandFailure.NotStarted.class)
         .hasMessageContaining("LC_ALL=C.UTF-8");
   }
@@ -218,40 +218,41 @@ class LocalCommandsTest {
         exec "$@"
         """);
     Files.setPosixFilePermissions(sudo, PosixFilePermissions.fromString("rwx------"));
-    var enclosure = new Enclosure(Command.of("sleep", "60").within(Duration.ofMillis(800)), true);
-    var line = enclosure.arguments();
+    var wrapper =
+        new CommandWrapper(Command.of("sleep", "60").within(Duration.ofMillis(800)), true);
+    var line = wrapper.arguments();
     assertThat(line).startsWith("sudo", "-n", "--", "env", "-i").endsWith("1", "sleep", "60");
     line.set(0, sudo.toString());
     var run =
-        new ProcessRun(enclosure.command(), "h", enclosure.outerDeadline(), Ending.BY_SIGNALS);
+        new ProcessRun(wrapper.command(), "h", wrapper.outerDeadline(), Terminator.BY_SIGNALS);
     var result = run.run(new ProcessBuilder(line));
-    assertThatThrownBy(() -> enclosure.interpret(result, "h"))
+    assertThatThrownBy(() -> wrapper.interpret(result, "h"))
         .isInstanceOf(CommandFailure.TimedOut.class);
   }
 
   @Test
   void whatIsNotEndedOnItsSideEitherIsStuck() {
-    var enclosure = new Enclosure(Command.of("dd"), true);
-    var run = new ProcessRun(enclosure.command(), "h", Duration.ofMillis(200), Ending.BY_SIGNALS);
-    assertThatThrownBy(() -> enclosure.run(run, new ProcessBuilder("sleep", "60")))
+    var wrapper = new CommandWrapper(Command.of("dd"), true);
+    var run = new ProcessRun(wrapper.command(), "h", Duration.ofMillis(200), Terminator.BY_SIGNALS);
+    assertThatThrownBy(() -> wrapper.run(run, new ProcessBuilder("sleep", "60")))
         .isInstanceOf(CommandFailure.Stuck.class)
         .hasMessageContaining("60 s");
   }
 
   @Test
   void whatSudoItselfRefusesHasNotStarted() {
-    var enclosure = new Enclosure(Command.of("lvs"), true);
+    var wrapper = new CommandWrapper(Command.of("lvs"), true);
     var refused =
         new CommandResult(1, "", "sudo: a password is required\n", Duration.ofMillis(5), false);
-    assertThatThrownBy(() -> enclosure.interpret(refused, "h"))
+    assertThatThrownBy(() -> wrapper.interpret(refused, "h"))
         .isInstanceOf(CommandFailure.NotStarted.class)
         .hasMessageContaining("a password is required");
     var missing =
         new CommandResult(
             127, "", "timeout: failed to run command 'lvs'\n", Duration.ofMillis(5), false);
-    assertThatThrownBy(() -> enclosure.interpret(missing, "h"))
+    assertThatThrownBy(() -> wrapper.interpret(missing, "h"))
         .isInstanceOf(CommandFailure.NotStarted.class);
-    assertThatThrownBy(() -> new Enclosure(Command.of("a=b"), false))
+    assertThatThrownBy(() -> new CommandWrapper(Command.of("a=b"), false))
         .isInstanceOf(IllegalArgumentException.class);
   }
 
@@ -270,14 +271,14 @@ class LocalCommandsTest {
     var asked = new ArrayList<List<String>>();
     var questions = List.of(Command.of("echo", "it's"), Command.of("sh", "-c", "exit 3"));
     var answers =
-        PrefetchedCommands.ask(
+        PrefetchedCommands.prefetch(
             LocalCommands.direct(),
             true,
             questions,
             (inShort, arguments) -> {
               asked.add(arguments);
               return new ProcessRun(
-                      inShort.command(), "h", inShort.outerDeadline(), Ending.BY_SIGNALS)
+                      inShort.command(), "h", inShort.outerDeadline(), Terminator.BY_SIGNALS)
                   .run(new ProcessBuilder(arguments.subList(3, arguments.size())));
             });
     assertThat(answers.run(questions.getFirst()).stdout()).isEqualTo("it's\n");

@@ -9,6 +9,6 @@ import java.util.SortedSet;
 /// @param name what the copy is to be called
 /// @param tags tags for the copy, besides those that name its source
 /// @param holder the name of the hold that keeps the source snapshot as the next base: letters,
-///     digits and `_+.-`
+///   digits and `_+.-`
 public record CopyRequest(
     String snapshot, String pool, String name, SortedSet<String> tags, String holder) {}

@@ -173,7 +173,7 @@ public final class SnapshotCopier {
   /// Copies a snapshot, or as much of it as is not there yet.
   ///
   /// @throws StorageFailure.OutOfSpace before starting, if it would not fit. Space that others use
-  ///     meanwhile is noticed before the pool is full
+  ///   meanwhile is noticed before the pool is full
   /// @throws StorageFailure.Cancelled if it was stopped; the next attempt goes on from there
   public Copied copy(CopyRequest request, Progress progress) throws StorageFailure {
     var here = source.outline();
@@ -181,11 +181,11 @@ public final class SnapshotCopier {
     var proposal = propose(request.snapshot(), request.pool(), here, there);
     if (proposal.there().isPresent()) {
       hold(proposal.snapshot(), request.holder());
-      letGoOfOlder(request, here);
+      releaseOlderHolds(request, here);
       var copy = proposal.there().get();
       return new Copied(copy.uuid(), copy.name(), 0, Optional.empty(), true);
     }
-    removeSpoilt(request, proposal, here, there);
+    removeUnresumable(request, proposal, here, there);
     var room = room(there, request.pool());
     if (proposal.begun().isEmpty()) {
       room.check(proposal.delta().written());
@@ -197,9 +197,9 @@ public final class SnapshotCopier {
     makeLargeEnough(copy, proposal);
     long carried =
         new Transfer(source, request.snapshot(), target, copy, room, progress)
-            .carry(proposal.delta(), proposal.begun().isPresent());
+            .transfer(proposal.delta(), proposal.begun().isPresent());
     change(target, new Change.CompleteCopy(copy));
-    letGoOfOlder(request, here);
+    releaseOlderHolds(request, here);
     return new Copied(
         copy,
         proposal.begun().map(Volume::name).orElse(request.name()),
@@ -210,19 +210,19 @@ public final class SnapshotCopier {
 
   /// Removes incomplete copies of the volume that cannot be resumed because their source or base is
   /// gone.
-  private void removeSpoilt(
+  private void removeUnresumable(
       CopyRequest request, CopyProposal proposal, Inventory here, Inventory there)
       throws StorageFailure {
     var kept = proposal.begun().map(Volume::uuid);
     for (var copy : there.volumes()) {
-      boolean isSpoilt =
+      boolean isUnresumable =
           copy.pool().equals(request.pool())
               && OwnTags.isArriving(copy.tags())
               && isOfSameVolume(copy, proposal.snapshot())
               && !kept.equals(Optional.of(copy.uuid()))
               && (isCopyOf(copy, request.snapshot())
                   || OwnTags.copiedIn(copy.tags()).flatMap(here::volume).isEmpty());
-      if (isSpoilt) {
+      if (isUnresumable) {
         change(target, new Change.Purge(copy.uuid()));
       }
     }
@@ -282,7 +282,7 @@ public final class SnapshotCopier {
 
   /// Releases the holds on older snapshots. A newer one that was copied first stays held as the
   /// base.
-  private void letGoOfOlder(CopyRequest request, Inventory here) throws StorageFailure {
+  private void releaseOlderHolds(CopyRequest request, Inventory here) throws StorageFailure {
     var copied =
         here.volume(request.snapshot()).orElseThrow(() -> gone(source, request.snapshot()));
     var tag = OwnTags.hold(request.holder());

@@ -32,32 +32,32 @@ record Transfer(
     TargetSpace room,
     Progress progress) {
   /// The largest batch: the unit of verification and retransmission.
-  static final long LOAD_BYTES = 1L << 30;
+  static final long BATCH_BYTES = 1L << 30;
 
   /// The most extents per batch, which a host maps as one temporary device.
-  static final int LOAD_EXTENTS = 2048;
+  static final int BATCH_EXTENTS = 2048;
 
   /// Transfers what is missing and reports progress.
   ///
   /// @param resumes whether some of it may have arrived before
   /// @return bytes transferred
-  long carry(Delta delta, boolean resumes) throws StorageFailure {
-    for (var load : loads(delta.emptied())) {
-      try (var to = target.open(copy, load, true)) {
+  long transfer(Delta delta, boolean resumes) throws StorageFailure {
+    for (var batch : batches(delta.emptied())) {
+      try (var to = target.open(copy, batch, true)) {
         to.empty();
       }
     }
     long carried = 0;
     long done = 0;
     boolean mayBeThere = resumes;
-    for (var load : loads(delta.written())) {
-      try (var from = source.open(snapshot, load, false);
-          var to = target.open(copy, load, true)) {
+    for (var batch : batches(delta.written())) {
+      try (var from = source.open(snapshot, batch, false);
+          var to = target.open(copy, batch, true)) {
         // Batches go in order, so after the first missing one no checksum needs to be read.
         mayBeThere = mayBeThere && Arrays.equals(from.digest(), to.digest());
         if (!mayBeThere) {
-          room.checkNow(load);
-          carry(from, to, done, delta.bytes());
+          room.checkNow(batch);
+          transfer(from, to, done, delta.bytes());
           carried += from.sizeBytes();
         }
         done += from.sizeBytes();
@@ -68,7 +68,7 @@ record Transfer(
   }
 
   /// While one piece is written, the next one is read.
-  private void carry(VolumeParts from, VolumeParts to, long before, long total)
+  private void transfer(VolumeParts from, VolumeParts to, long before, long total)
       throws StorageFailure {
     var digest = new RunDigest();
     try (var reader = Executors.newSingleThreadExecutor(Thread.ofVirtual().factory())) {
@@ -79,7 +79,7 @@ record Transfer(
           throw new Cancelled(
               "copying was stopped after %s of %s; the next attempt goes on from there, and carries again what is no whole %s yet"
                   .formatted(
-                      Words.bytes(before + at), Words.bytes(total), Words.bytes(LOAD_BYTES)));
+                      Words.bytes(before + at), Words.bytes(total), Words.bytes(BATCH_BYTES)));
         }
         var piece = await(next);
         long behind = at + piece.remaining();
@@ -117,26 +117,26 @@ record Transfer(
   }
 
   /// Batches the extents.
-  static List<List<Extent>> loads(List<Extent> extents) {
-    var loads = new ArrayList<List<Extent>>();
-    var load = new ArrayList<Extent>();
-    long room = LOAD_BYTES;
+  static List<List<Extent>> batches(List<Extent> extents) {
+    var batches = new ArrayList<List<Extent>>();
+    var batch = new ArrayList<Extent>();
+    long room = BATCH_BYTES;
     for (var extent : extents) {
       for (long at = extent.offset(); at < extent.end(); ) {
         var part = new Extent(at, Math.min(room, extent.end() - at));
-        load.add(part);
+        batch.add(part);
         room -= part.lengthBytes();
         at = part.end();
-        if (room == 0 || load.size() == LOAD_EXTENTS) {
-          loads.add(List.copyOf(load));
-          load.clear();
-          room = LOAD_BYTES;
+        if (room == 0 || batch.size() == BATCH_EXTENTS) {
+          batches.add(List.copyOf(batch));
+          batch.clear();
+          room = BATCH_BYTES;
         }
       }
     }
-    if (!load.isEmpty()) {
-      loads.add(List.copyOf(load));
+    if (!batch.isEmpty()) {
+      batches.add(List.copyOf(batch));
     }
-    return loads;
+    return batches;
   }
 }

@@ -16,8 +16,9 @@ record BackupName(String group, long sequence, String reason, PlanId plan) {
   private static final Pattern FORM =
       Pattern.compile("(.+)\\.([0-9]{8,})\\.([a-z-]+)\\.([0-9A-Z]{26})\\.vg");
 
-  static BackupName of(Site site, String reason) {
-    return new BackupName(site.groupName(), site.group().group().sequence(), reason, site.id());
+  static BackupName of(PlanContext context, String reason) {
+    return new BackupName(
+        context.groupName(), context.group().group().sequence(), reason, context.id());
   }
 
   static Optional<BackupName> parse(String fileName) {

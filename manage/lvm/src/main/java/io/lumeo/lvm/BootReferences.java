@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /// Only a warning is possible. LVM activates a classic snapshot with its origin regardless of
 /// flags. Its lower udev link priority helps only once both devices exist, and not for `blkid`. A
 /// merge would copy a new UUID to the origin.
-record BootReferences(RecentAnswers answers) {
+record BootReferences(CommandCache cache) {
   private static final Command LINES =
       Command.of(
               List.of(
@@ -60,15 +60,15 @@ record BootReferences(RecentAnswers answers) {
   /// Such as `LABEL=data in /etc/fstab`. Empty also for a volume that cannot be read now.
   Optional<String> of(VolumeRow volume) throws StorageFailure {
     var device = volume.path();
-    if (device == null || !ContentReader.canBeLookedAt(volume)) {
+    if (device == null || !ContentReader.canBeProbed(volume)) {
       return Optional.empty();
     }
     // A non-zero status only means no match or a missing file.
-    var lines = answers.run(LINES, _ -> true).stdout();
+    var lines = cache.run(LINES, _ -> true).stdout();
     if (lines.lines().noneMatch(LINE.asMatchPredicate())) {
       return Optional.empty();
     }
-    var probed = answers.run(BlockProbe.command(List.of(device))).stdout();
+    var probed = cache.run(BlockProbe.command(List.of(device))).stdout();
     return in(lines, BlockProbe.parse(probed).getOrDefault(device, BlockProbe.NOTHING));
   }
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// @param faults what is wrong with them or below them
 /// @param warnings warnings of the host's tools
 /// @param ambiguousAtBoot by volume uuid, the boot-time UUID or label reference and its file, if a
-///     snapshot or clone that also matches is active at boot
+///   snapshot or clone that also matches is active at boot
 public record Checkup(
     Inventory inventory,
     String version,

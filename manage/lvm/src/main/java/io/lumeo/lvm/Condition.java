@@ -21,7 +21,7 @@ sealed interface Condition {
   String words();
 
   /// The uuid of the volume to probe before [#holds] can tell; empty if LVM's report suffices.
-  default Optional<String> volumeToLookInto(LvmReport report) {
+  default Optional<String> volumeToProbe(LvmReport report) {
     return Optional.empty();
   }
 
@@ -167,7 +167,7 @@ sealed interface Condition {
     private static final long XFS_REMAINDER_BYTES = 1 << 20;
 
     @Override
-    public Optional<String> volumeToLookInto(LvmReport report) {
+    public Optional<String> volumeToProbe(LvmReport report) {
       return Optional.of(volume);
     }
 
@@ -196,7 +196,7 @@ sealed interface Condition {
   /// The dm-crypt mapping of an encrypted volume reaches the volume's end.
   record ShowsAll(String volume, String name) implements Condition {
     @Override
-    public Optional<String> volumeToLookInto(LvmReport report) {
+    public Optional<String> volumeToProbe(LvmReport report) {
       return Optional.of(volume);
     }
 
@@ -218,13 +218,13 @@ sealed interface Condition {
   /// Nothing is recognised on the volume of that name, and nobody uses it.
   record Blank(String group, String name) implements Condition {
     @Override
-    public Optional<String> volumeToLookInto(LvmReport report) {
+    public Optional<String> volumeToProbe(LvmReport report) {
       return uuid(report, group, name);
     }
 
     @Override
     public boolean holds(HostState now) {
-      return volumeToLookInto(now.report())
+      return volumeToProbe(now.report())
           .flatMap(now::content)
           .filter(content -> content.type().isEmpty() && !content.ambivalent())
           .filter(content -> !content.mounted())
@@ -240,13 +240,13 @@ sealed interface Condition {
   /// The volume of that name is encrypted.
   record Encrypted(String group, String name) implements Condition {
     @Override
-    public Optional<String> volumeToLookInto(LvmReport report) {
+    public Optional<String> volumeToProbe(LvmReport report) {
       return uuid(report, group, name);
     }
 
     @Override
     public boolean holds(HostState now) {
-      return volumeToLookInto(now.report())
+      return volumeToProbe(now.report())
           .flatMap(now::content)
           .filter(Content::isEncrypted)
           .isPresent();
@@ -261,13 +261,13 @@ sealed interface Condition {
   /// The encrypted volume of that name is unlocked, or is not.
   record Open(String group, String name, boolean open) implements Condition {
     @Override
-    public Optional<String> volumeToLookInto(LvmReport report) {
+    public Optional<String> volumeToProbe(LvmReport report) {
       return uuid(report, group, name);
     }
 
     @Override
     public boolean holds(HostState now) {
-      return volumeToLookInto(now.report())
+      return volumeToProbe(now.report())
           .flatMap(now::content)
           .filter(content -> (content.unlocked() != null) == open)
           .isPresent();

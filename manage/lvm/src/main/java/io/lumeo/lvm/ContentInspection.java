@@ -36,7 +36,7 @@ final class ContentInspection {
 
   private final HostCommands host;
   private final List<DiskContent> contents;
-  private final PrivateMount place;
+  private final PrivateMount mount;
   private final Progress progress;
   private final List<Finding> findings = new ArrayList<>();
   private final List<String> copied = new ArrayList<>();
@@ -48,10 +48,10 @@ final class ContentInspection {
   private record Match(SnapshotFiles files, Node node) {}
 
   ContentInspection(
-      HostCommands host, List<DiskContent> contents, PrivateMount place, Progress progress) {
+      HostCommands host, List<DiskContent> contents, PrivateMount mount, Progress progress) {
     this.host = host;
     this.contents = contents;
-    this.place = place;
+    this.mount = mount;
     this.progress = progress;
   }
 
@@ -59,7 +59,7 @@ final class ContentInspection {
     for (var content : contents) {
       if (request.checkFileSystem()) {
         step("check the file system");
-        findings.add(new FileSystemCheck(host, place, content, progress).run());
+        findings.add(new FileSystemCheck(host, mount, content, progress).run());
       }
       open(content, request);
     }
@@ -81,7 +81,7 @@ final class ContentInspection {
     step("look for files");
     var summed = request.checksums().keySet();
     var all = Stream.of(request.sentinels(), summed, request.copyOut()).flatMap(Collection::stream);
-    var files = new SnapshotFiles(place, content, progress);
+    var files = new SnapshotFiles(mount, content, progress);
     try {
       files.load(all.flatMap(path -> within(content, path)).toList());
       files.loadSums(summed.stream().flatMap(path -> within(content, path)).toList());

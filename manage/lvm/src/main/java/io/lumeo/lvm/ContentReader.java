@@ -1,7 +1,7 @@
 package io.lumeo.lvm;
 
 import io.lumeo.commands.Command;
-import io.lumeo.lvm.FileSystemSpan.Question;
+import io.lumeo.lvm.FileSystemSpan.Query;
 import io.lumeo.lvm.HostState.Content;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.StorageFailure;
@@ -30,7 +30,7 @@ final class ContentReader {
   ///
   /// @param identity whether `blkid` is asked of what is mounted too, for its uuid
   /// @param decisive whether a decision depends on it: then file system sizes are read and all
-  ///     signatures probed
+  ///   signatures probed
   private record Detail(boolean identity, boolean decisive) {}
 
   /// Type and mounts of each volume's content, without its size.
@@ -58,7 +58,7 @@ final class ContentReader {
     var volumes =
         report.groups().stream()
             .flatMap(group -> group.volumes().stream())
-            .filter(volume -> canBeLookedAt(volume) && wanted.test(volume))
+            .filter(volume -> canBeProbed(volume) && wanted.test(volume))
             .toList();
     if (volumes.isEmpty()) {
       return Map.of();
@@ -112,7 +112,7 @@ final class ContentReader {
   }
 
   /// The dm-crypt mappings, by volume uuid. Runs no command unless an encrypted volume is open.
-  private Map<String, Unlocked> unlocked(
+  private Map<String, CryptMapping> unlocked(
       List<VolumeRow> volumes, Map<String, Seen> byDevice, Detail detail, List<String> warnings)
       throws StorageFailure {
     var encrypted =
@@ -123,9 +123,9 @@ final class ContentReader {
               return seen != null && seen.type().equals(FileSystem.ENCRYPTED);
             })
             .toList();
-    var unlocked = new LinkedHashMap<String, Unlocked>();
+    var unlocked = new LinkedHashMap<String, CryptMapping>();
     try {
-      var all = encrypted.isEmpty() ? Map.<String, Unlocked>of() : Unlocked.all(host);
+      var all = encrypted.isEmpty() ? Map.<String, CryptMapping>of() : CryptMapping.all(host);
       for (var volume : encrypted) {
         var device = all.get(number(volume));
         if (device != null) {
@@ -143,11 +143,11 @@ final class ContentReader {
 
   private Map<String, Content> contents(Map<String, Seen> seen, boolean withSpans)
       throws StorageFailure {
-    var questions =
+    var queries =
         withSpans
-            ? seen.values().stream().flatMap(any -> any.questions().stream()).toList()
-            : List.<Question>of();
-    var spans = FileSystemSpan.ask(host, questions);
+            ? seen.values().stream().flatMap(any -> any.queries().stream()).toList()
+            : List.<Query>of();
+    var spans = FileSystemSpan.ask(host, queries);
     var contents = new HashMap<String, Content>();
     seen.forEach((volume, any) -> contents.put(volume, any.content(spans)));
     return contents;
@@ -169,7 +169,7 @@ final class ContentReader {
 
   /// Whether it is visible and readable: reading a suspended volume blocks, and an invalid one
   /// gives only errors.
-  static boolean canBeLookedAt(VolumeRow volume) {
+  static boolean canBeProbed(VolumeRow volume) {
     return volume.path() != null
         && volume.active()
         && !volume.isThinPool()
@@ -195,27 +195,27 @@ final class ContentReader {
   ///
   /// @param unlocked set when it is what lies on an encrypted volume
   private record Seen(
-      String device, BlockProbe probe, List<Mount> mounts, @Nullable Unlocked unlocked) {
-    Seen behind(@Nullable Unlocked newUnlocked) {
+      String device, BlockProbe probe, List<Mount> mounts, @Nullable CryptMapping unlocked) {
+    Seen behind(@Nullable CryptMapping newUnlocked) {
       return new Seen(device, probe, mounts, newUnlocked);
     }
 
-    List<Question> questions() {
+    List<Query> queries() {
       // For a mounted file system, what blkid reads from disk may be stale.
       boolean isKnown = mounts.isEmpty() && probe.spannedBytes().isPresent();
-      return isKnown || !FileSystemSpan.knows(type()) ? List.of() : List.of(question());
+      return isKnown || !FileSystemSpan.knows(type()) ? List.of() : List.of(query());
     }
 
-    private Question question() {
+    private Query query() {
       boolean byMountPoint = !mounts.isEmpty() && type().equals("xfs");
-      return new Question(type(), byMountPoint ? mounts.getFirst().target() : device, byMountPoint);
+      return new Query(type(), byMountPoint ? mounts.getFirst().target() : device, byMountPoint);
     }
 
     private String type() {
       return mounts.isEmpty() ? probe.type() : mounts.getFirst().type();
     }
 
-    Content content(Map<Question, Long> spans) {
+    Content content(Map<Query, Long> spans) {
       var mount = mounts.isEmpty() ? null : mounts.getFirst();
       boolean isEmpty = unlocked != null && type().isEmpty() && !probe.ambivalent();
       return new Content(
@@ -231,14 +231,14 @@ final class ContentReader {
           unlocked);
     }
 
-    private @Nullable Long span(Map<Question, Long> spans) {
+    private @Nullable Long span(Map<Query, Long> spans) {
       if (!FileSystemSpan.knows(type())) {
         return null;
       }
       var span =
-          questions().isEmpty()
+          queries().isEmpty()
               ? Long.valueOf(probe.spannedBytes().orElseThrow())
-              : spans.get(question());
+              : spans.get(query());
       return span == null || unlocked == null ? span : Long.valueOf(unlocked.offsetBytes() + span);
     }
   }

@@ -19,16 +19,19 @@ import org.jspecify.annotations.Nullable;
 final class CopyPlans {
   private CopyPlans() {}
 
-  static Draft<Step> begin(Site site, Drafting draft, BeginCopy change) throws StorageFailure {
-    var pool = site.volume(change.pool());
+  static Draft<Step> begin(PlanContext context, PlanBuilder builder, BeginCopy change)
+      throws StorageFailure {
+    var pool = context.volume(change.pool());
     Guards.isAPool(pool);
-    Guards.poolAdmits(site, pool);
+    Guards.poolAdmits(context, pool);
     zeroesNewBlocks(pool);
-    Guards.snapshotNameIsFree(site, change.name());
+    Guards.snapshotNameIsFree(context, change.name());
     Names.checkTagsOfNew(change.tags());
-    draft.backUp();
+    builder.backUp();
     var base = change.base();
-    return base == null ? empty(site, draft, change, pool) : onBase(site, draft, change, base);
+    return base == null
+        ? empty(context, builder, change, pool)
+        : onBase(context, builder, change, base);
   }
 
   /// Only the snapshot's mapped ranges are written. Without zeroing, the rest of a new block would
@@ -41,21 +44,23 @@ final class CopyPlans {
     }
   }
 
-  private static Draft<Step> empty(Site site, Drafting draft, BeginCopy change, VolumeRow pool) {
-    long bytes = site.extents(change.sizeBytes()) * site.extentBytes();
+  private static Draft<Step> empty(
+      PlanContext context, PlanBuilder builder, BeginCopy change, VolumeRow pool) {
+    long bytes = context.extents(change.sizeBytes()) * context.extentBytes();
     var arguments = new ArrayList<>(List.of("-T", "-V", bytes + "b", "-n", change.name()));
     arguments.addAll(SnapshotPlans.skippedAtBoot(true));
-    arguments.addAll(SnapshotPlans.tagsOf(site, tagsOf(change, null), change.origin()));
+    arguments.addAll(SnapshotPlans.tagsOf(context, tagsOf(change, null), change.origin()));
     arguments.add(pool.fullName());
-    return draft
-        .step(VolumePlans.made(site, change.name(), Condition.Kind.THIN, arguments))
-        .expect("an empty thin volume %s of %s", site.in(change.name()), Words.bytes(bytes))
-        .finished();
+    return builder
+        .step(VolumePlans.made(context, change.name(), Condition.Kind.THIN, arguments))
+        .expect("an empty thin volume %s of %s", context.in(change.name()), Words.bytes(bytes))
+        .build();
   }
 
-  private static Draft<Step> onBase(Site site, Drafting draft, BeginCopy change, String uuid)
+  private static Draft<Step> onBase(
+      PlanContext context, PlanBuilder builder, BeginCopy change, String uuid)
       throws StorageFailure {
-    var base = site.volume(uuid);
+    var base = context.volume(uuid);
     Guards.visible(base);
     Guards.settled(base);
     var copied = OwnTags.copiedIn(base.tags());
@@ -66,19 +71,19 @@ final class CopyPlans {
           "%s is no whole copy of a snapshot in that pool, so nothing can be built on it"
               .formatted(base.fullName()));
     }
-    return draft
+    return builder
         .touching(base)
         .step(
             SnapshotPlans.thinSnapshot(
-                site,
+                context,
                 base.name(),
                 change.origin(),
                 change.name(),
                 true,
                 false,
                 tagsOf(change, copied.get())))
-        .expect("a thin volume %s that begins as %s", site.in(change.name()), base.fullName())
-        .finished();
+        .expect("a thin volume %s that begins as %s", context.in(change.name()), base.fullName())
+        .build();
   }
 
   private static SortedSet<String> tagsOf(BeginCopy change, @Nullable String base) {
@@ -90,23 +95,23 @@ final class CopyPlans {
   }
 
   /// The tag is removed last: it marks the copy as incomplete.
-  static Draft<Step> complete(Site site, Drafting draft, CompleteCopy change)
+  static Draft<Step> complete(PlanContext context, PlanBuilder builder, CompleteCopy change)
       throws StorageFailure {
-    var volume = site.volume(change.volume());
+    var volume = context.volume(change.volume());
     var name = volume.fullName();
     Guards.visible(volume);
     Guards.settled(volume);
-    draft.touching(volume);
+    builder.touching(volume);
     if (!OwnTags.isArriving(volume.tags())) {
-      return draft.alreadySo("%s is not about to become a copy".formatted(name));
+      return builder.alreadySo("%s is not about to become a copy".formatted(name));
     }
     Guards.notInUse(volume);
-    draft.backUp();
+    builder.backUp();
     if (volume.active()) {
-      draft.step(VolumePlans.deactivation(volume, volume.name()));
+      builder.step(VolumePlans.deactivation(volume, volume.name()));
     }
     if (!volume.readOnly()) {
-      draft.step(
+      builder.step(
           Step.of(
                   "let nobody write to %s".formatted(name),
                   LvmCommand.of("lvchange", "--permission", "r", name),
@@ -116,9 +121,9 @@ final class CopyPlans {
     }
     var arriving = new TreeSet<>(volume.tags());
     arriving.removeIf(tag -> !OwnTags.isArriving(List.of(tag)));
-    return draft
+    return builder
         .step(VolumePlans.tagging(volume, volume.name(), new TreeSet<>(), arriving))
         .expect("%s is a snapshot, and nobody writes to it", name)
-        .finished();
+        .build();
   }
 }

@@ -60,7 +60,7 @@ public record DeviceInspection(HostCommands host, Path folder) {
         Command.of(EncryptionPlans.opening(device, keyFile.path(), unlockedName(), option))
             .within(Step.SHORT));
     try {
-      var inside = Unlocked.path(unlockedName());
+      var inside = CryptMapping.path(unlockedName());
       return inspect(inside, BlockProbe.one(host, inside), writeable, request, progress);
     } finally {
       lock();
@@ -98,7 +98,7 @@ public record DeviceInspection(HostCommands host, Path folder) {
   /// Cleans up after an interrupted inspection.
   public void removeLeftover() throws StorageFailure {
     PrivateMount.removeLeftover(host, folder);
-    if (host.run(Command.of("test", "-b", Unlocked.path(unlockedName()))).succeeded()) {
+    if (host.run(Command.of("test", "-b", CryptMapping.path(unlockedName()))).succeeded()) {
       lock();
     }
   }

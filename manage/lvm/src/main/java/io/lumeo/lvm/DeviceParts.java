@@ -81,7 +81,7 @@ final class DeviceParts implements VolumeParts {
   @Override
   public ByteBuffer read(long position, int lengthBytes) throws StorageFailure {
     if (reading == null || reading.position() != position) {
-      settle();
+      endStreams();
       var read =
           Command.of(
                   "dd",
@@ -101,7 +101,7 @@ final class DeviceParts implements VolumeParts {
   @Override
   public void write(long position, ByteBuffer bytes) throws StorageFailure {
     if (writing == null || writing.position() != position) {
-      settle();
+      endStreams();
       var write =
           Command.of(
                   "dd",
@@ -119,7 +119,7 @@ final class DeviceParts implements VolumeParts {
   }
 
   /// Ends the open `dd`.
-  private void settle() throws StorageFailure {
+  private void endStreams() throws StorageFailure {
     var read = reading;
     var written = writing;
     reading = null;
@@ -135,7 +135,7 @@ final class DeviceParts implements VolumeParts {
   /// Verifies the discard: a pool may ignore it, or a partial chunk.
   @Override
   public void empty() throws StorageFailure {
-    settle();
+    endStreams();
     host.run(Command.of("blkdiscard", device()).within(Step.LONG));
     var isEmpty =
         Command.of(
@@ -164,7 +164,7 @@ final class DeviceParts implements VolumeParts {
 
   @Override
   public byte[] digest() throws StorageFailure {
-    settle();
+    endStreams();
     var sum = host.expectSuccess(Command.of("sha256sum", device()).within(Step.LONG));
     return HexFormat.of().parseHex(sum.split(" ", 2)[0]);
   }
@@ -172,7 +172,7 @@ final class DeviceParts implements VolumeParts {
   /// [OpenParts] removes the device, after this or after a crash.
   @Override
   public void close() throws StorageFailure {
-    settle();
+    endStreams();
   }
 
   /// Removes the device if it exists. Retries while it is briefly open, as by udev.

@@ -49,15 +49,15 @@ record DeviceRow(Row row) {
   }
 
   boolean missing() {
-    return row.answer("pv_missing").isYes() || new Letters(row.text("pv_attr")).is(3, 'm');
+    return row.flag("pv_missing").isYes() || new AttributeString(row.text("pv_attr")).is(3, 'm');
   }
 
   /// Whether new extents may be put there.
   boolean allocatable() {
-    return new Letters(row.text("pv_attr")).is(1, 'a') && !missing();
+    return new AttributeString(row.text("pv_attr")).is(1, 'a') && !missing();
   }
 
   boolean exported() {
-    return new Letters(row.text("pv_attr")).is(2, 'x');
+    return new AttributeString(row.text("pv_attr")).is(2, 'x');
   }
 }

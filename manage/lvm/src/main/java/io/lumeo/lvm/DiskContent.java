@@ -1,7 +1,7 @@
 package io.lumeo.lvm;
 
 import io.lumeo.commands.Command;
-import io.lumeo.commands.Confinement;
+import io.lumeo.commands.MountSandbox;
 import io.lumeo.storage.Inspection;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
@@ -68,14 +68,14 @@ record DiskContent(String device, @Nullable Partition partition, String type, bo
 
   /// The device path for a program run by [#command].
   String path() {
-    return partition == null ? device : Confinement.RANGE;
+    return partition == null ? device : MountSandbox.RANGE;
   }
 
   Command command(List<String> program) {
     return Command.of(
         partition == null
             ? program
-            : Confinement.onRange(
+            : MountSandbox.onRange(
                 device, partition.offsetBytes(), partition.sizeBytes(), writeable, program));
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.lvm;
 
-import io.lumeo.commands.helper.Vocabulary;
+import io.lumeo.commands.helper.Allowlist;
 import java.nio.file.Path;
 
 /// Per-host settings of the LVM driver.
@@ -35,7 +35,7 @@ public record DriverRules(
   /// The defaults for a host that uses the helper: root writes only where no other user can plant a
   /// symlink.
   public static DriverRules throughHelper() {
-    return new DriverRules(5, Path.of(Vocabulary.BACKUPS), 50, 30, Path.of(Vocabulary.INSPECTIONS));
+    return new DriverRules(5, Path.of(Allowlist.BACKUPS), 50, 30, Path.of(Allowlist.INSPECTIONS));
   }
 
   /// The same, with the backups in a host's state folder.

@@ -29,8 +29,8 @@ final class EncryptionPlans {
 
   private EncryptionPlans() {}
 
-  static void check(Site site, long sizeBytes, String keyFile) throws StorageFailure {
-    Guards.hasTool(site.around(), TOOL, TOOL);
+  static void check(PlanContext context, long sizeBytes, String keyFile) throws StorageFailure {
+    Guards.hasTool(context.inputs(), TOOL, TOOL);
     Names.checkKeyFile(keyFile);
     if (sizeBytes <= HEADER_BYTES) {
       throw new Refused(
@@ -41,8 +41,9 @@ final class EncryptionPlans {
 
   /// Adds steps that encrypt and unlock a volume that this plan has just created. Existing volumes
   /// are never encrypted: that would destroy their data.
-  static void encrypt(Site site, Drafting draft, String name, Condition.Kind kind, String keyFile) {
-    var full = site.in(name);
+  static void encrypt(
+      PlanContext context, PlanBuilder builder, String name, Condition.Kind kind, String keyFile) {
+    var full = context.in(name);
     var encryption =
         Step.of(
                 "encrypt %s".formatted(full),
@@ -54,33 +55,34 @@ final class EncryptionPlans {
                     "--batch-mode",
                     "--key-file",
                     keyFile,
-                    site.device(name)),
-                new Condition.Encrypted(site.groupUuid(), name))
+                    context.device(name)),
+                new Condition.Encrypted(context.groupUuid(), name))
             .requiring(
-                new Condition.Made(site.groupUuid(), name, site.id().text(), kind),
-                new Condition.Blank(site.groupUuid(), name))
+                new Condition.Made(context.groupUuid(), name, context.id().text(), kind),
+                new Condition.Blank(context.groupUuid(), name))
             .leavingNothing();
     boolean isThin = kind == Condition.Kind.THIN;
-    draft
+    builder
         .step(encryption)
-        .step(unlocking(site, name, isThin, keyFile))
-        .expect("%s", readAs(site, name))
+        .step(unlocking(context, name, isThin, keyFile))
+        .expect("%s", readAs(context, name))
         .note("who loses the key loses what is on %s; keep a copy of it elsewhere", full);
   }
 
-  private static String readAs(Site site, String name) {
+  private static String readAs(PlanContext context, String name) {
     return "what is on %s is read and written as %s"
-        .formatted(site.in(name), Unlocked.path(Unlocked.nameFor(site.groupName(), name)));
+        .formatted(
+            context.in(name), CryptMapping.path(CryptMapping.nameFor(context.groupName(), name)));
   }
 
   /// Allows discards for thin volumes only. Their pool sees block usage anyway and needs discards;
   /// elsewhere they would only reveal the empty blocks to a thief.
-  private static Step unlocking(Site site, String name, boolean isThin, String keyFile) {
-    var device = Unlocked.nameFor(site.groupName(), name);
+  private static Step unlocking(PlanContext context, String name, boolean isThin, String keyFile) {
+    var device = CryptMapping.nameFor(context.groupName(), name);
     return Step.of(
-            "unlock %s".formatted(site.in(name)),
-            opening(site.device(name), keyFile, device, isThin ? "--allow-discards" : ""),
-            new Condition.Open(site.groupUuid(), name, true))
+            "unlock %s".formatted(context.in(name)),
+            opening(context.device(name), keyFile, device, isThin ? "--allow-discards" : ""),
+            new Condition.Open(context.groupUuid(), name, true))
         .undoneBy(closing(device));
   }
 
@@ -100,23 +102,24 @@ final class EncryptionPlans {
     return List.of(TOOL, "close", name);
   }
 
-  static Draft<Step> unlock(Site site, Drafting draft, Unlock change) throws StorageFailure {
-    var volume = site.volume(change.volume());
-    var content = encrypted(site, volume);
+  static Draft<Step> unlock(PlanContext context, PlanBuilder builder, Unlock change)
+      throws StorageFailure {
+    var volume = context.volume(change.volume());
+    var content = encrypted(context, volume);
     var known = OwnTags.keyFileIn(volume.tags());
     var keyFile = keyFile(volume, change.keyFile(), known);
     var unlocked = content.unlocked();
-    draft.touching(volume);
+    builder.touching(volume);
     if (unlocked != null && known.equals(Optional.of(keyFile))) {
-      return draft.alreadySo(
+      return builder.alreadySo(
           "%s is unlocked already, as %s".formatted(volume.fullName(), unlocked.path()));
     }
     if (unlocked == null) {
-      draft
-          .step(unlocking(site, volume.name(), volume.isThin(), keyFile))
-          .expect("%s", readAs(site, volume.name()));
+      builder
+          .step(unlocking(context, volume.name(), volume.isThin(), keyFile))
+          .expect("%s", readAs(context, volume.name()));
     } else {
-      draft.step(
+      builder.step(
           Step.harmless(
               "see whether the key opens %s".formatted(volume.fullName()),
               List.of(
@@ -127,22 +130,22 @@ final class EncryptionPlans {
                   "--test-passphrase",
                   "--key-file",
                   keyFile,
-                  site.device(volume.name()))));
+                  context.device(volume.name()))));
     }
     return known.equals(Optional.of(keyFile))
-        ? draft.finished()
-        : remember(draft, volume, keyFile, known);
+        ? builder.build()
+        : remember(builder, volume, keyFile, known);
   }
 
   private static Draft<Step> remember(
-      Drafting draft, VolumeRow volume, String keyFile, Optional<String> known) {
+      PlanBuilder builder, VolumeRow volume, String keyFile, Optional<String> known) {
     var add = new TreeSet<>(List.of(OwnTags.keyFile(keyFile)));
     var remove = new TreeSet<>(known.map(OwnTags::keyFile).stream().toList());
-    return draft
+    return builder
         .backUp()
         .step(VolumePlans.tagging(volume, volume.name(), add, remove))
         .expect("a tag of %s says where its key is", volume.fullName())
-        .finished();
+        .build();
   }
 
   private static String keyFile(VolumeRow volume, @Nullable String named, Optional<String> known)
@@ -160,11 +163,12 @@ final class EncryptionPlans {
 
   /// The key file of a snapshot: from its own tag, else its origin's. A copy's origin is on another
   /// host, so the tag of any copy of the same volume is used.
-  static String keyFileOf(Site site, VolumeRow snapshot) throws StorageFailure.Unsupported {
+  static String keyFileOf(PlanContext context, VolumeRow snapshot)
+      throws StorageFailure.Unsupported {
     var origin = OwnTags.originIn(snapshot.tags()).orElse(snapshot.originUuid());
     return OwnTags.keyFileIn(snapshot.tags())
         .or(() ->
-            site.group().volumes().stream()
+            context.group().volumes().stream()
                 .filter(volume -> volume.uuid().equals(origin) || isCopyOf(origin, volume))
                 .flatMap(volume -> OwnTags.keyFileIn(volume.tags()).stream())
                 .findFirst())
@@ -175,7 +179,7 @@ final class EncryptionPlans {
                         snapshot.fullName(),
                         snapshot.origin().isEmpty()
                             ? snapshot.fullName()
-                            : site.in(snapshot.origin()))));
+                            : context.in(snapshot.origin()))));
   }
 
   private static boolean isCopyOf(String origin, VolumeRow volume) {
@@ -183,13 +187,14 @@ final class EncryptionPlans {
         && OwnTags.originIn(volume.tags()).filter(origin::equals).isPresent();
   }
 
-  static Draft<Step> lock(Site site, Drafting draft, Lock change) throws StorageFailure {
-    var volume = site.volume(change.volume());
-    var content = encrypted(site, volume);
+  static Draft<Step> lock(PlanContext context, PlanBuilder builder, Lock change)
+      throws StorageFailure {
+    var volume = context.volume(change.volume());
+    var content = encrypted(context, volume);
     var unlocked = content.unlocked();
-    draft.touching(volume);
+    builder.touching(volume);
     if (unlocked == null) {
-      return draft.alreadySo("%s is locked already".formatted(volume.fullName()));
+      return builder.alreadySo("%s is locked already".formatted(volume.fullName()));
     }
     if (content.mounted()) {
       throw new Busy(
@@ -200,31 +205,32 @@ final class EncryptionPlans {
         Step.of(
             "lock %s".formatted(volume.fullName()),
             closing(unlocked.name()),
-            new Condition.Open(site.groupUuid(), volume.name(), false));
+            new Condition.Open(context.groupUuid(), volume.name(), false));
     var keyFile = OwnTags.keyFileIn(volume.tags());
-    return draft
+    return builder
         .step(
             keyFile.isEmpty()
                 ? step
                 : step.undoneBy(
                     opening(
-                        site.device(volume.name()),
+                        context.device(volume.name()),
                         keyFile.get(),
                         unlocked.name(),
                         unlocked.discards() ? "--allow-discards" : "")))
         .expect("nobody reads what is on %s without its key", volume.fullName())
-        .finished();
+        .build();
   }
 
-  private static Content encrypted(Site site, VolumeRow volume) throws StorageFailure {
+  private static Content encrypted(PlanContext context, VolumeRow volume) throws StorageFailure {
     Guards.visible(volume);
     Guards.isNotAPool(volume);
-    Guards.hasTool(site.around(), TOOL, TOOL);
+    Guards.hasTool(context.inputs(), TOOL, TOOL);
     if (!volume.active()) {
       throw new Refused("%s is inactive; activate it first".formatted(volume.fullName()));
     }
     var content =
-        site.host()
+        context
+            .host()
             .content(volume.uuid())
             .orElseThrow(() ->
                 new NotFound("what lies on %s could not be seen".formatted(volume.fullName())));
@@ -237,7 +243,7 @@ final class EncryptionPlans {
   /// The step that resizes the dm-crypt mapping to fill its volume.
   ///
   /// @throws Refused if that needs a key and none is known
-  static Step growth(VolumeRow volume, Unlocked unlocked) throws Refused {
+  static Step growth(VolumeRow volume, CryptMapping unlocked) throws Refused {
     var arguments = new ArrayList<>(List.of(TOOL, "resize"));
     var keyFile = OwnTags.keyFileIn(volume.tags());
     if (keyFile.isPresent()) {

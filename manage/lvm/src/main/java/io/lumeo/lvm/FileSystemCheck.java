@@ -1,7 +1,7 @@
 package io.lumeo.lvm;
 
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Confinement;
+import io.lumeo.commands.MountSandbox;
 import io.lumeo.lvm.PrivateMount.NotMounted;
 import io.lumeo.storage.Inspection.Finding;
 import io.lumeo.storage.Inspection.Verdict;
@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 ///
 /// It mounts once first to replay a clone's log; the checkers would report a dirty log as errors.
 record FileSystemCheck(
-    HostCommands host, PrivateMount place, DiskContent content, Progress progress) {
+    HostCommands host, PrivateMount mount, DiskContent content, Progress progress) {
   private static final int NOT_INSTALLED = 127;
 
   /// What `e2fsck` and `xfs_repair` say of a file system that newer tools have made.
@@ -29,7 +29,7 @@ record FileSystemCheck(
       return judgeUnsupported();
     }
     try {
-      place.mountOnce(content, progress.atMost(Step.LONG));
+      mount.mountOnce(content, progress.atMost(Step.LONG));
     } catch (NotMounted e) {
       return judgeUnmounted(e, runChecker());
     }
@@ -43,7 +43,7 @@ record FileSystemCheck(
     }
     var unknown = found(Verdict.NOT_VERIFIABLE, content.whyUnsupported());
     return content.type().isEmpty()
-        ? new LostSignature(host, content, progress)
+        ? new DamageProbe(host, content, progress)
             .find()
             .map(damage -> found(Verdict.FAILED, damage))
             .orElse(unknown)
@@ -88,7 +88,7 @@ record FileSystemCheck(
       return found(Verdict.PASSED, checker() + " finds nothing wrong");
     }
     var complaint = Words.printable(result.complaint());
-    if (result.exit() == NOT_INSTALLED || result.exit() == Confinement.NO_LOOP_DEVICE) {
+    if (result.exit() == NOT_INSTALLED || result.exit() == MountSandbox.NO_LOOP_DEVICE) {
       return found(Verdict.NOT_VERIFIABLE, "%s cannot be run: %s".formatted(checker(), complaint));
     }
     if (isTooNew(result)) {

@@ -44,11 +44,11 @@ final class FileSystemSpan {
 
   /// A file system to measure.
   ///
-  /// @param place the device, or the mount point of a mounted XFS, whose superblock on the device
+  /// @param path the device, or the mount point of a mounted XFS, whose superblock on the device
   ///   may be old
-  record Question(String type, String place, boolean isMountPoint) {
+  record Query(String type, String path, boolean isMountPoint) {
     private Command command() {
-      return Command.of(Stream.concat(tool().stream(), Stream.of(place)).toList()).within(DEADLINE);
+      return Command.of(Stream.concat(tool().stream(), Stream.of(path)).toList()).within(DEADLINE);
     }
 
     /// `xfs_info` cannot find a mount point with a tab or line feed in its name, as its table
@@ -60,102 +60,99 @@ final class FileSystemSpan {
       return isMountPoint ? List.of("xfs_spaceman", "-c", "info") : List.of("xfs_info");
     }
 
-    private OptionalLong answer(String output) {
+    private OptionalLong parse(String output) {
       return isExt(type) ? ext(output) : xfs(output);
     }
   }
 
   /// The sizes that can be read. Queries are batched, since each command costs three processes and
   /// possibly a round trip; unanswered ones are retried alone. For very many, superblocks are read.
-  static Map<Question, Long> ask(HostCommands host, List<Question> questions)
-      throws StorageFailure {
-    var answers = new HashMap<>(fromSuperblocks(host, questions));
+  static Map<Query, Long> ask(HostCommands host, List<Query> queries) throws StorageFailure {
+    var sizes = new HashMap<>(fromSuperblocks(host, queries));
     var byTool =
-        questions.stream()
+        queries.stream()
             .distinct()
-            .filter(question -> !answers.containsKey(question))
-            .collect(
-                Collectors.groupingBy(Question::tool, LinkedHashMap::new, Collectors.toList()));
+            .filter(query -> !sizes.containsKey(query))
+            .collect(Collectors.groupingBy(Query::tool, LinkedHashMap::new, Collectors.toList()));
     for (var alike : byTool.values()) {
       for (int first = 0; first < alike.size(); first += BATCH) {
         var some = alike.subList(first, Math.min(alike.size(), first + BATCH));
-        answers.putAll(some.size() > 1 ? together(host, some) : Map.of());
-        for (var question : some) {
-          if (!answers.containsKey(question)) {
-            alone(host, question).ifPresent(span -> answers.put(question, span));
+        sizes.putAll(some.size() > 1 ? together(host, some) : Map.of());
+        for (var query : some) {
+          if (!sizes.containsKey(query)) {
+            alone(host, query).ifPresent(span -> sizes.put(query, span));
           }
         }
       }
     }
-    return answers;
+    return sizes;
   }
 
-  private static Map<Question, Long> fromSuperblocks(HostCommands host, List<Question> questions)
+  private static Map<Query, Long> fromSuperblocks(HostCommands host, List<Query> queries)
       throws StorageFailure {
-    var onDevices = questions.stream().filter(question -> !question.isMountPoint()).toList();
+    var onDevices = queries.stream().filter(query -> !query.isMountPoint()).toList();
     if (onDevices.size() < MANY) {
       return Map.of();
     }
-    var devices = onDevices.stream().map(Question::place).distinct().toList();
+    var devices = onDevices.stream().map(Query::path).distinct().toList();
     var superblocks = new HashMap<String, Superblock>();
     for (int first = 0; first < devices.size(); first += BATCH) {
       superblocks.putAll(
           Superblock.read(host, devices.subList(first, Math.min(devices.size(), first + BATCH))));
     }
-    var answers = new HashMap<Question, Long>();
-    for (var question : onDevices) {
-      var superblock = superblocks.get(question.place());
-      var span = superblock == null ? OptionalLong.empty() : superblock.span(question.type());
-      span.ifPresent(bytes -> answers.put(question, bytes));
+    var sizes = new HashMap<Query, Long>();
+    for (var query : onDevices) {
+      var superblock = superblocks.get(query.path());
+      var span = superblock == null ? OptionalLong.empty() : superblock.span(query.type());
+      span.ifPresent(bytes -> sizes.put(query, bytes));
     }
-    return answers;
+    return sizes;
   }
 
   /// `find` prints each path, then runs the tool on it. The tool's output includes an untrusted
   /// label, so if a path appears twice the whole output is rejected.
-  private static Map<Question, Long> together(HostCommands host, List<Question> questions)
+  private static Map<Query, Long> together(HostCommands host, List<Query> queries)
       throws StorageFailure {
     var arguments = new ArrayList<>(List.of("find"));
-    questions.forEach(question -> arguments.add(question.place()));
+    queries.forEach(query -> arguments.add(query.path()));
     arguments.addAll(List.of("-maxdepth", "0", "-print", "-exec"));
-    arguments.addAll(questions.getFirst().tool());
+    arguments.addAll(queries.getFirst().tool());
     arguments.addAll(List.of("{}", ";"));
     try {
       // Its status says only whether any of them went wrong.
       var output = host.run(Command.of(arguments).within(BATCH_DEADLINE)).stdout();
-      var byPlace =
-          questions.stream().collect(Collectors.toMap(Question::place, q -> q, (a, b) -> a));
-      return answers(output, byPlace);
+      var byPath = queries.stream().collect(Collectors.toMap(Query::path, q -> q, (a, b) -> a));
+      return sizes(output, byPath);
     } catch (StorageFailure.CommandFailed noFind) {
       return Map.of();
     }
   }
 
-  private static Map<Question, Long> answers(String output, Map<String, Question> byPlace) {
-    var texts = new HashMap<Question, StringBuilder>();
+  private static Map<Query, Long> sizes(String output, Map<String, Query> byPath) {
+    var texts = new HashMap<Query, StringBuilder>();
     var text = new StringBuilder();
     for (var line : output.lines().toList()) {
-      var question = byPlace.get(line);
-      if (question == null) {
+      var query = byPath.get(line);
+      if (query == null) {
         text.append(line).append('\n');
       } else {
         text = new StringBuilder();
-        if (texts.put(question, text) != null) {
+        if (texts.put(query, text) != null) {
           return Map.of();
         }
       }
     }
-    var answers = new HashMap<Question, Long>();
-    texts.forEach((question, said) ->
-        question.answer(said.toString()).ifPresent(span -> answers.put(question, span)));
-    return answers;
+    var sizes = new HashMap<Query, Long>();
+    texts.forEach(
+        (query, said) -> query.parse(said.toString()).ifPresent(span -> sizes.put(query, span)));
+    return sizes;
   }
 
   /// Empty if the tool is missing or cannot tell.
-  private static OptionalLong alone(HostCommands host, Question question) throws StorageFailure {
+  private static OptionalLong alone(HostCommands host, Query query) throws StorageFailure {
     try {
-      var result = host.run(question.command());
-      return result.succeeded() ? question.answer(result.stdout()) : OptionalLong.empty();
+      var result = host.run(query.command());
+      return result.succeeded() ? query.parse(result.stdout()) : OptionalLong.empty();
     } catch (StorageFailure.CommandFailed noSuchTool) {
       return OptionalLong.empty();
     }

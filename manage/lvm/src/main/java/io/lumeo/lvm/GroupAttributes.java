@@ -16,7 +16,7 @@ record GroupAttributes(
     boolean reserved) {
 
   static GroupAttributes parse(String letters) {
-    var a = new Letters(letters);
+    var a = new AttributeString(letters);
     return new GroupAttributes(
         a.is(1, 'w'),
         a.is(2, 'z'),

@@ -120,10 +120,10 @@ record GroupBackup(
       var stripes = values.getOrDefault(segment + "stripes", "").split(",", -1);
       for (int i = 0; i + 1 < stripes.length; i += 2) {
         var device = group + "/physical_volumes/" + stripes[i] + "/id";
-        areas.add(Places.area(values.getOrDefault(device, "?"), stripes[i + 1]));
+        areas.add(ExtentMap.area(values.getOrDefault(device, "?"), stripes[i + 1]));
       }
       places.add(
-          Places.segment(
+          ExtentMap.segment(
               values.getOrDefault(segment + "start_extent", ""),
               values.getOrDefault(segment + "extent_count", ""),
               values.getOrDefault(segment + "type", ""),

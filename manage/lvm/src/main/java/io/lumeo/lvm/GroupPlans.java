@@ -13,101 +13,101 @@ import java.util.TreeSet;
 final class GroupPlans {
   private GroupPlans() {}
 
-  static Draft<Step> addDevices(Site site, Drafting draft, AddDevices change)
+  static Draft<Step> addDevices(PlanContext context, PlanBuilder builder, AddDevices change)
       throws StorageFailure {
-    if (!change.pool().equals(site.groupUuid())) {
+    if (!change.pool().equals(context.groupUuid())) {
       throw new Refused("devices are added to a volume group, not to a pool inside it");
     }
     var missing = new ArrayList<String>();
     for (var path : change.devices()) {
       Names.checkDevice(path);
-      if (!new Condition.HasDevice(site.groupUuid(), path).holds(site.host())) {
-        checkAddable(site, path);
+      if (!new Condition.HasDevice(context.groupUuid(), path).holds(context.host())) {
+        checkAddable(context, path);
         missing.add(path);
       }
     }
     if (missing.isEmpty()) {
-      return draft.alreadySo("%s has these devices already".formatted(site.groupName()));
+      return builder.alreadySo("%s has these devices already".formatted(context.groupName()));
     }
-    draft.backUp();
+    builder.backUp();
     for (var path : missing) {
-      draft
+      builder
           .step(
               Step.of(
-                      "add %s to %s".formatted(path, site.groupName()),
-                      LvmCommand.of("vgextend", site.groupName(), path),
-                      new Condition.HasDevice(site.groupUuid(), path))
-                  .undoneBy(LvmCommand.of("vgreduce", site.groupName(), path)))
-          .expect("%s: %s more of it", site.groupName(), path);
+                      "add %s to %s".formatted(path, context.groupName()),
+                      LvmCommand.of("vgextend", context.groupName(), path),
+                      new Condition.HasDevice(context.groupUuid(), path))
+                  .undoneBy(LvmCommand.of("vgreduce", context.groupName(), path)))
+          .expect("%s: %s more of it", context.groupName(), path);
     }
-    return draft.finished();
+    return builder.build();
   }
 
-  private static void checkAddable(Site site, String path) throws StorageFailure {
-    for (var group : site.host().report().groups()) {
+  private static void checkAddable(PlanContext context, String path) throws StorageFailure {
+    for (var group : context.host().report().groups()) {
       if (group.devices().stream().anyMatch(device -> device.path().equals(path))) {
         throw new Refused("%s belongs to group %s already".formatted(path, group.group().name()));
       }
     }
     var unowned =
-        site.host().report().freeDevices().stream().filter(d -> d.path().equals(path)).toList();
+        context.host().report().freeDevices().stream().filter(d -> d.path().equals(path)).toList();
     if (unowned.stream().anyMatch(device -> !device.group().isEmpty())) {
       throw new Refused(
           "%s belongs to a group whose metadata are not found; bring back that group's other devices"
               .formatted(path));
     }
-    Guards.hasNoDuplicates(site.host(), unowned);
+    Guards.hasNoDuplicates(context.host(), unowned);
     if (!unowned.isEmpty()) {
       return; // a physical volume that belongs to nobody
     }
-    var content = site.around().devices().get(path);
+    var content = context.inputs().devices().get(path);
     if (content == null) {
       throw new NotFound("there is no device %s on the host".formatted(path));
     }
     Guards.deviceIsBlank(path, content);
   }
 
-  static Draft<Step> restoreMetadata(Site site, Drafting draft, RestoreGroupMetadata change)
-      throws StorageFailure {
+  static Draft<Step> restoreMetadata(
+      PlanContext context, PlanBuilder builder, RestoreGroupMetadata change) throws StorageFailure {
     Names.checkFile(change.backup());
-    if (site.hasThinPools()) {
+    if (context.hasThinPools()) {
       throw new Refused(
           "%s has thin pools, whose own metadata a restore leaves as they are: LVM would say it succeeded and the pool would not start again; restore from the trash instead"
-              .formatted(site.groupName()));
+              .formatted(context.groupName()));
     }
-    var text = site.around().backups().get(change.backup());
+    var text = context.inputs().backups().get(change.backup());
     if (text == null) {
       throw new NotFound("there is no backup %s in the store".formatted(change.backup()));
     }
     var backup = GroupBackup.parse(text);
-    check(site, backup, change.backup());
-    var file = site.rules().backupFolder() + "/" + change.backup();
+    check(context, backup, change.backup());
+    var file = context.rules().backupFolder() + "/" + change.backup();
     var lost =
         backup.volumes().values().stream()
-            .filter(volume -> site.group().volume(volume.name()).isEmpty())
+            .filter(volume -> context.group().volume(volume.name()).isEmpty())
             .map(GroupBackup.Volume::name)
             .sorted()
             .toList();
-    return draft
-        .precondition("no volume of %s is active", site.groupName())
+    return builder
+        .precondition("no volume of %s is active", context.groupName())
         .precondition("nothing has been made or extended since the backup")
         .backUp()
         .step(
             Step.of(
-                "restore the metadata of %s".formatted(site.groupName()),
-                LvmCommand.of("vgcfgrestore", "-f", file, site.groupName()),
-                new Condition.Holds(site.groupUuid(), new TreeSet<>(backup.volumes().keySet()))))
-        .expect("%s: the volumes of sequence %d", site.groupName(), backup.sequence())
+                "restore the metadata of %s".formatted(context.groupName()),
+                LvmCommand.of("vgcfgrestore", "-f", file, context.groupName()),
+                new Condition.Holds(context.groupUuid(), new TreeSet<>(backup.volumes().keySet()))))
+        .expect("%s: the volumes of sequence %d", context.groupName(), backup.sequence())
         .expect("back again, inactive: %s", lost.isEmpty() ? "none" : String.join(", ", lost))
         .note(
             "what was removed is whole only if nothing has been written to its space since, and LVM did not discard it (issue_discards in lvm.conf)")
-        .finished();
+        .build();
   }
 
   /// Checks that the restore loses nothing that exists now and allocates no extent twice.
-  private static void check(Site site, GroupBackup backup, String name) throws Refused {
-    var group = site.groupName();
-    if (!backup.groupUuid().equals(site.groupUuid())) {
+  private static void check(PlanContext context, GroupBackup backup, String name) throws Refused {
+    var group = context.groupName();
+    if (!backup.groupUuid().equals(context.groupUuid())) {
       throw new Refused("%s is a backup of another group than %s".formatted(name, group));
     }
     if (backup.hasThinPools()) {
@@ -115,7 +115,7 @@ final class GroupPlans {
           "%s had thin pools when %s was made; a restore would bring back pools that cannot start"
               .formatted(group, name));
     }
-    for (var volume : site.group().volumes()) {
+    for (var volume : context.group().volumes()) {
       if (volume.active()) {
         throw new Refused(
             "%s is active; deactivate all of %s first".formatted(volume.fullName(), group));
@@ -126,19 +126,19 @@ final class GroupPlans {
             "%s was made after the backup, perhaps where the restored volumes lay; restoring would forget it"
                 .formatted(volume.fullName()));
       }
-      if (then.extents() < site.extents(volume.sizeBytes())) {
+      if (then.extents() < context.extents(volume.sizeBytes())) {
         throw new Refused(
             "%s has been extended since the backup; restoring would cut it off"
                 .formatted(volume.fullName()));
       }
-      if (!then.places().equals(Places.of(volume, site.group().devices()))) {
+      if (!then.places().equals(ExtentMap.of(volume, context.group().devices()))) {
         throw new Refused(
             "%s was moved since the backup, as by pvmove; restoring would show what lay there before and not what it holds"
                 .formatted(volume.fullName()));
       }
     }
     var devices = new TreeSet<String>();
-    site.group().devices().forEach(device -> devices.add(device.uuid()));
+    context.group().devices().forEach(device -> devices.add(device.uuid()));
     if (!devices.equals(new TreeSet<>(backup.devices()))) {
       throw new Refused("%s has other devices now than when %s was made".formatted(group, name));
     }

@@ -76,11 +76,11 @@ record GroupRow(Row row) {
   }
 
   boolean exported() {
-    return row.answer("vg_exported").isYes() || attributes().exported();
+    return row.flag("vg_exported").isYes() || attributes().exported();
   }
 
   boolean partial() {
-    return row.answer("vg_partial").isYes() || attributes().partial() || missingDevices() > 0;
+    return row.flag("vg_partial").isYes() || attributes().partial() || missingDevices() > 0;
   }
 
   boolean shared() {

@@ -23,50 +23,53 @@ final class GrowthPlans {
 
   private GrowthPlans() {}
 
-  static Draft<Step> extend(Site site, Drafting draft, ExtendVolume change) throws StorageFailure {
-    var volume = growable(site, change.volume());
-    Guards.isGrowth(site, volume.fullName(), volume.sizeBytes(), change.sizeBytes());
-    draft.touching(volume);
-    boolean withFileSystem = growsFileSystem(site, volume, change.fileSystem());
-    long now = site.extents(volume.sizeBytes());
-    long wanted = site.extents(change.sizeBytes());
+  static Draft<Step> extend(PlanContext context, PlanBuilder builder, ExtendVolume change)
+      throws StorageFailure {
+    var volume = growable(context, change.volume());
+    Guards.isGrowth(context, volume.fullName(), volume.sizeBytes(), change.sizeBytes());
+    builder.touching(volume);
+    boolean withFileSystem = growsFileSystem(context, volume, change.fileSystem());
+    long now = context.extents(volume.sizeBytes());
+    long wanted = context.extents(change.sizeBytes());
     if (wanted == now) {
-      return finishGrowth(site, draft, volume, withFileSystem);
+      return finishGrowth(context, builder, volume, withFileSystem);
     }
-    Guards.canGrowWhileActive(site, volume);
-    var stored = site.group().behindCache(volume);
-    var footprint = Footprint.of(stored, wanted - now);
-    footprint.checkRoom(site);
-    Guards.staysInOnePiece(site, stored, footprint);
-    checkPool(site, draft, stored);
+    Guards.canGrowWhileActive(context, volume);
+    var stored = context.group().behindCache(volume);
+    var demand = SpaceDemand.of(stored, wanted - now);
+    demand.checkRoom(context);
+    Guards.staysInOnePiece(context, stored, demand);
+    checkPool(context, builder, stored);
     if (withFileSystem) {
-      growthOfWhatLiesOn(site, volume, true); // refused before the volume is touched, not after
+      contentGrowthSteps(context, volume, true); // refused before the volume is touched, not after
     }
-    extension(site, draft, volume, now + footprint.extents(), change.sizeBytes(), footprint);
+    extension(context, builder, volume, now + demand.extents(), change.sizeBytes(), demand);
     if (withFileSystem) {
-      growthOfWhatLiesOn(site, volume, true).forEach(draft::step);
-      draft.expect("the file system fills it");
+      contentGrowthSteps(context, volume, true).forEach(builder::step);
+      builder.expect("the file system fills it");
     } else {
-      draft.note("what lies on the volume is left as it is");
+      builder.note("what lies on the volume is left as it is");
     }
-    return draft.finished();
+    return builder.build();
   }
 
-  private static boolean growsFileSystem(Site site, VolumeRow volume, WithFileSystem wanted) {
+  private static boolean growsFileSystem(
+      PlanContext context, VolumeRow volume, WithFileSystem wanted) {
     return switch (wanted) {
       case GROW -> true;
       case LEAVE -> false;
       case GROW_IF_SEEN ->
           volume.active()
-              && site.host()
+              && context
+                  .host()
                   .content(volume.uuid())
                   .filter(seen -> !seen.isLocked() && !seen.ambivalent() && isGrowable(seen.type()))
                   .isPresent();
     };
   }
 
-  private static VolumeRow growable(Site site, String uuid) throws StorageFailure {
-    var volume = site.volume(uuid);
+  private static VolumeRow growable(PlanContext context, String uuid) throws StorageFailure {
+    var volume = context.volume(uuid);
     Guards.visible(volume);
     Guards.isNotAPool(volume);
     Guards.settled(volume);
@@ -78,85 +81,87 @@ final class GrowthPlans {
     return volume;
   }
 
-  private static void checkPool(Site site, Drafting draft, VolumeRow volume) throws StorageFailure {
-    var pool = site.group().volume(volume.pool());
+  private static void checkPool(PlanContext context, PlanBuilder builder, VolumeRow volume)
+      throws StorageFailure {
+    var pool = context.group().volume(volume.pool());
     if (volume.isThin() && pool.isPresent()) {
-      Guards.poolIsWell(site.host(), pool.get());
-      draft.note(
+      Guards.poolIsHealthy(context.host(), pool.get());
+      builder.note(
           "no space is taken in %s before it is written to; the pool must be watched",
           pool.get().fullName());
     }
   }
 
   private static void extension(
-      Site site,
-      Drafting draft,
+      PlanContext context,
+      PlanBuilder builder,
       VolumeRow volume,
       long extents,
       long wantedBytes,
-      Footprint footprint) {
+      SpaceDemand demand) {
     var name = volume.fullName();
-    draft
+    builder
         .backUp()
         .step(
             Step.of(
-                    "extend %s to %s".formatted(name, site.size(extents)),
+                    "extend %s to %s".formatted(name, context.size(extents)),
                     LvmCommand.of("lvextend", "-l", Long.toString(extents), name),
-                    new Condition.Sized(volume.uuid(), name, extents * site.extentBytes()))
+                    new Condition.Sized(volume.uuid(), name, extents * context.extentBytes()))
                 .requiring(new Condition.Named(volume.uuid(), volume.name())))
-        .expect("%s: %s → %s", name, Words.bytes(volume.sizeBytes()), site.size(extents));
-    if (footprint.taken() > 0) {
-      draft.expect(
+        .expect("%s: %s → %s", name, Words.bytes(volume.sizeBytes()), context.size(extents));
+    if (demand.taken() > 0) {
+      builder.expect(
           "%s: %d extents (%s) taken",
-          site.groupName(), footprint.taken(), site.size(footprint.taken()));
+          context.groupName(), demand.taken(), context.size(demand.taken()));
     }
-    if (extents * site.extentBytes() != wantedBytes) {
-      draft.note("rounded up to whole extents and stripes: %s", site.size(extents));
+    if (extents * context.extentBytes() != wantedBytes) {
+      builder.note("rounded up to whole extents and stripes: %s", context.size(extents));
     }
-    draft.note("a volume is never made smaller again");
+    builder.note("a volume is never made smaller again");
   }
 
   /// The volume has the wanted size; its file system may not.
   private static Draft<Step> finishGrowth(
-      Site site, Drafting draft, VolumeRow volume, boolean withFileSystem) throws StorageFailure {
-    if (withFileSystem && !fillsIt(site, volume)) {
-      growthOfWhatLiesOn(site, volume, false).forEach(draft::step);
-      return draft
+      PlanContext context, PlanBuilder builder, VolumeRow volume, boolean withFileSystem)
+      throws StorageFailure {
+    if (withFileSystem && !fillsIt(context, volume)) {
+      contentGrowthSteps(context, volume, false).forEach(builder::step);
+      return builder
           .expect("the file system fills %s", volume.fullName())
           .note("%s is as large already; its file system is not", volume.fullName())
-          .finished();
+          .build();
     }
-    return draft.alreadySo("%s is as large already".formatted(volume.fullName()));
+    return builder.alreadySo("%s is as large already".formatted(volume.fullName()));
   }
 
-  static Draft<Step> growFileSystem(Site site, Drafting draft, GrowFileSystem change)
+  static Draft<Step> growFileSystem(PlanContext context, PlanBuilder builder, GrowFileSystem change)
       throws StorageFailure {
-    var volume = growable(site, change.volume());
-    draft.touching(volume);
-    var steps = growthOfWhatLiesOn(site, volume, false);
-    if (fillsIt(site, volume)) {
-      return draft.alreadySo("the file system fills %s already".formatted(volume.fullName()));
+    var volume = growable(context, change.volume());
+    builder.touching(volume);
+    var steps = contentGrowthSteps(context, volume, false);
+    if (fillsIt(context, volume)) {
+      return builder.alreadySo("the file system fills %s already".formatted(volume.fullName()));
     }
-    steps.forEach(draft::step);
-    return draft.expect("the file system fills %s", volume.fullName()).finished();
+    steps.forEach(builder::step);
+    return builder.expect("the file system fills %s", volume.fullName()).build();
   }
 
-  private static boolean fillsIt(Site site, VolumeRow volume) {
-    return new Condition.FileSystemFills(volume.uuid(), volume.fullName()).holds(site.host());
+  private static boolean fillsIt(PlanContext context, VolumeRow volume) {
+    return new Condition.FileSystemFills(volume.uuid(), volume.fullName()).holds(context.host());
   }
 
   /// The steps that grow the dm-crypt mapping, if any, and then the file system.
   ///
   /// @param larger whether the volume is extended right before
   /// @throws Refused if it is of a type, or in a state, in which it cannot be grown safely
-  private static List<Step> growthOfWhatLiesOn(Site site, VolumeRow volume, boolean larger)
-      throws StorageFailure {
+  private static List<Step> contentGrowthSteps(
+      PlanContext context, VolumeRow volume, boolean larger) throws StorageFailure {
     if (!volume.active()) {
       throw new Refused(
           "%s is inactive, so nobody can see what lies on it; activate it, or grow the volume only"
               .formatted(volume.fullName()));
     }
-    var content = content(site, volume);
+    var content = content(context, volume);
     if (content.isLocked()) {
       throw new Refused(
           "%1$s is encrypted and locked, so nobody can see what lies on it; unlock it (lumeo lvm volume unlock %1$s), or grow the volume only"
@@ -174,17 +179,19 @@ final class GrowthPlans {
     }
     var steps = new ArrayList<Step>();
     var unlocked = content.unlocked();
-    if (unlocked != null && (larger || !showsAll(site, volume))) {
-      Guards.hasTool(site.around(), EncryptionPlans.TOOL, EncryptionPlans.TOOL);
+    if (unlocked != null && (larger || !showsAll(context, volume))) {
+      Guards.hasTool(context.inputs(), EncryptionPlans.TOOL, EncryptionPlans.TOOL);
       steps.add(EncryptionPlans.growth(volume, unlocked));
     }
     steps.addAll(
-        content.type().equals("xfs") ? xfs(site, volume, content) : ext(site, volume, content));
+        content.type().equals("xfs")
+            ? xfs(context, volume, content)
+            : ext(context, volume, content));
     return steps;
   }
 
-  private static boolean showsAll(Site site, VolumeRow volume) {
-    return new Condition.ShowsAll(volume.uuid(), volume.fullName()).holds(site.host());
+  private static boolean showsAll(PlanContext context, VolumeRow volume) {
+    return new Condition.ShowsAll(volume.uuid(), volume.fullName()).holds(context.host());
   }
 
   private static boolean isGrowable(String type) {
@@ -198,8 +205,9 @@ final class GrowthPlans {
     return content.type().isEmpty() ? "nothing that is recognised" : "a " + content.type();
   }
 
-  private static Content content(Site site, VolumeRow volume) throws NotFound {
-    return site.host()
+  private static Content content(PlanContext context, VolumeRow volume) throws NotFound {
+    return context
+        .host()
         .content(volume.uuid())
         .orElseThrow(
             () -> new NotFound("what lies on %s could not be seen".formatted(volume.fullName())));
@@ -207,9 +215,9 @@ final class GrowthPlans {
 
   /// XFS grows only while mounted, and is named by its mount point: by its device, newer versions
   /// of xfs_growfs do not find it from inside another mount namespace.
-  private static List<Step> xfs(Site site, VolumeRow volume, Content content)
+  private static List<Step> xfs(PlanContext context, VolumeRow volume, Content content)
       throws StorageFailure {
-    Guards.hasTool(site.around(), "xfs_growfs", "xfsprogs");
+    Guards.hasTool(context.inputs(), "xfs_growfs", "xfsprogs");
     if (!content.mounted()) {
       throw new Refused(
           "%s holds an XFS that is not mounted, and XFS grows only while mounted; mount it first"
@@ -218,16 +226,16 @@ final class GrowthPlans {
     return List.of(fileSystemStep(volume, List.of("xfs_growfs", content.mountPoints().getFirst())));
   }
 
-  private static List<Step> ext(Site site, VolumeRow volume, Content content)
+  private static List<Step> ext(PlanContext context, VolumeRow volume, Content content)
       throws StorageFailure {
-    Guards.hasTool(site.around(), "resize2fs", "e2fsprogs");
+    Guards.hasTool(context.inputs(), "resize2fs", "e2fsprogs");
     var unlocked = content.unlocked();
-    var device = unlocked == null ? site.device(volume.name()) : unlocked.path();
+    var device = unlocked == null ? context.device(volume.name()) : unlocked.path();
     var growth = fileSystemStep(volume, List.of("resize2fs", device));
     if (content.mounted()) {
       return List.of(growth);
     }
-    Guards.hasTool(site.around(), "e2fsck", "e2fsprogs");
+    Guards.hasTool(context.inputs(), "e2fsck", "e2fsprogs");
     // e2fsck exits with 1 after safe automatic repairs.
     var check =
         Step.harmless(
@@ -252,12 +260,13 @@ final class GrowthPlans {
         .within(Step.LONG);
   }
 
-  static Draft<Step> trim(Site site, Drafting draft, Trim change) throws StorageFailure {
-    var volume = site.volume(change.volume());
+  static Draft<Step> trim(PlanContext context, PlanBuilder builder, Trim change)
+      throws StorageFailure {
+    var volume = context.volume(change.volume());
     Guards.visible(volume);
     Guards.settled(volume);
-    Guards.hasTool(site.around(), "fstrim", "util-linux");
-    var content = content(site, volume);
+    Guards.hasTool(context.inputs(), "fstrim", "util-linux");
+    var content = content(context, volume);
     if (!content.mounted()) {
       throw new Refused(
           "%s is not mounted, and only a mounted file system can be trimmed"
@@ -274,15 +283,15 @@ final class GrowthPlans {
           "%s was unlocked without discards, so a trim would free nothing; let it have them: cryptsetup refresh --allow-discards %s"
               .formatted(volume.fullName(), unlocked.name()));
     }
-    var pool = site.group().volume(volume.pool());
+    var pool = context.group().volume(volume.pool());
     if (pool.isPresent()) {
       takesDiscards(pool.get());
-      draft
+      builder
           .expect("%s: what only freed files held comes back", pool.get().fullName())
           .note("only whole chunks come back, and none that a snapshot still holds");
     }
     var point = content.mountPoints().getFirst();
-    return draft
+    return builder
         .touching(volume)
         .step(
             Step.of(
@@ -290,7 +299,7 @@ final class GrowthPlans {
                     List.of("fstrim", "-v", point),
                     new Condition.Repeated())
                 .within(Step.LONG))
-        .finished();
+        .build();
   }
 
   private static void takesDiscards(VolumeRow pool) throws Refused {

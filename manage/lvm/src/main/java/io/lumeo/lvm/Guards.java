@@ -94,12 +94,12 @@ final class Guards {
     }
   }
 
-  static void deviceOfGroup(Site site, String path) throws Refused {
+  static void deviceOfGroup(PlanContext context, String path) throws Refused {
     Names.checkDevice(path);
-    var device = site.group().devices().stream().filter(d -> d.path().equals(path)).findFirst();
+    var device = context.group().devices().stream().filter(d -> d.path().equals(path)).findFirst();
     if (device.isEmpty()) {
       throw new Refused(
-          "%s is not a device of group %s; add it first".formatted(path, site.groupName()));
+          "%s is not a device of group %s; add it first".formatted(path, context.groupName()));
     }
     if (!device.get().allocatable()) {
       throw new Refused(
@@ -133,29 +133,29 @@ final class Guards {
 
   // --- names
 
-  static void nameIsFree(Site site, String name) throws Refused {
-    nameIsFree(site, name, LvmNameRules.LONGEST_DEVICE_NAME);
+  static void nameIsFree(PlanContext context, String name) throws Refused {
+    nameIsFree(context, name, LvmNameRules.LONGEST_DEVICE_NAME);
   }
 
   /// The same for a snapshot or a thin volume, whose name may be longer.
-  static void snapshotNameIsFree(Site site, String name) throws Refused {
-    nameIsFree(site, name, LvmNameRules.LONGEST_SNAPSHOT_DEVICE_NAME);
+  static void snapshotNameIsFree(PlanContext context, String name) throws Refused {
+    nameIsFree(context, name, LvmNameRules.LONGEST_SNAPSHOT_DEVICE_NAME);
   }
 
   /// The same for another name of a volume that exists.
-  static void newNameIsFree(Site site, VolumeRow volume, String name) throws Refused {
+  static void newNameIsFree(PlanContext context, VolumeRow volume, String name) throws Refused {
     if (volume.isThin() || volume.isClassicSnapshot()) {
-      snapshotNameIsFree(site, name);
+      snapshotNameIsFree(context, name);
     } else {
-      nameIsFree(site, name);
+      nameIsFree(context, name);
     }
   }
 
-  private static void nameIsFree(Site site, String name, int longest) throws Refused {
-    Names.checkVolume(site.groupName(), name, longest);
-    if (site.group().volume(name).isPresent()) {
+  private static void nameIsFree(PlanContext context, String name, int longest) throws Refused {
+    Names.checkVolume(context.groupName(), name, longest);
+    if (context.group().volume(name).isPresent()) {
       throw new Refused(
-          "there is a volume %s already; choose another name".formatted(site.in(name)));
+          "there is a volume %s already; choose another name".formatted(context.in(name)));
     }
   }
 
@@ -211,7 +211,7 @@ final class Guards {
 
   /// A delta omits data outside the pool. An external origin shows through the holes of a volume
   /// and of all snapshots descended from it.
-  static void canBeCarried(Site site, VolumeRow volume) throws Refused, Unsupported {
+  static void canBeCopied(PlanContext context, VolumeRow volume) throws Refused, Unsupported {
     visible(volume);
     isNotAPool(volume);
     if (!volume.isThin()) {
@@ -219,14 +219,14 @@ final class Guards {
           "%s is not thin, and only of thin snapshots is it known what has changed; copy its files instead"
               .formatted(volume.fullName()));
     }
-    var origin = site.group().volume(volume.origin());
+    var origin = context.group().volume(volume.origin());
     while (origin.isPresent()) {
       if (!origin.get().poolUuid().equals(volume.poolUuid())) {
         throw new Unsupported(
             "%s shows what lies on %s outside its pool, which is not carried; copy that first"
                 .formatted(volume.fullName(), origin.get().fullName()));
       }
-      origin = site.group().volume(origin.get().origin());
+      origin = context.group().volume(origin.get().origin());
     }
   }
 
@@ -252,8 +252,8 @@ final class Guards {
     }
   }
 
-  static void hasNoClassicSnapshots(Site site, VolumeRow volume) throws Refused {
-    var snapshots = site.classicSnapshotsOf(volume);
+  static void hasNoClassicSnapshots(PlanContext context, VolumeRow volume) throws Refused {
+    var snapshots = context.classicSnapshotsOf(volume);
     if (!snapshots.isEmpty() || volume.hasClassicSnapshots()) {
       throw new Refused(
           "%s has classic snapshots, which would go with it; remove them first"
@@ -262,9 +262,9 @@ final class Guards {
   }
 
   /// LVM refuses this only after the plan's first steps have been done.
-  static void canGrowWhileActive(Site site, VolumeRow volume) throws Refused {
+  static void canGrowWhileActive(PlanContext context, VolumeRow volume) throws Refused {
     boolean hasSnapshots =
-        volume.hasClassicSnapshots() || !site.classicSnapshotsOf(volume).isEmpty();
+        volume.hasClassicSnapshots() || !context.classicSnapshotsOf(volume).isEmpty();
     if (hasSnapshots && volume.active()) {
       throw new Refused(
           "%s has classic snapshots and is active, and LVM extends such a volume only while it is inactive; remove the snapshots or deactivate it"
@@ -273,29 +273,31 @@ final class Guards {
   }
 
   /// A volume with the allocation policy `contiguous` gets only what is free right behind it.
-  static void staysInOnePiece(Site site, VolumeRow volume, Footprint footprint) throws OutOfSpace {
+  static void staysInOnePiece(PlanContext context, VolumeRow volume, SpaceDemand demand)
+      throws OutOfSpace {
     var policy = volume.attributes().allocation();
     boolean isContiguous =
         policy == VolumeAttributes.Allocation.CONTIGUOUS
             || (policy == VolumeAttributes.Allocation.INHERITED
-                && site.group().group().attributes().allocation() == 'c');
-    var behind = isContiguous ? site.extentsBehind(volume) : OptionalLong.empty();
-    if (behind.isPresent() && footprint.taken() > behind.getAsLong()) {
+                && context.group().group().attributes().allocation() == 'c');
+    var behind = isContiguous ? context.extentsBehind(volume) : OptionalLong.empty();
+    if (behind.isPresent() && demand.taken() > behind.getAsLong()) {
       long free = behind.getAsLong();
       throw new OutOfSpace(
           "%s is to lie in one piece, and behind it %s are free of the %s it would take; let it lie anywhere: lvchange --alloc normal %s"
               .formatted(
                   volume.fullName(),
-                  site.size(free),
-                  site.size(footprint.taken()),
+                  context.size(free),
+                  context.size(demand.taken()),
                   volume.fullName()),
-          (footprint.taken() - free) * site.extentBytes());
+          (demand.taken() - free) * context.extentBytes());
     }
   }
 
   /// What was rounded up to whole extents before may be asked for again.
-  static void isGrowth(Site site, String name, long nowBytes, long wantedBytes) throws Refused {
-    if (site.extents(wantedBytes) < site.extents(nowBytes)) {
+  static void isGrowth(PlanContext context, String name, long nowBytes, long wantedBytes)
+      throws Refused {
+    if (context.extents(wantedBytes) < context.extents(nowBytes)) {
       throw new Refused(
           "%s is %s and would become smaller; Lumeo never makes anything smaller, as that cuts off data"
               .formatted(name, Words.bytes(nowBytes)));
@@ -339,8 +341,8 @@ final class Guards {
     }
   }
 
-  static void isNotCachedThin(Site site, VolumeRow origin) throws Unsupported {
-    if (origin.isCached() && site.group().behindCache(origin).isThin()) {
+  static void isNotCachedThin(PlanContext context, VolumeRow origin) throws Unsupported {
+    if (origin.isCached() && context.group().behindCache(origin).isThin()) {
       throw new Unsupported(
           "%1$s is a thin volume with a cache of its own, and LVM takes no thin snapshots of those; cache its pool instead, after: lvconvert --uncache %1$s"
               .formatted(origin.fullName()));
@@ -348,9 +350,9 @@ final class Guards {
   }
 
   /// An older LVM fails half way, says that the cache needs a repair, and leaves the store behind.
-  static void cacheTakesSnapshots(Site site, VolumeRow origin) throws Unsupported {
-    var version = site.around().version();
-    if (site.group().hasCacheVolume(origin) && version != null && !version.isAtLeast(2, 3, 24)) {
+  static void cacheTakesSnapshots(PlanContext context, VolumeRow origin) throws Unsupported {
+    var version = context.inputs().version();
+    if (context.group().hasCacheVolume(origin) && version != null && !version.isAtLeast(2, 3, 24)) {
       throw new Unsupported(
           "%s is cached with --cachevol, and LVM %s fails at snapshots of such a volume; cache it with --cachepool, or upgrade LVM to 2.03.24"
               .formatted(origin.fullName(), version));
@@ -378,7 +380,7 @@ final class Guards {
 
   // --- thin pools
 
-  static void poolIsWell(HostState host, VolumeRow pool) throws Refused {
+  static void poolIsHealthy(HostState host, VolumeRow pool) throws Refused {
     poolTakesMetadata(host, pool);
     var kernel = host.status().get(pool.uuid());
     if (pool.healthStatus().equals("metadata_read_only")
@@ -423,8 +425,8 @@ final class Guards {
     }
   }
 
-  static void isWhollyInactive(Site site, VolumeRow pool) throws Refused {
-    for (var volume : site.group().volumes()) {
+  static void isWhollyInactive(PlanContext context, VolumeRow pool) throws Refused {
+    for (var volume : context.group().volumes()) {
       boolean inside = volume.pool().equals(pool.name()) || volume.uuid().equals(pool.uuid());
       if (inside && volume.active()) {
         throw new Refused(
@@ -436,8 +438,8 @@ final class Guards {
 
   /// Each repair sets the old metadata aside; a second would pass off the first repair's result as
   /// the original.
-  static void wasNotRepaired(Site site, VolumeRow pool) throws Refused {
-    for (var volume : site.group().volumes()) {
+  static void wasNotRepaired(PlanContext context, VolumeRow pool) throws Refused {
+    for (var volume : context.group().volumes()) {
       if (volume.name().matches(Pattern.quote(pool.name()) + "_meta[0-9]+")) {
         throw new Refused(
             "%s was repaired before, and %s holds what its metadata were then; look at both with thin_dump before anything is repaired again"
@@ -448,14 +450,15 @@ final class Guards {
 
   /// Anticipates LVM's own refusal of a new thin volume or snapshot: see `pool_below_threshold` of
   /// lvm2.
-  static void poolAdmits(Site site, VolumeRow pool) throws Refused, OutOfSpace {
-    poolIsWell(site.host(), pool);
-    if (site.host().isUsedExternally(pool)) {
+  static void poolAdmits(PlanContext context, VolumeRow pool) throws Refused, OutOfSpace {
+    poolIsHealthy(context.host(), pool);
+    if (context.host().isUsedExternally(pool)) {
       throw new Refused(
           "another program, such as containerd or Docker, keeps its own thin devices in %s, and LVM's would collide with them; use another pool"
               .formatted(pool.fullName()));
     }
-    int threshold = site.host().settings().ruleFor(pool, site.group().group()).thresholdPercent();
+    int threshold =
+        context.host().settings().ruleFor(pool, context.group().group()).thresholdPercent();
     double data = pool.dataPercent().orElse(0);
     double metadata = pool.metadataPercent().orElse(0);
     if (pool.healthStatus().equals("out_of_data") || data >= 100) {
@@ -498,8 +501,8 @@ final class Guards {
 
   // --- file systems
 
-  static void hasTool(Surroundings around, String tool, String from) throws Unsupported {
-    if (around.missingTools().contains(tool)) {
+  static void hasTool(PlanInputs inputs, String tool, String from) throws Unsupported {
+    if (inputs.missingTools().contains(tool)) {
       throw new Unsupported(
           "the host has no %s, and nothing is done without it; install %s first"
               .formatted(tool, from));

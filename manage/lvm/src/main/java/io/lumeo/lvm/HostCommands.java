@@ -19,8 +19,8 @@ public record HostCommands(Commands commands) {
   }
 
   /// The same host with these commands prefetched; see [Commands#ahead].
-  HostCommands ahead(List<Command> questions) throws StorageFailure {
-    return call("a look", () -> new HostCommands(commands.ahead(questions)));
+  HostCommands ahead(List<Command> batch) throws StorageFailure {
+    return call("a look", () -> new HostCommands(commands.ahead(batch)));
   }
 
   private interface Call<T> {

@@ -30,7 +30,7 @@ record HostState(
 
   /// Whether report and kernel status are consistent. Their transaction ids differ if a thin volume
   /// was created or removed between the two reads.
-  boolean isOfOneMoment() {
+  boolean isConsistent() {
     return report.groups().stream()
         .flatMap(group -> group.volumes().stream())
         .allMatch(pool ->
@@ -60,7 +60,7 @@ record HostState(
   /// @param usage `filesystem`, `crypto`, `raid`, `other`, or empty
   /// @param uuid its own, or empty
   /// @param sizeBytes the exact end of the file system on the volume, mounted or not, including any
-  ///     LUKS header; null if unknown
+  ///   LUKS header; null if unknown
   /// @param usedBytes what is used in it; null unless it is mounted
   /// @param availableBytes what an ordinary user may still write; null unless it is mounted
   /// @param mountPoints where it is mounted in the host's own namespace, shortest first
@@ -77,7 +77,7 @@ record HostState(
       List<String> mountPoints,
       boolean mountedReadOnly,
       boolean ambivalent,
-      @Nullable Unlocked unlocked) {
+      @Nullable CryptMapping unlocked) {
 
     Content {
       mountPoints = List.copyOf(mountPoints);

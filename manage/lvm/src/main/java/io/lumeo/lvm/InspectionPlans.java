@@ -18,19 +18,20 @@ final class InspectionPlans {
     return NAME + id.brief();
   }
 
-  static Draft<Step> cloneOf(String system, Site site, VolumeRow snapshot) throws StorageFailure {
-    var name = cloneName(site.id());
-    Guards.snapshotNameIsFree(site, name);
-    var pool = site.group().volume(snapshot.pool());
+  static Draft<Step> cloneOf(String system, PlanContext context, VolumeRow snapshot)
+      throws StorageFailure {
+    var name = cloneName(context.id());
+    Guards.snapshotNameIsFree(context, name);
+    var pool = context.group().volume(snapshot.pool());
     if (pool.isPresent()) {
-      Guards.poolAdmits(site, pool.get());
+      Guards.poolAdmits(context, pool.get());
     }
     var change = new CreateClone(snapshot.uuid(), name, true, new TreeSet<>());
-    return new Drafting(system, site, change)
+    return new PlanBuilder(system, context, change)
         .backUp()
         .step(
             SnapshotPlans.thinSnapshot(
-                site,
+                context,
                 snapshot.name(),
                 snapshot.uuid(),
                 name,
@@ -38,6 +39,6 @@ final class InspectionPlans {
                 false,
                 List.of(OwnTags.CLONE, OwnTags.VERIFY)))
         .expect("a clone of %s to look into", snapshot.fullName())
-        .finished();
+        .build();
   }
 }

@@ -126,7 +126,7 @@ final class InventoryMapping {
         capabilities(pool, group),
         in.volume(pool.name() + "_tdata")
             .map(in::behindCache)
-            .map(Footprint::layout)
+            .map(SpaceDemand::layout)
             .orElse(Layout.PLAIN),
         options(pool));
   }
@@ -193,7 +193,7 @@ final class InventoryMapping {
         content == null ? null : fileSystem(content),
         health,
         capabilities(volume, kind, group, content, health),
-        Footprint.layout(stored));
+        SpaceDemand.layout(stored));
   }
 
   /// A cache hides that the RAID behind it needs a refresh, and that it survives a missing device.

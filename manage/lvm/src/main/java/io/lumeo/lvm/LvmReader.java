@@ -19,20 +19,20 @@ final class LvmReader {
   private final HostCommands host;
   private final InstantSource clock;
   private final KernelStatus kernel;
-  private final RecentAnswers answers;
+  private final CommandCache cache;
   private final SettingsReader settings;
   private final ContentReader contents;
 
   LvmReader(Commands commands, InstantSource clock) {
-    this(new RecentAnswers(new HostCommands(commands), clock), clock);
+    this(new CommandCache(new HostCommands(commands), clock), clock);
   }
 
-  private LvmReader(RecentAnswers answers, InstantSource clock) {
-    this.host = answers.host();
+  private LvmReader(CommandCache cache, InstantSource clock) {
+    this.host = cache.host();
     this.clock = clock;
     this.kernel = new KernelStatus(host);
-    this.answers = answers;
-    this.settings = new SettingsReader(answers);
+    this.cache = cache;
+    this.settings = new SettingsReader(cache);
     this.contents = new ContentReader(host);
   }
 
@@ -43,14 +43,14 @@ final class LvmReader {
   }
 
   /// The same in full detail, bypassing the cache.
-  HostState readClosely() throws StorageFailure {
-    answers.forget();
+  HostState readInDetail() throws StorageFailure {
+    cache.forget();
     return read(true);
   }
 
   /// Invalidates cached settings and tools, before a decision or after a change.
   void forgetSettings() {
-    answers.forget();
+    cache.forget();
   }
 
   private HostState read(boolean closely) throws StorageFailure {
@@ -59,15 +59,15 @@ final class LvmReader {
       others.add(SettingsReader.MONITOR);
     }
     var state = ahead(others).readAll(closely);
-    return state.isOfOneMoment() ? state : readAll(closely);
+    return state.isConsistent() ? state : readAll(closely);
   }
 
   /// A reader with the usual commands and `others` prefetched.
   private LvmReader ahead(List<Command> others) throws StorageFailure {
-    var questions = new ArrayList<>(List.of(reportCommand(false)));
-    SettingsReader.USUAL.stream().filter(answers::lacks).forEach(questions::add);
-    questions.addAll(others);
-    return new LvmReader(answers.through(host.ahead(questions)), clock);
+    var batch = new ArrayList<>(List.of(reportCommand(false)));
+    SettingsReader.USUAL.stream().filter(cache::lacks).forEach(batch::add);
+    batch.addAll(others);
+    return new LvmReader(cache.through(host.ahead(batch)), clock);
   }
 
   private static Command reportCommand(boolean quiet) {
@@ -89,7 +89,7 @@ final class LvmReader {
 
   private static List<String> warnings(LvmReport report) {
     var warnings = new ArrayList<>(report.messages());
-    warnings.addAll(Contradictions.in(report));
+    warnings.addAll(AttributeCrossCheck.in(report));
     return warnings;
   }
 
@@ -98,7 +98,7 @@ final class LvmReader {
   HostState read(Set<String> volumes) throws StorageFailure {
     var state =
         ahead(volumes.isEmpty() ? List.of() : List.of(MountTable.COMMAND)).readOnly(volumes);
-    return state.isOfOneMoment() ? state : readOnly(volumes);
+    return state.isConsistent() ? state : readOnly(volumes);
   }
 
   private HostState readOnly(Set<String> volumes) throws StorageFailure {
@@ -146,7 +146,7 @@ final class LvmReader {
 
   /// Where the host names volumes for its next boot.
   BootReferences bootReferences() {
-    return new BootReferences(answers);
+    return new BootReferences(cache);
   }
 
   /// The version of the host's LVM.
@@ -228,9 +228,7 @@ final class LvmReader {
   /// Whether the host has a program, which need not know the `-V` that it is asked with.
   boolean has(String tool) throws StorageFailure {
     try {
-      return answers
-              .run(Command.of(tool, "-V"), result -> result.exit() != COMMAND_NOT_FOUND)
-              .exit()
+      return cache.run(Command.of(tool, "-V"), result -> result.exit() != COMMAND_NOT_FOUND).exit()
           != COMMAND_NOT_FOUND;
     } catch (StorageFailure.CommandFailed notStarted) {
       return false;

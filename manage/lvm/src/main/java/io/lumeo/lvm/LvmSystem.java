@@ -51,7 +51,7 @@ public final class LvmSystem implements StorageSystem {
   private static final String INSPECTION = "a snapshot";
 
   private final String name;
-  private final HostWatch commands;
+  private final HangDetector commands;
   private final HostCommands host;
   private final LvmReader reader;
   private final UsageReader usage;
@@ -59,13 +59,13 @@ public final class LvmSystem implements StorageSystem {
   private final Planner planner;
   private final PlanJournal<PlanEntry<Step>> journal;
   private final ChangeLocks locks;
-  private final FrozenMetadata frozen;
+  private final MetadataSnapshots metadataSnapshots;
   private final OpenParts openParts;
   private final InstantSource clock;
   private final RandomGenerator random;
 
-  private final OldBackups oldBackups;
-  private final LastLook lastLook;
+  private final BackupPruner backupPruner;
+  private final HostStateCache stateCache;
 
   /// Some earlier state, used only for volume names.
   private volatile @Nullable HostState known;
@@ -91,7 +91,7 @@ public final class LvmSystem implements StorageSystem {
       throw new IllegalArgumentException("'%s' is not the name of a system".formatted(name));
     }
     this.name = name;
-    this.commands = new HostWatch(commands);
+    this.commands = new HangDetector(commands);
     this.host = new HostCommands(this.commands);
     this.reader = new LvmReader(this.commands, clock);
     this.usage = new UsageReader(this.commands);
@@ -99,13 +99,13 @@ public final class LvmSystem implements StorageSystem {
     this.planner = new Planner(name, rules);
     this.journal = PlanEntry.journal(stateFolder.resolve("plans").resolve(name), Step.class);
     this.locks = new ChangeLocks(stateFolder.resolve("locks").resolve(name));
-    this.frozen =
-        new FrozenMetadata(host, stateFolder.resolve("metadata-snapshots").resolve(name), locks);
+    this.metadataSnapshots =
+        new MetadataSnapshots(host, stateFolder.resolve("metadata-snapshots").resolve(name), locks);
     this.openParts =
         new OpenParts(host, stateFolder.resolve("open-parts").resolve(name), locks, this::activate);
-    this.oldBackups =
-        new OldBackups(host, rules, stateFolder.resolve("old-backups").resolve(name), clock);
-    this.lastLook = new LastLook(clock);
+    this.backupPruner =
+        new BackupPruner(host, rules, stateFolder.resolve("old-backups").resolve(name), clock);
+    this.stateCache = new HostStateCache(clock);
     this.clock = clock;
     this.random = random;
   }
@@ -133,18 +133,18 @@ public final class LvmSystem implements StorageSystem {
   }
 
   private HostState look(Reading reading) throws StorageFailure {
-    var changes = lastLook.changes();
+    var changes = stateCache.changes();
     var state = reading.read();
-    lastLook.keep(state, changes);
+    stateCache.keep(state, changes);
     known = state;
-    commands.answers();
+    commands.reset();
     return state;
   }
 
   /// The inventory and all that LVM and the kernel say besides, for whoever looks for what would
   /// bite. Changes nothing and keeps nothing on disk.
   public Checkup checkup() throws StorageFailure {
-    var state = look(reader::readClosely);
+    var state = look(reader::readInDetail);
     inventoried = state;
     var messages = new ArrayList<>(state.warnings());
     var faults = new DeviceStack(host).faults(state.report(), messages);
@@ -170,13 +170,13 @@ public final class LvmSystem implements StorageSystem {
 
   @Override
   public List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
-    return new SnapshotSpaceReader(host, frozen).read(reader.read(Set.of()), pool);
+    return new SnapshotSpaceReader(host, metadataSnapshots).read(reader.read(Set.of()), pool);
   }
 
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
       throws StorageFailure {
-    return new SnapshotSpaceReader(host, frozen)
+    return new SnapshotSpaceReader(host, metadataSnapshots)
         .exclusiveBytes(reader.read(Set.of()), volumes, progress);
   }
 
@@ -185,18 +185,18 @@ public final class LvmSystem implements StorageSystem {
   @Override
   public Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
     var state = reader.read(Set.of());
-    var site = site(state, snapshot, PlanId.at(clock.instant(), random));
-    return new ThinDelta(host, frozen).between(site, snapshot, base);
+    var context = context(state, snapshot, PlanId.at(clock.instant(), random));
+    return new ThinDelta(host, metadataSnapshots).between(context, snapshot, base);
   }
 
   @Override
   public VolumeParts open(String uuid, List<Extent> parts, boolean writable) throws StorageFailure {
     commands.checkNotStuck();
-    openParts.letGoOfWhatWasLeft();
+    openParts.releaseLeftovers();
     var id = PlanId.at(clock.instant(), random);
-    var site = site(reader.read(Set.of()), uuid, id);
-    var volume = site.volume(uuid);
-    Guards.canBeCarried(site, volume);
+    var context = context(reader.read(Set.of()), uuid, id);
+    var volume = context.volume(uuid);
+    Guards.canBeCopied(context, volume);
     if (writable && !OwnTags.isArriving(volume.tags())) {
       throw new Refused(
           "%s is no copy that is about to arrive, and is not written to from here"
@@ -205,8 +205,8 @@ public final class LvmSystem implements StorageSystem {
     var inactive =
         volume.active()
             ? Optional.<OpenParts.Inactive>empty()
-            : Optional.of(new OpenParts.Inactive(site.groupUuid(), uuid));
-    return openParts.open(id, site.device(volume.name()), inactive, parts, writable);
+            : Optional.of(new OpenParts.Inactive(context.groupUuid(), uuid));
+    return openParts.open(id, context.device(volume.name()), inactive, parts, writable);
   }
 
   /// Leaves it active when somebody uses it by now.
@@ -224,7 +224,7 @@ public final class LvmSystem implements StorageSystem {
 
   @Override
   public Plan plan(Change change) throws StorageFailure {
-    var named = byLvmsNames(change);
+    var named = withLvmDeviceNames(change);
     if (Planner.dependsOnSettings(change)) {
       reader.forgetSettings();
     }
@@ -235,7 +235,7 @@ public final class LvmSystem implements StorageSystem {
   /// threshold. A refusal or an empty plan is confirmed against fresh state.
   @Override
   public Plan planFromLastLook(Change change) throws StorageFailure {
-    var state = lastLook.recent();
+    var state = stateCache.recent();
     if (state.isEmpty() || change instanceof Change.SetSelfExtension) {
       return plan(change);
     }
@@ -243,7 +243,7 @@ public final class LvmSystem implements StorageSystem {
       var wanted = Planner.contentWanted(change).map(Set::of);
       var plan =
           draft(
-                  byLvmsNames(change),
+                  withLvmDeviceNames(change),
                   PlanId.at(clock.instant(), random),
                   wanted.isEmpty() ? state.get() : reader.withContents(state.get(), wanted.get()))
               .plan();
@@ -259,12 +259,12 @@ public final class LvmSystem implements StorageSystem {
     var state = inventoried;
     return state == null
         ? StorageSystem.super.preview(change)
-        : planner.plan(state, Surroundings.NONE, change, PlanId.at(clock.instant(), random)).plan();
+        : planner.plan(state, PlanInputs.NONE, change, PlanId.at(clock.instant(), random)).plan();
   }
 
   /// The change with its new devices under LVM's names. Users give links such as `/dev/disk/by-id`,
   /// but the postcondition looks for the name that LVM reports.
-  private Change byLvmsNames(Change change) throws StorageFailure {
+  private Change withLvmDeviceNames(Change change) throws StorageFailure {
     if (!(change instanceof Change.AddDevices add)) {
       return change;
     }
@@ -279,31 +279,29 @@ public final class LvmSystem implements StorageSystem {
   }
 
   private Draft<Step> draft(Change change, PlanId id, HostState state) throws StorageFailure {
-    return planner.plan(state, surroundings(change, state), change, id);
+    return planner.plan(state, planInputs(change, state), change, id);
   }
 
   /// Looks up what the change needs to know besides the host's LVM.
-  private Surroundings surroundings(Change change, HostState state) throws StorageFailure {
+  private PlanInputs planInputs(Change change, HostState state) throws StorageFailure {
     return switch (change) {
-      case Change.AddDevices c -> new Surroundings(probe(c.devices()), Set.of(), Map.of());
-      case Change.RestoreGroupMetadata c ->
-          new Surroundings(Map.of(), Set.of(), backup(c.backup()));
-      case Change.ExtendVolume c ->
-          new Surroundings(Map.of(), missing(c.volume(), state), Map.of());
+      case Change.AddDevices c -> new PlanInputs(probe(c.devices()), Set.of(), Map.of());
+      case Change.RestoreGroupMetadata c -> new PlanInputs(Map.of(), Set.of(), backup(c.backup()));
+      case Change.ExtendVolume c -> new PlanInputs(Map.of(), missing(c.volume(), state), Map.of());
       case Change.GrowFileSystem c ->
-          new Surroundings(Map.of(), missing(c.volume(), state), Map.of());
+          new PlanInputs(Map.of(), missing(c.volume(), state), Map.of());
       case Change.CreateVolume c when c.keyFile() != null -> toEncrypt(c.keyFile());
       case Change.Unlock c -> toEncrypt(c.keyFile());
       case Change.Lock _ -> toEncrypt(null);
       case Change.CreateSnapshot c -> toSnapshot(c.volume(), state);
       case Change.RollBack c when c.safetySnapshot() != null -> toSnapshot(c.volume(), state);
-      default -> Surroundings.NONE;
+      default -> PlanInputs.NONE;
     };
   }
 
-  private Surroundings toSnapshot(String uuid, HostState state) throws StorageFailure {
+  private PlanInputs toSnapshot(String uuid, HostState state) throws StorageFailure {
     var thick = state.report().volume(uuid).filter(volume -> !volume.isThin());
-    return new Surroundings(
+    return new PlanInputs(
         Map.of(),
         Set.of(),
         Map.of(),
@@ -319,9 +317,9 @@ public final class LvmSystem implements StorageSystem {
   }
 
   /// @param keyFile which must be there; null for one that was there before
-  private Surroundings toEncrypt(@Nullable String keyFile) throws StorageFailure {
+  private PlanInputs toEncrypt(@Nullable String keyFile) throws StorageFailure {
     if (!reader.has(EncryptionPlans.TOOL)) {
-      return new Surroundings(Map.of(), Set.of(EncryptionPlans.TOOL), Map.of());
+      return new PlanInputs(Map.of(), Set.of(EncryptionPlans.TOOL), Map.of());
     }
     if (keyFile != null) {
       Names.checkKeyFile(keyFile);
@@ -331,7 +329,7 @@ public final class LvmSystem implements StorageSystem {
                 .formatted(keyFile, host.host(), keyFile));
       }
     }
-    return Surroundings.NONE;
+    return PlanInputs.NONE;
   }
 
   private Map<String, Content> probe(List<String> devices) throws StorageFailure {
@@ -382,10 +380,10 @@ public final class LvmSystem implements StorageSystem {
       return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), List.of(), List.of());
     }
     commands.checkNotStuck();
-    try (var _ = hold(plan)) {
+    try (var _ = lock(plan)) {
       var state = look(plan.change());
-      var outcome = run(again(plan, state), state, progress);
-      return oldBackups.removeAfter(outcome, group(plan, state));
+      var outcome = run(replan(plan, state), state, progress);
+      return backupPruner.removeAfter(outcome, group(plan, state));
     } finally {
       if (plan.change() instanceof Change.SetSelfExtension) {
         reader.forgetSettings();
@@ -395,25 +393,26 @@ public final class LvmSystem implements StorageSystem {
 
   /// Takes the lock for a plan. A trim takes hours and must not block its group's growth, so it
   /// locks only its volume.
-  private ChangeLocks.Held hold(Plan plan) throws StorageFailure {
+  private ChangeLocks.Held lock(Plan plan) throws StorageFailure {
     return plan.change() instanceof Change.Trim(var volume)
         ? locks.take(volume, "volume " + volume)
         : locks.take(plan.pool(), "group " + plan.pool());
   }
 
   @FunctionalInterface
-  private interface Way {
-    Outcome go(PlanExecution<Step> execution) throws StorageFailure;
+  private interface Action {
+    Outcome run(PlanExecution<Step> execution) throws StorageFailure;
   }
 
-  private Outcome carryOut(PlanEntry<Step> entry, HostState state, Progress progress, Way way)
+  private Outcome runJournaled(
+      PlanEntry<Step> entry, HostState state, Progress progress, Action action)
       throws StorageFailure {
-    var steps = new HostSteps(commands, reader, entry.draft(), state);
-    var begun = lastLook.begin();
+    var steps = new LvmStepRunner(commands, reader, entry.draft(), state);
+    var begun = stateCache.begin();
     try {
-      return way.go(new PlanExecution<>(steps, journal, progress, entry));
+      return action.run(new PlanExecution<>(steps, journal, progress, entry));
     } finally {
-      lastLook.end(begun, steps.seen());
+      stateCache.end(begun, steps.seen());
     }
   }
 
@@ -425,7 +424,7 @@ public final class LvmSystem implements StorageSystem {
 
   /// Replans against the current state, so guards and preconditions are rechecked and only an
   /// identical plan runs.
-  private Draft<Step> again(Plan plan, HostState state) throws StorageFailure {
+  private Draft<Step> replan(Plan plan, HostState state) throws StorageFailure {
     var group = group(plan, state);
     if (group.sequence() != plan.sequence()) {
       throw new Moved(
@@ -456,9 +455,9 @@ public final class LvmSystem implements StorageSystem {
       all.add(entry.unfinished());
     }
     var state = reader.read(Set.of());
-    frozen.letGoOfWhatWasLeft(state);
-    openParts.letGoOfWhatWasLeft();
-    takeDownLeftInspections();
+    metadataSnapshots.releaseLeftovers(state);
+    openParts.releaseLeftovers();
+    cleanUpInspections();
     for (var draft : leftClones(state)) {
       var id = new PlanId(draft.plan().id());
       all.add(new UnfinishedPlan(draft.plan(), id.moment(), 0));
@@ -470,7 +469,7 @@ public final class LvmSystem implements StorageSystem {
   public List<UnfinishedPlan> unfinished(Inventory seen) throws StorageFailure {
     boolean mayHaveLeftSomething =
         seen.volumes().stream().anyMatch(volume -> volume.tags().contains(OwnTags.VERIFY))
-            || seen.pools().stream().anyMatch(pool -> frozen.isMarked(pool.uuid()))
+            || seen.pools().stream().anyMatch(pool -> metadataSnapshots.isMarked(pool.uuid()))
             || openParts.isAnyMarked()
             || !inspections().isEmpty();
     return mayHaveLeftSomething || !journal.unfinished().isEmpty() ? unfinished() : List.of();
@@ -482,7 +481,7 @@ public final class LvmSystem implements StorageSystem {
   }
 
   /// What an inspection has mounted and unlocked, nobody else on the host sees.
-  private void takeDownLeftInspections() throws StorageFailure {
+  private void cleanUpInspections() throws StorageFailure {
     for (var id : inspections()) {
       try (var held = locks.takeIfFree(id, INSPECTION).orElse(null)) {
         if (held != null) {
@@ -509,9 +508,10 @@ public final class LvmSystem implements StorageSystem {
                 && journal.unfinished(run.get()).isEmpty()
                 && isAbandoned(run.get());
         if (left) {
-          var site = new Site(state, Surroundings.NONE, rules, new PlanId(run.get()), group);
-          var draft = new Drafting(name, site, new Change.Purge(volume.uuid()));
-          drafts.add(TrashPlans.removal(draft, volume));
+          var context =
+              new PlanContext(state, PlanInputs.NONE, rules, new PlanId(run.get()), group);
+          var builder = new PlanBuilder(name, context, new Change.Purge(volume.uuid()));
+          drafts.add(TrashPlans.removal(builder, volume));
         }
       }
     }
@@ -533,10 +533,10 @@ public final class LvmSystem implements StorageSystem {
     var plan = unfinished.plan();
     checkOurs(plan);
     commands.checkNotStuck();
-    try (var _ = hold(plan)) {
+    try (var _ = lock(plan)) {
       var entry = journal.unfinished(plan.id());
       if (entry.isPresent()) {
-        return carryOut(entry.get(), reader.read(Set.of()), progress, PlanExecution::finish);
+        return runJournaled(entry.get(), reader.read(Set.of()), progress, PlanExecution::finish);
       }
       if (plan.change() instanceof Change.Purge(var clone)) {
         return removeLeftClone(clone, progress);
@@ -551,13 +551,13 @@ public final class LvmSystem implements StorageSystem {
     var plan = unfinished.plan();
     checkOurs(plan);
     commands.checkNotStuck();
-    try (var _ = hold(plan)) {
+    try (var _ = lock(plan)) {
       var entry = journal.unfinished(plan.id());
       if (entry.isEmpty()) {
         throw new Refused(
             "of plan %s there is nothing to be taken back; finish it".formatted(plan.id()));
       }
-      return carryOut(entry.get(), reader.read(Set.of()), progress, PlanExecution::undo);
+      return runJournaled(entry.get(), reader.read(Set.of()), progress, PlanExecution::undo);
     }
   }
 
@@ -569,7 +569,7 @@ public final class LvmSystem implements StorageSystem {
         return execute(reader.read(Set.of()), new Change.Purge(clone), progress);
       }
     }
-    throw Site.noVolume(clone);
+    throw PlanContext.noVolume(clone);
   }
 
   private Outcome execute(HostState state, Change change, Progress progress) throws StorageFailure {
@@ -578,7 +578,8 @@ public final class LvmSystem implements StorageSystem {
   }
 
   private Outcome run(Draft<Step> draft, HostState state, Progress progress) throws StorageFailure {
-    return carryOut(PlanEntry.begin(draft, clock.instant()), state, progress, PlanExecution::run);
+    return runJournaled(
+        PlanEntry.begin(draft, clock.instant()), state, progress, PlanExecution::run);
   }
 
   // --- inspections
@@ -601,25 +602,25 @@ public final class LvmSystem implements StorageSystem {
       throws StorageFailure {
     reader.forgetSettings();
     var state = reader.read(Set.of());
-    var site = site(state, request.snapshot(), id);
-    var snapshot = site.volume(request.snapshot());
+    var context = context(state, request.snapshot(), id);
+    var snapshot = context.volume(request.snapshot());
     Guards.visible(snapshot);
     Guards.isNotAPool(snapshot);
     Guards.snapshotIsValid(snapshot);
     return snapshot.isThin()
-        ? inspectClone(site, snapshot, request, progress)
-        : inspectReadOnly(site, snapshot, request, progress);
+        ? inspectClone(context, snapshot, request, progress)
+        : inspectReadOnly(context, snapshot, request, progress);
   }
 
-  private Site site(HostState state, String volume, PlanId id) throws StorageFailure {
-    var group = Planner.group(state, volume).orElseThrow(() -> Site.noVolume(volume));
+  private PlanContext context(HostState state, String volume, PlanId id) throws StorageFailure {
+    var group = Planner.group(state, volume).orElseThrow(() -> PlanContext.noVolume(volume));
     Guards.groupNameIsUsable(group.group().name());
     Guards.writable(state, group);
-    return new Site(state, Surroundings.NONE, rules, id, group);
+    return new PlanContext(state, PlanInputs.NONE, rules, id, group);
   }
 
   private Inspection inspectClone(
-      Site seen, VolumeRow snapshot, InspectionRequest request, Progress progress)
+      PlanContext seen, VolumeRow snapshot, InspectionRequest request, Progress progress)
       throws StorageFailure {
     var clone = makeClone(seen, snapshot, progress);
     try {
@@ -630,18 +631,19 @@ public final class LvmSystem implements StorageSystem {
     }
   }
 
-  private String makeClone(Site seen, VolumeRow snapshot, Progress progress) throws StorageFailure {
+  private String makeClone(PlanContext seen, VolumeRow snapshot, Progress progress)
+      throws StorageFailure {
     try (var _ = locks.take(seen.groupUuid(), seen.groupName())) {
       var state = reader.read(Set.of());
-      var site = site(state, snapshot.uuid(), seen.id());
-      var draft = InspectionPlans.cloneOf(name, site, site.volume(snapshot.uuid()));
+      var context = context(state, snapshot.uuid(), seen.id());
+      var draft = InspectionPlans.cloneOf(name, context, context.volume(snapshot.uuid()));
       return run(draft, state, progress).volumes().getFirst();
     }
   }
 
-  private void removeClone(Site seen, String clone) throws StorageFailure {
+  private void removeClone(PlanContext seen, String clone) throws StorageFailure {
     boolean interrupted = Thread.interrupted();
-    var waiting = new RetryWindow(HostSteps.LET_GO, HostSteps.BETWEEN_LOOKS);
+    var waiting = new RetryWindow(LvmStepRunner.CLOSE_WAIT, LvmStepRunner.POLL_INTERVAL);
     try (var _ = locks.take(seen.groupUuid(), seen.groupName())) {
       while (true) {
         try {
@@ -662,28 +664,28 @@ public final class LvmSystem implements StorageSystem {
 
   /// A classic snapshot is looked at as it is, and nothing is written to it.
   private Inspection inspectReadOnly(
-      Site site, VolumeRow snapshot, InspectionRequest request, Progress progress)
+      PlanContext context, VolumeRow snapshot, InspectionRequest request, Progress progress)
       throws StorageFailure {
     if (!snapshot.isClassicSnapshot()) {
       throw new StorageFailure.Unsupported(
           "%s is not a snapshot; take one of it and inspect that".formatted(snapshot.fullName()));
     }
-    return look(site, snapshot, snapshot.name(), false, request, progress);
+    return look(context, snapshot, snapshot.name(), false, request, progress);
   }
 
   /// @param name of the volume to look into, which is the snapshot or a clone of it
   private Inspection look(
-      Site site,
+      PlanContext context,
       VolumeRow snapshot,
       String name,
       boolean writeable,
       InspectionRequest request,
       Progress progress)
       throws StorageFailure {
-    return inspection(site.id().text())
+    return inspection(context.id().text())
         .inspect(
-            site.device(name),
-            () -> EncryptionPlans.keyFileOf(site, snapshot),
+            context.device(name),
+            () -> EncryptionPlans.keyFileOf(context, snapshot),
             writeable,
             request,
             progress);

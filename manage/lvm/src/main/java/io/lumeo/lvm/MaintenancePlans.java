@@ -11,34 +11,36 @@ import io.lumeo.storage.Words;
 final class MaintenancePlans {
   private MaintenancePlans() {}
 
-  static Draft<Step> plan(Site site, Drafting draft, Change.Maintain change) throws StorageFailure {
+  static Draft<Step> plan(PlanContext context, PlanBuilder builder, Change.Maintain change)
+      throws StorageFailure {
     return switch (change.task()) {
-      case BACKUP -> backUp(site, draft);
-      case METADATA -> updateMetadata(site, draft);
-      case RESIZE -> resize(site, draft);
-      case MONITOR -> monitor(site, draft, site.volume(change.target()));
-      case AUTOACTIVATE -> autoactivate(draft, site.volume(change.target()));
+      case BACKUP -> backUp(context, builder);
+      case METADATA -> updateMetadata(context, builder);
+      case RESIZE -> resize(context, builder);
+      case MONITOR -> monitor(context, builder, context.volume(change.target()));
+      case AUTOACTIVATE -> autoactivate(builder, context.volume(change.target()));
     };
   }
 
-  private static Draft<Step> backUp(Site site, Drafting draft) {
-    var group = site.groupName();
-    return draft
+  private static Draft<Step> backUp(PlanContext context, PlanBuilder builder) {
+    var group = context.groupName();
+    return builder
         .step(step("renew LVM's backup of " + group, "vgcfgbackup", group))
-        .expect("LVM's backup of %s is at sequence %d", group, site.group().group().sequence())
-        .finished();
+        .expect("LVM's backup of %s is at sequence %d", group, context.group().group().sequence())
+        .build();
   }
 
-  private static Draft<Step> updateMetadata(Site site, Drafting draft) throws Refused {
-    var group = site.groupName();
-    for (var warning : LvmWarning.in(site.host().report().messages())) {
+  private static Draft<Step> updateMetadata(PlanContext context, PlanBuilder builder)
+      throws Refused {
+    var group = context.groupName();
+    for (var warning : LvmWarning.in(context.host().report().messages())) {
       if (warning.kind() == LvmWarning.Kind.OUTDATED) {
         throw new Refused(
             "%s was taken out of its group while it was away, and writing metadata anew may wipe its label; copy off what is needed of it, and detach it"
                 .formatted(warning.subject()));
       }
     }
-    return draft
+    return builder
         .backUp()
         .step(
             step(
@@ -47,34 +49,36 @@ final class MaintenancePlans {
                 "--updatemetadata",
                 group))
         .expect("all devices of %s have its newest metadata", group)
-        .finished();
+        .build();
   }
 
   /// Only what has grown: `pvresize` would as well accept that a device has shrunk by mistake.
-  private static Draft<Step> resize(Site site, Drafting draft) {
+  private static Draft<Step> resize(PlanContext context, PlanBuilder builder) {
     var grown =
-        site.group().devices().stream()
-            .filter(device -> device.unusedBytes() >= site.extentBytes())
+        context.group().devices().stream()
+            .filter(device -> device.unusedBytes() >= context.extentBytes())
             .toList();
     if (grown.isEmpty()) {
-      return draft.alreadySo("%s uses all of its devices already".formatted(site.groupName()));
+      return builder.alreadySo("%s uses all of its devices already".formatted(context.groupName()));
     }
-    draft.backUp();
+    builder.backUp();
     for (var device : grown) {
       // Its exit status tells of every group of the host, so the size says whether it has worked.
-      var larger = new Condition.DeviceLarger(site.groupUuid(), device.path(), device.sizeBytes());
-      draft
+      var larger =
+          new Condition.DeviceLarger(context.groupUuid(), device.path(), device.sizeBytes());
+      builder
           .step(
               Step.of(
                   "use all of " + device.path(), LvmCommand.of("pvresize", device.path()), larger))
           .expect(
               "%s: up to %s more on %s",
-              site.groupName(), Words.bytes(device.unusedBytes()), device.path());
+              context.groupName(), Words.bytes(device.unusedBytes()), device.path());
     }
-    return draft.finished();
+    return builder.build();
   }
 
-  private static Draft<Step> monitor(Site site, Drafting draft, VolumeRow volume) throws Refused {
+  private static Draft<Step> monitor(PlanContext context, PlanBuilder builder, VolumeRow volume)
+      throws Refused {
     var name = volume.fullName();
     if (!volume.active() || !(volume.isThinPool() || volume.isClassicSnapshot())) {
       throw new Refused(
@@ -82,44 +86,44 @@ final class MaintenancePlans {
               .formatted(name));
     }
     Guards.snapshotIsValid(volume);
-    if (!site.host().settings().monitoring()) {
+    if (!context.host().settings().monitoring()) {
       throw new Refused(
           "LVM is told to watch nothing on this host; set activation/monitoring to 1 in lvm.conf first");
     }
     var watched = new Condition.Monitored(volume.uuid(), name);
-    draft.touching(volume);
-    if (watched.holds(site.host())) {
-      return draft.alreadySo(watched.words() + " already");
+    builder.touching(volume);
+    if (watched.holds(context.host())) {
+      return builder.alreadySo(watched.words() + " already");
     }
-    return draft
+    return builder
         .step(
             Step.of(
                 "let dmeventd watch " + name,
                 LvmCommand.of("lvchange", "--monitor", "y", name),
                 watched))
         .expect("dmeventd watches %s", name)
-        .finished();
+        .build();
   }
 
-  private static Draft<Step> autoactivate(Drafting draft, VolumeRow volume) throws Refused {
+  private static Draft<Step> autoactivate(PlanBuilder builder, VolumeRow volume) throws Refused {
     var name = volume.fullName();
     Guards.visible(volume);
     Guards.settled(volume);
-    draft.touching(volume);
+    builder.touching(volume);
     if (!volume.skipsActivation()) {
-      return draft.alreadySo("%s is not skipped".formatted(name));
+      return builder.alreadySo("%s is not skipped".formatted(name));
     }
     if (!volume.origin().isEmpty() || OwnTags.originIn(volume.tags()).isPresent()) {
-      draft.note(
+      builder.note(
           "it began as a copy: unless its file system has a UUID of its own, it may be mounted in its origin's place at boot");
     }
-    return draft
+    return builder
         .backUp()
         .step(
             step("stop skipping " + name, "lvchange", "-kn", name)
                 .requiring(new Condition.Named(volume.uuid(), volume.name())))
         .expect("%s is activated with its group from now on", name)
-        .finished();
+        .build();
   }
 
   private static Step step(String title, String command, String... arguments) {

@@ -17,7 +17,7 @@ import java.util.Optional;
 /// are found and removed: they would invisibly keep a snapshot open.
 ///
 /// @param marks the folder of the markers, each named as its device and naming the volume to
-///     deactivate afterwards
+///   deactivate afterwards
 record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation activation) {
   private static final String PREFIX = "lumeo-parts-";
 
@@ -45,7 +45,7 @@ record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation ac
       return new Marked(this, DeviceParts.open(host, name, device, parts, writable), name, held);
     } catch (StorageFailure e) {
       try (held) {
-        letGo(name);
+        release(name);
       } catch (StorageFailure notNow) {
         e.addSuppressed(notNow); // the mark is there for whoever comes next
       }
@@ -66,7 +66,7 @@ record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation ac
   }
 
   /// The marker is deleted last, so that a failed cleanup is retried.
-  private void letGo(String name) throws StorageFailure {
+  private void release(String name) throws StorageFailure {
     DeviceParts.remove(host, name);
     var mark = marks.resolve(name);
     try {
@@ -87,16 +87,16 @@ record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation ac
   }
 
   /// Removes the devices left by killed processes.
-  void letGoOfWhatWasLeft() throws StorageFailure {
+  void releaseLeftovers() throws StorageFailure {
     for (var name : marked()) {
-      letGoIfLeft(name);
+      releaseIfUnlocked(name);
     }
   }
 
-  private void letGoIfLeft(String name) throws StorageFailure {
+  private void releaseIfUnlocked(String name) throws StorageFailure {
     try (var held = locks.takeIfFree(name, name).orElse(null)) {
       if (held != null) {
-        letGo(name);
+        release(name);
       }
     } catch (StorageFailure.CommandFailed notNow) {
       // It stays marked for a retry, and blocks no other volume.
@@ -116,7 +116,7 @@ record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation ac
   }
 
   /// Parts that clean up on close.
-  private record Marked(OpenParts place, VolumeParts parts, String name, ChangeLocks.Held held)
+  private record Marked(OpenParts owner, VolumeParts parts, String name, ChangeLocks.Held held)
       implements VolumeParts {
     @Override
     public long sizeBytes() {
@@ -151,7 +151,7 @@ record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation ac
         try {
           parts.close();
         } finally {
-          place.letGo(name);
+          owner.release(name);
         }
       } finally {
         if (interrupted) {

@@ -15,48 +15,48 @@ import org.jspecify.annotations.Nullable;
 /// [GrowthPlans], [PoolPlans], [GroupPlans], [MaintenancePlans], [TrashPlans].
 record Planner(String system, DriverRules rules) {
 
-  Draft<Step> plan(HostState host, Surroundings around, Change change, PlanId id)
+  Draft<Step> plan(HostState host, PlanInputs inputs, Change change, PlanId id)
       throws StorageFailure {
     var group = groupOf(host, change);
     Guards.groupNameIsUsable(group.group().name());
     Guards.writable(host, group);
-    var site = new Site(host, around, rules, id, group);
-    var draft = new Drafting(system, site, change);
+    var context = new PlanContext(host, inputs, rules, id, group);
+    var builder = new PlanBuilder(system, context, change);
     return switch (change) {
-      case Change.CreateSnapshot c -> SnapshotPlans.create(site, draft, c);
+      case Change.CreateSnapshot c -> SnapshotPlans.create(context, builder, c);
       case Change.CreateClone c when isQuota(c.quotaBytes()) -> throw noQuotas();
-      case Change.CreateClone c -> SnapshotPlans.cloneOf(site, draft, c);
-      case Change.ExtendSnapshotStore c -> SnapshotPlans.extendStore(site, draft, c);
-      case Change.RollBack c -> RollBackPlans.rollBack(site, draft, c);
+      case Change.CreateClone c -> SnapshotPlans.cloneOf(context, builder, c);
+      case Change.ExtendSnapshotStore c -> SnapshotPlans.extendStore(context, builder, c);
+      case Change.RollBack c -> RollBackPlans.rollBack(context, builder, c);
       case Change.CreateVolume c when isQuota(c.quotaBytes()) -> throw noQuotas();
       case Change.CreateVolume c when c.externalOrigin() != null ->
           throw new Unsupported(
               "LVM takes no file as an external origin; make the volume and copy the file into it");
-      case Change.CreateVolume c -> VolumePlans.create(site, draft, c);
-      case Change.BeginCopy c -> CopyPlans.begin(site, draft, c);
-      case Change.CompleteCopy c -> CopyPlans.complete(site, draft, c);
-      case Change.Activate c -> VolumePlans.activate(site, draft, c);
-      case Change.Unlock c -> EncryptionPlans.unlock(site, draft, c);
-      case Change.Lock c -> EncryptionPlans.lock(site, draft, c);
-      case Change.Rename c -> VolumePlans.rename(site, draft, c);
-      case Change.SetTags c -> VolumePlans.setTags(site, draft, c);
-      case Change.ExtendVolume c -> GrowthPlans.extend(site, draft, c);
-      case Change.GrowFileSystem c -> GrowthPlans.growFileSystem(site, draft, c);
-      case Change.Trim c -> GrowthPlans.trim(site, draft, c);
-      case Change.CreateThinPool c -> PoolPlans.create(site, draft, c);
-      case Change.ExtendPoolData c -> PoolPlans.extendData(site, draft, c);
-      case Change.ExtendPoolMetadata c -> PoolPlans.extendMetadata(site, draft, c);
-      case Change.RepairPoolMetadata c -> PoolPlans.repair(site, draft, c);
-      case Change.SetDiscards c -> PoolPlans.setDiscards(site, draft, c);
-      case Change.SetErrorIfNoSpace c -> PoolPlans.setErrorIfNoSpace(site, draft, c);
-      case Change.SetSelfExtension c -> PoolPlans.setSelfExtension(site, draft, c);
-      case Change.AddDevices c -> GroupPlans.addDevices(site, draft, c);
-      case Change.RestoreGroupMetadata c -> GroupPlans.restoreMetadata(site, draft, c);
-      case Change.Maintain c -> MaintenancePlans.plan(site, draft, c);
-      case Change.Trash c -> TrashPlans.trash(site, draft, c);
-      case Change.RestoreFromTrash c -> TrashPlans.restore(site, draft, c);
-      case Change.Purge c -> TrashPlans.purge(site, draft, c);
-      case Change.Delete c -> TrashPlans.delete(site, draft, c);
+      case Change.CreateVolume c -> VolumePlans.create(context, builder, c);
+      case Change.BeginCopy c -> CopyPlans.begin(context, builder, c);
+      case Change.CompleteCopy c -> CopyPlans.complete(context, builder, c);
+      case Change.Activate c -> VolumePlans.activate(context, builder, c);
+      case Change.Unlock c -> EncryptionPlans.unlock(context, builder, c);
+      case Change.Lock c -> EncryptionPlans.lock(context, builder, c);
+      case Change.Rename c -> VolumePlans.rename(context, builder, c);
+      case Change.SetTags c -> VolumePlans.setTags(context, builder, c);
+      case Change.ExtendVolume c -> GrowthPlans.extend(context, builder, c);
+      case Change.GrowFileSystem c -> GrowthPlans.growFileSystem(context, builder, c);
+      case Change.Trim c -> GrowthPlans.trim(context, builder, c);
+      case Change.CreateThinPool c -> PoolPlans.create(context, builder, c);
+      case Change.ExtendPoolData c -> PoolPlans.extendData(context, builder, c);
+      case Change.ExtendPoolMetadata c -> PoolPlans.extendMetadata(context, builder, c);
+      case Change.RepairPoolMetadata c -> PoolPlans.repair(context, builder, c);
+      case Change.SetDiscards c -> PoolPlans.setDiscards(context, builder, c);
+      case Change.SetErrorIfNoSpace c -> PoolPlans.setErrorIfNoSpace(context, builder, c);
+      case Change.SetSelfExtension c -> PoolPlans.setSelfExtension(context, builder, c);
+      case Change.AddDevices c -> GroupPlans.addDevices(context, builder, c);
+      case Change.RestoreGroupMetadata c -> GroupPlans.restoreMetadata(context, builder, c);
+      case Change.Maintain c -> MaintenancePlans.plan(context, builder, c);
+      case Change.Trash c -> TrashPlans.trash(context, builder, c);
+      case Change.RestoreFromTrash c -> TrashPlans.restore(context, builder, c);
+      case Change.Purge c -> TrashPlans.purge(context, builder, c);
+      case Change.Delete c -> TrashPlans.delete(context, builder, c);
       case Change.CreateSnapshots _ ->
           throw new Unsupported(
               "LVM cannot take several snapshots at one instant; take them one by one");
@@ -84,7 +84,7 @@ record Planner(String system, DriverRules rules) {
 
   private static LvmReport.Group groupOf(HostState host, Change change) throws StorageFailure {
     var target = target(change);
-    return group(host, target).orElseThrow(() -> Site.noVolume(target));
+    return group(host, target).orElseThrow(() -> PlanContext.noVolume(target));
   }
 
   /// The group that has that uuid, or holds what has it.

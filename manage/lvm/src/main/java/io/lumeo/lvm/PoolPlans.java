@@ -41,39 +41,42 @@ final class PoolPlans {
 
   private PoolPlans() {}
 
-  static Draft<Step> create(Site site, Drafting draft, CreateThinPool change)
+  static Draft<Step> create(PlanContext context, PlanBuilder builder, CreateThinPool change)
       throws StorageFailure {
-    Guards.nameIsFree(site, change.name());
+    Guards.nameIsFree(context, change.name());
     Names.checkTagsOfNew(change.tags());
     if (change.dataBytes() <= 0) {
       throw new Refused("a pool is larger than nothing");
     }
     long chunk = chunkBytes(change);
     Guards.chunkSize(chunk);
-    long data = site.extents(change.dataBytes());
-    long metadata = metadataExtents(site, change, chunk);
-    long spare = Math.max(0, metadata - site.spareExtents());
-    site.checkRoom(data, change.dataDevices());
-    site.checkRoom(metadata, change.metadataDevices());
-    site.checkRoom(data + metadata + spare, List.of());
+    long data = context.extents(change.dataBytes());
+    long metadata = metadataExtents(context, change, chunk);
+    long spare = Math.max(0, metadata - context.spareExtents());
+    context.checkRoom(data, change.dataDevices());
+    context.checkRoom(metadata, change.metadataDevices());
+    context.checkRoom(data + metadata + spare, List.of());
     if (change.profile() != null) {
       Names.checkFile(change.profile());
     }
-    draft.backUp();
+    builder.backUp();
     if (change.metadataDevices().isEmpty()) {
-      whole(site, draft, change, data, metadata, chunk);
+      whole(context, builder, change, data, metadata, chunk);
     } else {
-      fromParts(site, draft, change, data, metadata, chunk);
+      fromParts(context, builder, change, data, metadata, chunk);
     }
-    return draft
+    return builder
         .expect(
             "a thin pool %s: %s of data, %s of metadata, chunks of %s",
-            site.in(change.name()), site.size(data), site.size(metadata), Words.bytes(chunk))
+            context.in(change.name()),
+            context.size(data),
+            context.size(metadata),
+            Words.bytes(chunk))
         .expect(
             "%s: %d extents taken, %d of them for the spare of the metadata",
-            site.groupName(), data + metadata + spare, spare)
+            context.groupName(), data + metadata + spare, spare)
         .note("the size of chunks is for life")
-        .finished();
+        .build();
   }
 
   /// As LVM does it: the smallest chunks whose metadata stay below its usual limit.
@@ -89,17 +92,23 @@ final class PoolPlans {
     return chunk;
   }
 
-  private static long metadataExtents(Site site, CreateThinPool change, long chunk) throws Refused {
+  private static long metadataExtents(PlanContext context, CreateThinPool change, long chunk)
+      throws Refused {
     long bytes =
         change.metadataBytes() != null
             ? change.metadataBytes()
             : usualMetadataBytes(change.dataBytes(), chunk);
     Guards.metadataSize(bytes);
-    return site.extents(bytes);
+    return context.extents(bytes);
   }
 
   private static void whole(
-      Site site, Drafting draft, CreateThinPool change, long data, long metadata, long chunk) {
+      PlanContext context,
+      PlanBuilder builder,
+      CreateThinPool change,
+      long data,
+      long metadata,
+      long chunk) {
     var arguments =
         new ArrayList<>(
             List.of(
@@ -109,26 +118,26 @@ final class PoolPlans {
                 "-l",
                 Long.toString(data),
                 "--poolmetadatasize",
-                metadata * site.extentBytes() + "b",
+                metadata * context.extentBytes() + "b",
                 "-c",
                 chunk + "b"));
     arguments.addAll(profileOptions(change.profile()));
     arguments.addAll(List.of("-n", change.name()));
-    arguments.addAll(SnapshotPlans.tagsOf(site, change.tags(), null));
-    arguments.add(site.groupName());
+    arguments.addAll(SnapshotPlans.tagsOf(context, change.tags(), null));
+    arguments.add(context.groupName());
     arguments.addAll(change.dataDevices());
-    draft.step(
+    builder.step(
         Step.of(
-                "make the thin pool %s".formatted(site.in(change.name())),
+                "make the thin pool %s".formatted(context.in(change.name())),
                 LvmCommand.of("lvcreate", arguments),
-                madePool(site, change))
-            .requiring(new Condition.NameFree(site.groupUuid(), change.name()))
-            .undoneBy(LvmCommand.of("lvremove", "-y", site.in(change.name()))));
+                madePool(context, change))
+            .requiring(new Condition.NameFree(context.groupUuid(), change.name()))
+            .undoneBy(LvmCommand.of("lvremove", "-y", context.in(change.name()))));
   }
 
-  private static Condition madePool(Site site, CreateThinPool change) {
+  private static Condition madePool(PlanContext context, CreateThinPool change) {
     return new Condition.Made(
-        site.groupUuid(), change.name(), site.id().text(), Condition.Kind.POOL);
+        context.groupUuid(), change.name(), context.id().text(), Condition.Kind.POOL);
   }
 
   private static List<String> profileOptions(@Nullable String profile) {
@@ -138,13 +147,18 @@ final class PoolPlans {
   /// LVM takes one list of devices for a pool. To have data and metadata on devices of their own,
   /// both are made as volumes first and then made into a pool.
   private static void fromParts(
-      Site site, Drafting draft, CreateThinPool change, long data, long metadata, long chunk)
+      PlanContext context,
+      PlanBuilder builder,
+      CreateThinPool change,
+      long data,
+      long metadata,
+      long chunk)
       throws Refused {
-    var metadataName = "lumeo-meta-" + site.id().brief();
-    Guards.nameIsFree(site, metadataName);
-    draft
-        .step(part(site, change, change.name(), data, change.dataDevices()))
-        .step(part(site, change, metadataName, metadata, change.metadataDevices()));
+    var metadataName = "lumeo-meta-" + context.id().brief();
+    Guards.nameIsFree(context, metadataName);
+    builder
+        .step(part(context, change, change.name(), data, change.dataDevices()))
+        .step(part(context, change, metadataName, metadata, change.metadataDevices()));
     var arguments =
         new ArrayList<>(
             List.of(
@@ -154,94 +168,97 @@ final class PoolPlans {
                 "-c",
                 chunk + "b",
                 "--poolmetadata",
-                site.in(metadataName)));
+                context.in(metadataName)));
     arguments.addAll(profileOptions(change.profile()));
-    arguments.add(site.in(change.name()));
-    var tags = new ArrayList<>(SnapshotPlans.tagsOf(site, change.tags(), null));
-    tags.add(site.in(change.name()));
-    draft
+    arguments.add(context.in(change.name()));
+    var tags = new ArrayList<>(SnapshotPlans.tagsOf(context, change.tags(), null));
+    tags.add(context.in(change.name()));
+    builder
         .step(
             Step.of(
-                    "make them the pool %s".formatted(site.in(change.name())),
+                    "make them the pool %s".formatted(context.in(change.name())),
                     LvmCommand.of("lvconvert", arguments),
-                    new Condition.IsPool(site.groupUuid(), change.name()))
-                .requiring(madeThick(site, change.name()), madeThick(site, metadataName))
-                .undoneBy(LvmCommand.of("lvremove", "-y", site.in(change.name()))))
+                    new Condition.IsPool(context.groupUuid(), change.name()))
+                .requiring(madeThick(context, change.name()), madeThick(context, metadataName))
+                .undoneBy(LvmCommand.of("lvremove", "-y", context.in(change.name()))))
         .step(
             Step.of(
-                "tag %s".formatted(site.in(change.name())),
+                "tag %s".formatted(context.in(change.name())),
                 LvmCommand.of("lvchange", tags),
-                madePool(site, change)));
+                madePool(context, change)));
   }
 
   private static Step part(
-      Site site, CreateThinPool change, String name, long extents, List<String> devices) {
+      PlanContext context, CreateThinPool change, String name, long extents, List<String> devices) {
     var arguments = new ArrayList<>(List.of("-y", "-Wy", "-l", Long.toString(extents), "-n", name));
-    arguments.addAll(SnapshotPlans.tagsOf(site, change.tags(), null));
-    arguments.add(site.groupName());
+    arguments.addAll(SnapshotPlans.tagsOf(context, change.tags(), null));
+    arguments.add(context.groupName());
     arguments.addAll(devices);
     return Step.of(
-            "make the volume %s".formatted(site.in(name)),
+            "make the volume %s".formatted(context.in(name)),
             LvmCommand.of("lvcreate", arguments),
-            madeThick(site, name))
-        .requiring(new Condition.NameFree(site.groupUuid(), name))
-        .undoneBy(LvmCommand.of("lvremove", "-y", site.in(name)));
+            madeThick(context, name))
+        .requiring(new Condition.NameFree(context.groupUuid(), name))
+        .undoneBy(LvmCommand.of("lvremove", "-y", context.in(name)));
   }
 
-  private static Condition madeThick(Site site, String name) {
-    return new Condition.Made(site.groupUuid(), name, site.id().text(), Condition.Kind.THICK);
+  private static Condition madeThick(PlanContext context, String name) {
+    return new Condition.Made(context.groupUuid(), name, context.id().text(), Condition.Kind.THICK);
   }
 
-  static Draft<Step> extendData(Site site, Drafting draft, ExtendPoolData change)
+  static Draft<Step> extendData(PlanContext context, PlanBuilder builder, ExtendPoolData change)
       throws StorageFailure {
-    var pool = pool(site, change.pool());
-    Guards.poolIsWell(site.host(), pool);
-    Guards.isGrowth(site, "the data of " + pool.fullName(), pool.sizeBytes(), change.sizeBytes());
-    draft.touching(pool);
-    long now = site.extents(pool.sizeBytes());
-    long wanted = site.extents(change.sizeBytes());
+    var pool = pool(context, change.pool());
+    Guards.poolIsHealthy(context.host(), pool);
+    Guards.isGrowth(
+        context, "the data of " + pool.fullName(), pool.sizeBytes(), change.sizeBytes());
+    builder.touching(pool);
+    long now = context.extents(pool.sizeBytes());
+    long wanted = context.extents(change.sizeBytes());
     if (wanted == now) {
-      return draft.alreadySo("the data of %s are as large already".formatted(pool.fullName()));
+      return builder.alreadySo("the data of %s are as large already".formatted(pool.fullName()));
     }
-    var footprint = Footprint.of(part(site, pool, "data_lv", "_tdata"), wanted - now);
-    footprint.checkRoom(site);
-    long extents = now + footprint.extents();
-    long followed = extendedWithIt(site, pool, extents);
+    var demand = SpaceDemand.of(part(context, pool, "data_lv", "_tdata"), wanted - now);
+    demand.checkRoom(context);
+    long extents = now + demand.extents();
+    long followed = extendedWithIt(context, pool, extents);
     if (followed > 0) {
-      site.checkRoomWithReserve(footprint.taken() + followed);
-      draft.expect(
+      context.checkRoomWithReserve(demand.taken() + followed);
+      builder.expect(
           "%s: %d extents more for its metadata and their spare, which LVM extends with it",
-          site.groupName(), followed);
+          context.groupName(), followed);
     }
-    return draft
+    return builder
         .backUp()
         .step(
             Step.of(
-                    "extend the data of %s to %s".formatted(pool.fullName(), site.size(extents)),
+                    "extend the data of %s to %s".formatted(pool.fullName(), context.size(extents)),
                     LvmCommand.of("lvextend", "-l", Long.toString(extents), pool.fullName()),
-                    new Condition.Sized(pool.uuid(), pool.fullName(), extents * site.extentBytes()))
+                    new Condition.Sized(
+                        pool.uuid(), pool.fullName(), extents * context.extentBytes()))
                 .requiring(new Condition.Named(pool.uuid(), pool.name())))
         .expect(
-            "%s: data %s → %s", pool.fullName(), Words.bytes(pool.sizeBytes()), site.size(extents))
-        .expect("%s: %d extents taken", site.groupName(), footprint.taken())
+            "%s: data %s → %s",
+            pool.fullName(), Words.bytes(pool.sizeBytes()), context.size(extents))
+        .expect("%s: %d extents taken", context.groupName(), demand.taken())
         .note("a pool is never made smaller again")
-        .finished();
+        .build();
   }
 
   /// The extra extents that LVM takes when a pool's data outgrow its metadata estimate.
-  private static long extendedWithIt(Site site, VolumeRow pool, long dataExtents)
+  private static long extendedWithIt(PlanContext context, VolumeRow pool, long dataExtents)
       throws StorageFailure {
     long chunk = UsageMapping.chunkBytes(pool);
     if (chunk == 0) {
       return 0;
     }
-    long wanted = site.extents(usualMetadataBytes(dataExtents * site.extentBytes(), chunk));
-    long now = site.extents(pool.metadataBytes());
+    long wanted = context.extents(usualMetadataBytes(dataExtents * context.extentBytes(), chunk));
+    long now = context.extents(pool.metadataBytes());
     if (wanted <= now) {
       return 0;
     }
-    var footprint = Footprint.of(part(site, pool, "metadata_lv", "_tmeta"), wanted - now);
-    return footprint.taken() + Math.max(0, now + footprint.extents() - site.spareExtents());
+    var demand = SpaceDemand.of(part(context, pool, "metadata_lv", "_tmeta"), wanted - now);
+    return demand.taken() + Math.max(0, now + demand.extents() - context.spareExtents());
   }
 
   private static long usualMetadataBytes(long dataBytes, long chunkBytes) {
@@ -251,113 +268,117 @@ final class PoolPlans {
         Guards.LARGEST_METADATA_BYTES);
   }
 
-  private static VolumeRow pool(Site site, String uuid) throws StorageFailure {
-    var pool = site.volume(uuid);
+  private static VolumeRow pool(PlanContext context, String uuid) throws StorageFailure {
+    var pool = context.volume(uuid);
     Guards.isAPool(pool);
     Guards.settled(pool);
     return pool;
   }
 
   /// The hidden volume that is a pool's data or metadata, behind its cache if it has one.
-  private static VolumeRow part(Site site, VolumeRow pool, String field, String suffix) {
+  private static VolumeRow part(PlanContext context, VolumeRow pool, String field, String suffix) {
     var named = pool.row().text(field).replaceAll("[\\[\\]]", "");
     var name = named.isEmpty() ? pool.name() + suffix : named;
-    return site.group()
+    return context
+        .group()
         .volume(name)
-        .map(site.group()::behindCache)
+        .map(context.group()::behindCache)
         .orElse(new VolumeRow(pool.row(), List.of()));
   }
 
-  static Draft<Step> extendMetadata(Site site, Drafting draft, ExtendPoolMetadata change)
-      throws StorageFailure {
-    var pool = pool(site, change.pool());
-    Guards.poolTakesMetadata(site.host(), pool);
+  static Draft<Step> extendMetadata(
+      PlanContext context, PlanBuilder builder, ExtendPoolMetadata change) throws StorageFailure {
+    var pool = pool(context, change.pool());
+    Guards.poolTakesMetadata(context.host(), pool);
     Guards.isGrowth(
-        site, "the metadata of " + pool.fullName(), pool.metadataBytes(), change.sizeBytes());
+        context, "the metadata of " + pool.fullName(), pool.metadataBytes(), change.sizeBytes());
     Guards.metadataSize(change.sizeBytes());
-    draft.touching(pool);
-    long now = site.extents(pool.metadataBytes());
-    long wanted = site.extents(change.sizeBytes());
+    builder.touching(pool);
+    long now = context.extents(pool.metadataBytes());
+    long wanted = context.extents(change.sizeBytes());
     if (wanted == now) {
-      return draft.alreadySo("the metadata of %s are as large already".formatted(pool.fullName()));
+      return builder.alreadySo(
+          "the metadata of %s are as large already".formatted(pool.fullName()));
     }
-    var footprint = Footprint.of(part(site, pool, "metadata_lv", "_tmeta"), wanted - now);
-    long extents = now + footprint.extents();
-    long spare = Math.max(0, extents - site.spareExtents());
-    footprint.checkRoomWithReserve(site, spare);
-    var size = extents * site.extentBytes();
-    return draft
+    var demand = SpaceDemand.of(part(context, pool, "metadata_lv", "_tmeta"), wanted - now);
+    long extents = now + demand.extents();
+    long spare = Math.max(0, extents - context.spareExtents());
+    demand.checkRoomWithReserve(context, spare);
+    var size = extents * context.extentBytes();
+    return builder
         .backUp()
         .step(
             Step.of(
                     "extend the metadata of %s to %s"
-                        .formatted(pool.fullName(), site.size(extents)),
+                        .formatted(pool.fullName(), context.size(extents)),
                     LvmCommand.of("lvextend", "--poolmetadatasize", size + "b", pool.fullName()),
                     new Condition.MetadataSized(pool.uuid(), pool.fullName(), size))
                 .requiring(new Condition.Named(pool.uuid(), pool.name())))
         .expect(
             "%s: metadata %s → %s",
-            pool.fullName(), Words.bytes(pool.metadataBytes()), site.size(extents))
+            pool.fullName(), Words.bytes(pool.metadataBytes()), context.size(extents))
         .expect(
             "%s: up to %d extents taken, %d of them for the spare of the metadata",
-            site.groupName(), footprint.taken() + spare, spare)
+            context.groupName(), demand.taken() + spare, spare)
         .note("the index of the new space takes a little of it at once")
-        .finished();
+        .build();
   }
 
-  static Draft<Step> repair(Site site, Drafting draft, RepairPoolMetadata change)
+  static Draft<Step> repair(PlanContext context, PlanBuilder builder, RepairPoolMetadata change)
       throws StorageFailure {
-    var pool = pool(site, change.pool());
-    Guards.isWhollyInactive(site, pool);
-    Guards.wasNotRepaired(site, pool);
-    if (site.spareExtents() < site.extents(pool.metadataBytes())) {
+    var pool = pool(context, change.pool());
+    Guards.isWhollyInactive(context, pool);
+    Guards.wasNotRepaired(context, pool);
+    if (context.spareExtents() < context.extents(pool.metadataBytes())) {
       throw new Refused(
           "%s has no spare as large as the metadata of %s to repair them into; keep that much free in the group and let LVM make one: lvconvert --repair %s"
-              .formatted(site.groupName(), pool.fullName(), pool.fullName()));
+              .formatted(context.groupName(), pool.fullName(), pool.fullName()));
     }
     var old = pool.name() + OLD_METADATA;
     var tags = new ArrayList<String>();
-    for (var tag : List.of(OwnTags.REPAIRED, OwnTags.run(site.id()))) {
+    for (var tag : List.of(OwnTags.REPAIRED, OwnTags.run(context.id()))) {
       tags.addAll(List.of("--addtag", tag));
     }
-    tags.add(site.in(old));
-    draft.touching(pool).backUp();
+    tags.add(context.in(old));
+    builder.touching(pool).backUp();
     if (pool.metadataBytes() <= LARGEST_DUMPED_BYTES) {
-      dumpMetadata(site, draft, pool);
+      dumpMetadata(context, builder, pool);
     } else {
-      draft.note("its metadata are too large to be kept as text beside the backup of the group");
+      builder.note("its metadata are too large to be kept as text beside the backup of the group");
     }
-    return draft
+    return builder
         .step(
             Step.of(
                     "repair the metadata of %s".formatted(pool.fullName()),
                     LvmCommand.of("lvconvert", "--repair", pool.fullName()),
-                    new Condition.Present(site.groupUuid(), old))
+                    new Condition.Present(context.groupUuid(), old))
                 .requiring(
                     new Condition.Named(pool.uuid(), pool.name()),
                     new Condition.Active(pool.uuid(), pool.fullName(), false),
-                    new Condition.NameFree(site.groupUuid(), old))
+                    new Condition.NameFree(context.groupUuid(), old))
                 .within(Step.LONG))
         .step(
             Step.of(
                 "tag the metadata as they were before",
                 LvmCommand.of("lvchange", tags),
-                new Condition.Made(site.groupUuid(), old, site.id().text(), Condition.Kind.THICK)))
+                new Condition.Made(
+                    context.groupUuid(), old, context.id().text(), Condition.Kind.THICK)))
         .expect("%s has metadata that were rebuilt from what could be read", pool.fullName())
-        .expect("what they were before is kept in %s", site.in(old))
+        .expect("what they were before is kept in %s", context.in(old))
         .note("activate the pool and check every file system in it before anything is written")
-        .note("what could not be read is lost: compare thin_dump of %s", site.in(old))
-        .finished();
+        .note("what could not be read is lost: compare thin_dump of %s", context.in(old))
+        .build();
   }
 
   /// Dumps a pool's readable metadata beside the group's backup, safe from faults of the group. LVM
   /// allows this only while the pool is inactive.
-  private static void dumpMetadata(Site site, Drafting draft, VolumeRow pool) {
-    var metadata = part(site, pool, "metadata_lv", "_tmeta");
+  private static void dumpMetadata(PlanContext context, PlanBuilder builder, VolumeRow pool) {
+    var metadata = part(context, pool, "metadata_lv", "_tmeta");
     var name = metadata.fullName();
-    var file = site.rules().backupFolder().resolve(draft.backupName().dumpFileName()).toString();
+    var file =
+        context.rules().backupFolder().resolve(builder.backupName().dumpFileName()).toString();
     var deactivate = LvmCommand.of("lvchange", "-an", name);
-    draft
+    builder
         .step(
             Step.of(
                     "let %s be read".formatted(name),
@@ -383,25 +404,25 @@ final class PoolPlans {
         .expect("what could be read of the metadata is kept in %s.gz", file);
   }
 
-  static Draft<Step> setDiscards(Site site, Drafting draft, SetDiscards change)
+  static Draft<Step> setDiscards(PlanContext context, PlanBuilder builder, SetDiscards change)
       throws StorageFailure {
-    var pool = pool(site, change.pool());
+    var pool = pool(context, change.pool());
     if (!DISCARDS.contains(change.mode())) {
       throw new Refused(
           "'%s' is no way to treat discards; choose ignore, nopassdown or passdown"
               .formatted(Words.printable(change.mode())));
     }
-    draft.touching(pool);
+    builder.touching(pool);
     var now = pool.segments().isEmpty() ? "" : pool.segments().getFirst().discards();
     if (now.equals(change.mode())) {
-      return draft.alreadySo("%s does so already".formatted(pool.fullName()));
+      return builder.alreadySo("%s does so already".formatted(pool.fullName()));
     }
     if (pool.active() && (now.equals("ignore") || change.mode().equals("ignore"))) {
       throw new Refused(
           "%s is active, and LVM turns discards on or off only while a pool is inactive; deactivate its volumes and it first"
               .formatted(pool.fullName()));
     }
-    return draft
+    return builder
         .backUp()
         .step(
             Step.of(
@@ -411,20 +432,20 @@ final class PoolPlans {
                 .requiring(new Condition.Named(pool.uuid(), pool.name()))
                 .undoneBy(LvmCommand.of("lvchange", "--discards", now, pool.fullName())))
         .expect("%s: discards %s → %s", pool.fullName(), now, change.mode())
-        .finished();
+        .build();
   }
 
-  static Draft<Step> setErrorIfNoSpace(Site site, Drafting draft, SetErrorIfNoSpace change)
-      throws StorageFailure {
-    var pool = pool(site, change.pool());
+  static Draft<Step> setErrorIfNoSpace(
+      PlanContext context, PlanBuilder builder, SetErrorIfNoSpace change) throws StorageFailure {
+    var pool = pool(context, change.pool());
     var name = pool.fullName();
-    draft.touching(pool);
+    builder.touching(pool);
     if (pool.errorsWhenFull() == change.enabled()) {
-      return draft.alreadySo("%s does so already".formatted(name));
+      return builder.alreadySo("%s does so already".formatted(name));
     }
-    Guards.poolIsWell(site.host(), pool);
+    Guards.poolIsHealthy(context.host(), pool);
     var done = new Condition.ErrorsWhenFull(pool.uuid(), name, change.enabled());
-    return draft
+    return builder
         .backUp()
         .step(
             Step.of(
@@ -434,28 +455,28 @@ final class PoolPlans {
                 .requiring(new Condition.Named(pool.uuid(), pool.name()))
                 .undoneBy(errorWhenFull(name, !change.enabled())))
         .expect("%s", done.words())
-        .finished();
+        .build();
   }
 
   private static List<String> errorWhenFull(String pool, boolean enabled) {
     return LvmCommand.of("lvchange", "--errorwhenfull", enabled ? "y" : "n", pool);
   }
 
-  static Draft<Step> setSelfExtension(Site site, Drafting draft, SetSelfExtension change)
-      throws StorageFailure {
-    var pool = pool(site, change.pool());
+  static Draft<Step> setSelfExtension(
+      PlanContext context, PlanBuilder builder, SetSelfExtension change) throws StorageFailure {
+    var pool = pool(context, change.pool());
     var rule = change.rule();
     checkRule(rule);
-    if (rule != null && !site.host().settings().monitoring()) {
+    if (rule != null && !context.host().settings().monitoring()) {
       throw new Refused(
           "LVM is told to watch nothing on this host (activation/monitoring=0), so it would never extend %s; set it to 1 in lvm.conf first"
               .formatted(pool.fullName()));
     }
-    draft.touching(pool).backUp();
+    builder.touching(pool).backUp();
     var profile =
         rule == null ? NEVER : "lumeo-%d-%d".formatted(rule.thresholdPercent(), rule.stepPercent());
-    var folder = site.host().settings().profileFolder();
-    draft
+    var folder = context.host().settings().profileFolder();
+    builder
         .step(
             Step.harmless(
                 "make the folder for profiles", List.of("mkdir", "-p", "-m", "755", folder)))
@@ -468,25 +489,25 @@ final class PoolPlans {
                 .requiring(new Condition.Named(pool.uuid(), pool.name()))
                 .undoneBy(formerProfile(pool)));
     if (rule == null) {
-      return draft.expect("LVM does not extend %s by itself", pool.fullName()).finished();
+      return builder.expect("LVM does not extend %s by itself", pool.fullName()).build();
     }
-    draft.step(
+    builder.step(
         Step.of(
                 "let dmeventd watch %s".formatted(pool.fullName()),
                 LvmCommand.of("lvchange", "--monitor", "y", pool.fullName()),
                 new Condition.Monitored(pool.uuid(), pool.fullName()))
             .requiring(new Condition.Active(pool.uuid(), pool.fullName(), true)));
     if (rule.maximumBytes() != null) {
-      draft.note(
+      builder.note(
           "LVM knows no maximum: that %s stays below %s is watched, not enforced",
           pool.fullName(), Words.bytes(rule.maximumBytes()));
     }
-    return draft
+    return builder
         .expect(
             "LVM extends %s by %d %% when it is %d %% full",
             pool.fullName(), rule.stepPercent(), rule.thresholdPercent())
         .note("above %d %% LVM makes no new thin volume or snapshot in it", rule.thresholdPercent())
-        .finished();
+        .build();
   }
 
   private static void checkRule(@Nullable SelfExtension rule) throws Refused {

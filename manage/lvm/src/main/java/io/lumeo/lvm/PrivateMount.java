@@ -2,7 +2,7 @@ package io.lumeo.lvm;
 
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Confinement;
+import io.lumeo.commands.MountSandbox;
 import io.lumeo.storage.Inspection.Finding;
 import io.lumeo.storage.Inspection.Verdict;
 import io.lumeo.storage.StorageFailure;
@@ -13,7 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// A mount point for private mounts. Each program gets its own mount, which ends with it: see
-/// [Confinement].
+/// [MountSandbox].
 ///
 /// Read-only devices are mounted without log replay (`noload`, `norecovery`). XFS gets `nouuid`, as
 /// its origin is mounted too. Ext gets `errors=remount-ro`, as its superblock could otherwise make
@@ -77,8 +77,8 @@ final class PrivateMount implements AutoCloseable {
   /// Old hosts lack `nosymfollow`. There [SnapshotFiles] alone keeps paths inside.
   private String safestOptions() throws StorageFailure {
     if (safestOptions == null) {
-      var trial = Command.of(Confinement.inMount("tmpfs", WITHOUT_LINKS, "none", folder, NOTHING));
-      safestOptions = host.run(trial).exit() == Confinement.NOT_MOUNTED ? SAFE : WITHOUT_LINKS;
+      var trial = Command.of(MountSandbox.inMount("tmpfs", WITHOUT_LINKS, "none", folder, NOTHING));
+      safestOptions = host.run(trial).exit() == MountSandbox.NOT_MOUNTED ? SAFE : WITHOUT_LINKS;
     }
     return safestOptions;
   }
@@ -86,13 +86,13 @@ final class PrivateMount implements AutoCloseable {
   private CommandResult run(
       DiskContent content, String options, Duration deadline, List<String> program)
       throws StorageFailure, NotMounted {
-    var confined = Confinement.inMount(content.type(), options, content.path(), folder, program);
+    var confined = MountSandbox.inMount(content.type(), options, content.path(), folder, program);
     var result = host.run(content.command(confined).within(deadline));
     if (isHostAtFault(result)) {
       throw new NotMounted(
           Verdict.NOT_VERIFIABLE, "%s cannot mount it: %s".formatted(host.host(), reason(result)));
     }
-    if (result.exit() == Confinement.NOT_MOUNTED) {
+    if (result.exit() == MountSandbox.NOT_MOUNTED) {
       throw new NotMounted(
           Verdict.FAILED, "it cannot be mounted (%s): %s".formatted(options, reason(result)));
     }
@@ -108,8 +108,8 @@ final class PrivateMount implements AutoCloseable {
   /// It lacks the driver, loop devices or the right to mount.
   private static boolean isHostAtFault(CommandResult result) {
     return switch (result.exit()) {
-      case Confinement.NO_LOOP_DEVICE -> true;
-      case Confinement.NOT_MOUNTED ->
+      case MountSandbox.NO_LOOP_DEVICE -> true;
+      case MountSandbox.NOT_MOUNTED ->
           result.stderr().contains("unknown filesystem type")
               || result.stderr().contains("permission denied");
       default -> result.stderr().startsWith("unshare: ");

@@ -38,7 +38,7 @@ final class ReportFields {
   /// The argument vector.
   ///
   /// @param quiet whether to suppress LVM's messages: for the retry after one has corrupted the
-  ///     JSON
+  ///   JSON
   static List<String> arguments(boolean quiet) {
     var all = new ArrayList<String>();
     if (quiet) {

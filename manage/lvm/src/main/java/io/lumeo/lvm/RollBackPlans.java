@@ -17,9 +17,10 @@ final class RollBackPlans {
 
   private RollBackPlans() {}
 
-  static Draft<Step> rollBack(Site site, Drafting draft, RollBack change) throws StorageFailure {
-    var volume = site.volume(change.volume());
-    var snapshot = site.volume(change.snapshot());
+  static Draft<Step> rollBack(PlanContext context, PlanBuilder builder, RollBack change)
+      throws StorageFailure {
+    var volume = context.volume(change.volume());
+    var snapshot = context.volume(change.snapshot());
     Guards.visible(volume);
     Guards.visible(snapshot);
     Guards.settled(volume);
@@ -31,65 +32,66 @@ final class RollBackPlans {
     if (!change.keepSnapshot()) {
       OwnTags.checkNotHeld(snapshot.fullName(), snapshot.tags());
     }
-    draft.touching(volume).backUp();
+    builder.touching(volume).backUp();
     if (change.safetySnapshot() != null) {
-      safety(site, draft, volume, snapshot, change.safetySnapshot());
+      safety(context, builder, volume, snapshot, change.safetySnapshot());
     }
     var merging = snapshot.name();
     if (change.keepSnapshot()) {
-      merging = keep(site, draft, volume, snapshot);
+      merging = keep(context, builder, volume, snapshot);
     }
-    merge(site, draft, volume, snapshot, merging);
-    return draft.finished();
+    merge(context, builder, volume, snapshot, merging);
+    return builder.build();
   }
 
   private static void safety(
-      Site site, Drafting draft, VolumeRow volume, VolumeRow snapshot, String name)
+      PlanContext context, PlanBuilder builder, VolumeRow volume, VolumeRow snapshot, String name)
       throws StorageFailure {
-    Guards.snapshotNameIsFree(site, name);
+    Guards.snapshotNameIsFree(context, name);
     if (snapshot.isThin()) {
-      var pool = site.group().volume(volume.pool());
+      var pool = context.group().volume(volume.pool());
       if (pool.isPresent()) {
-        Guards.poolAdmits(site, pool.get());
+        Guards.poolAdmits(context, pool.get());
       }
-      draft.step(
+      builder.step(
           SnapshotPlans.thinSnapshot(
-              site, volume.name(), volume.uuid(), name, false, false, List.of()));
+              context, volume.name(), volume.uuid(), name, false, false, List.of()));
     } else {
       // What the merge overwrites is what the merging snapshot holds, so as much room is enough.
-      long extents = site.extents(snapshot.sizeBytes());
-      site.checkRoom(extents, List.of());
-      SnapshotPlans.warnOfBoot(site, draft, volume);
-      draft.step(SnapshotPlans.classicSnapshot(site, volume, name, extents, false, List.of()));
+      long extents = context.extents(snapshot.sizeBytes());
+      context.checkRoom(extents, List.of());
+      SnapshotPlans.warnOfBoot(context, builder, volume);
+      builder.step(SnapshotPlans.classicSnapshot(context, volume, name, extents, false, List.of()));
     }
-    draft.expect("%s keeps what %s holds now", site.in(name), volume.fullName());
+    builder.expect("%s keeps what %s holds now", context.in(name), volume.fullName());
   }
 
-  private static String keep(Site site, Drafting draft, VolumeRow volume, VolumeRow snapshot)
+  private static String keep(
+      PlanContext context, PlanBuilder builder, VolumeRow volume, VolumeRow snapshot)
       throws StorageFailure {
     if (!snapshot.isThin()) {
       throw new Refused(
           "a classic snapshot such as %s is used up by the merge and LVM cannot copy it first; roll back without keeping it, or copy it yourself"
               .formatted(snapshot.fullName()));
     }
-    var merging = MERGING_NAME + site.id().brief();
-    Guards.snapshotNameIsFree(site, merging);
+    var merging = MERGING_NAME + context.id().brief();
+    Guards.snapshotNameIsFree(context, merging);
     var tags = new TreeSet<>(OwnTags.without(snapshot.tags()));
     var createdAt = snapshot.createdAt();
     if (createdAt != null) {
       tags.add(OwnTags.created(createdAt));
     }
-    draft
+    builder
         .step(
             Step.of(
                     "rename %s to %s, which will be merged".formatted(snapshot.fullName(), merging),
-                    LvmCommand.of("lvrename", site.groupName(), snapshot.name(), merging),
+                    LvmCommand.of("lvrename", context.groupName(), snapshot.name(), merging),
                     new Condition.Named(snapshot.uuid(), merging))
                 .requiring(new Condition.Named(snapshot.uuid(), snapshot.name()))
-                .undoneBy(LvmCommand.of("lvrename", site.groupName(), merging, snapshot.name())))
+                .undoneBy(LvmCommand.of("lvrename", context.groupName(), merging, snapshot.name())))
         .step(
             SnapshotPlans.thinSnapshot(
-                site,
+                context,
                 merging,
                 volume.uuid(),
                 snapshot.name(),
@@ -101,24 +103,28 @@ final class RollBackPlans {
   }
 
   private static void merge(
-      Site site, Drafting draft, VolumeRow volume, VolumeRow snapshot, String merging) {
-    draft
+      PlanContext context,
+      PlanBuilder builder,
+      VolumeRow volume,
+      VolumeRow snapshot,
+      String merging) {
+    builder
         .step(
             Step.of(
-                    "merge %s into %s".formatted(site.in(merging), volume.fullName()),
-                    LvmCommand.of("lvconvert", "--merge", "-i", "1", site.in(merging)),
-                    new Condition.Merging(site.groupUuid(), merging))
+                    "merge %s into %s".formatted(context.in(merging), volume.fullName()),
+                    LvmCommand.of("lvconvert", "--merge", "-i", "1", context.in(merging)),
+                    new Condition.Merging(context.groupUuid(), merging))
                 .requiring(
                     new Condition.Named(snapshot.uuid(), merging),
-                    new Condition.NotInUse(snapshot.uuid(), site.in(merging)))
+                    new Condition.NotInUse(snapshot.uuid(), context.in(merging)))
                 .within(Step.LONG))
         .expect("%s is what %s is now", volume.fullName(), snapshot.fullName());
     if (volume.open().isYes()) {
-      draft.note(
+      builder.note(
           "%s is in use, so nothing changes in it yet: %s",
           volume.fullName(), completion(volume.fullName()));
     }
-    draft.note("a merge cannot be stopped or taken back; other snapshots of the volume stay");
+    builder.note("a merge cannot be stopped or taken back; other snapshots of the volume stay");
   }
 
   /// How to complete a deferred merge.

@@ -52,11 +52,11 @@ record Row(Map<String, String> fields) {
   }
 
   /// A binary field: a word, nothing, or in other dialects `1`, `0`, `-1`.
-  Answer answer(String field) {
+  TriState flag(String field) {
     return switch (text(field)) {
-      case "", "0", "no" -> Answer.NO;
-      case "-1", "unknown" -> Answer.UNKNOWN;
-      default -> Answer.YES;
+      case "", "0", "no" -> TriState.NO;
+      case "-1", "unknown" -> TriState.UNKNOWN;
+      default -> TriState.YES;
     };
   }
 

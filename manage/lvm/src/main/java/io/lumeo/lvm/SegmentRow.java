@@ -53,7 +53,7 @@ record SegmentRow(Row row) {
   }
 
   boolean zeroes() {
-    return row.answer("zero").isYes();
+    return row.flag("zero").isYes();
   }
 
   OptionalLong transactionId() {

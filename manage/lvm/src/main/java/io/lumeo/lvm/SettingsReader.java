@@ -36,16 +36,16 @@ final class SettingsReader {
   /// What is asked of every host with thin pools.
   static final List<Command> USUAL = List.of(SETTINGS);
 
-  private final RecentAnswers host;
+  private final CommandCache host;
 
-  SettingsReader(RecentAnswers host) {
+  SettingsReader(CommandCache host) {
     this.host = host;
   }
 
   /// What holds for a host.
   ///
   /// @param closely whether to read everything, or only what the report's thin pools and groups
-  ///     need
+  ///   need
   LvmSettings read(LvmReport report, boolean closely) throws StorageFailure {
     var pools = pools(report).toList();
     boolean monitored =

@@ -36,7 +36,7 @@ final class SnapshotFiles {
   private static final String ROOT = ".";
   private static final Pattern SUM = Pattern.compile("\\\\?(\\p{XDigit}+) .*", Pattern.DOTALL);
 
-  private final PrivateMount place;
+  private final PrivateMount mount;
   private final DiskContent content;
   private final Progress progress;
   private final Map<String, Optional<Node>> known = new HashMap<>();
@@ -65,8 +65,8 @@ final class SnapshotFiles {
     }
   }
 
-  SnapshotFiles(PrivateMount place, DiskContent content, Progress progress) {
-    this.place = place;
+  SnapshotFiles(PrivateMount mount, DiskContent content, Progress progress) {
+    this.mount = mount;
     this.content = content;
     this.progress = progress;
   }
@@ -174,7 +174,7 @@ final class SnapshotFiles {
     if (progress.isCancelled()) {
       throw new Cancelled("the inspection was stopped before it had read all files");
     }
-    return place.read(content, progress.atMost(Step.LONG), program);
+    return mount.read(content, progress.atMost(Step.LONG), program);
   }
 
   private static List<List<String>> batches(Collection<String> paths) {

@@ -25,13 +25,13 @@ final class SnapshotPlans {
 
   private SnapshotPlans() {}
 
-  static Draft<Step> create(Site site, Drafting draft, CreateSnapshot change)
+  static Draft<Step> create(PlanContext context, PlanBuilder builder, CreateSnapshot change)
       throws StorageFailure {
-    var origin = originOf(site, change.volume());
-    Guards.snapshotNameIsFree(site, change.name());
+    var origin = originOf(context, change.volume());
+    Guards.snapshotNameIsFree(context, change.name());
     Names.checkTagsOfNew(change.tags());
     if (change.store() != null) {
-      return classic(site, draft, change, origin, change.store());
+      return classic(context, builder, change, origin, change.store());
     }
     if (!origin.isThin()) {
       throw new Refused(
@@ -39,30 +39,30 @@ final class SnapshotPlans {
               .formatted(origin.fullName()));
     }
     return thin(
-            site,
-            draft,
+            context,
+            builder,
             origin,
             change.name(),
             change.active(),
             change.readOnly(),
             change.tags(),
             "snapshot")
-        .finished();
+        .build();
   }
 
-  private static VolumeRow originOf(Site site, String uuid) throws StorageFailure {
-    var origin = site.volume(uuid);
+  private static VolumeRow originOf(PlanContext context, String uuid) throws StorageFailure {
+    var origin = context.volume(uuid);
     Guards.visible(origin);
     Guards.isNotAPool(origin);
     Guards.originOfClassic(origin);
-    Guards.isNotCachedThin(site, origin);
+    Guards.isNotCachedThin(context, origin);
     Guards.settled(origin);
     return origin;
   }
 
-  private static Drafting thin(
-      Site site,
-      Drafting draft,
+  private static PlanBuilder thin(
+      PlanContext context,
+      PlanBuilder builder,
       VolumeRow source,
       String name,
       boolean active,
@@ -70,11 +70,11 @@ final class SnapshotPlans {
       Collection<String> tags,
       String kind)
       throws StorageFailure {
-    admit(site, source);
-    return draft
+    admit(context, source);
+    return builder
         .backUp()
-        .step(thinSnapshot(site, source.name(), source.uuid(), name, active, readOnly, tags))
-        .expect("a thin %s %s of %s", kind, site.in(name), source.fullName())
+        .step(thinSnapshot(context, source.name(), source.uuid(), name, active, readOnly, tags))
+        .expect("a thin %s %s of %s", kind, context.in(name), source.fullName())
         .expect("no data space is taken until one of the two is written to")
         .note(
             active
@@ -82,10 +82,10 @@ final class SnapshotPlans {
                 : "left inactive: activate it to read it");
   }
 
-  private static void admit(Site site, VolumeRow source) throws StorageFailure {
-    var pool = site.group().volume(source.pool());
+  private static void admit(PlanContext context, VolumeRow source) throws StorageFailure {
+    var pool = context.group().volume(source.pool());
     if (pool.isPresent()) {
-      Guards.poolAdmits(site, pool.get());
+      Guards.poolAdmits(context, pool.get());
     }
   }
 
@@ -93,7 +93,7 @@ final class SnapshotPlans {
   ///
   /// @param originUuid what its tag is to say it came from
   static Step thinSnapshot(
-      Site site,
+      PlanContext context,
       String sourceName,
       String originUuid,
       String name,
@@ -106,13 +106,13 @@ final class SnapshotPlans {
       arguments.add("-pr");
     }
     arguments.addAll(List.of("-n", name));
-    arguments.addAll(tagsOf(site, tags, originUuid));
-    arguments.add(site.in(sourceName));
+    arguments.addAll(tagsOf(context, tags, originUuid));
+    arguments.add(context.in(sourceName));
     return made(
-        site,
+        context,
         name,
         Condition.Kind.THIN,
-        "take the thin snapshot %s".formatted(site.in(name)),
+        "take the thin snapshot %s".formatted(context.in(name)),
         arguments);
   }
 
@@ -125,54 +125,59 @@ final class SnapshotPlans {
   }
 
   private static Draft<Step> classic(
-      Site site, Drafting draft, CreateSnapshot change, VolumeRow origin, StoreSize size)
+      PlanContext context,
+      PlanBuilder builder,
+      CreateSnapshot change,
+      VolumeRow origin,
+      StoreSize size)
       throws StorageFailure {
     Guards.thinTakesNoStore(origin);
-    Guards.cacheTakesSnapshots(site, origin);
-    var store = CowStore.of(origin.sizeBytes(), site.extentBytes());
+    Guards.cacheTakesSnapshots(context, origin);
+    var store = CowStore.of(origin.sizeBytes(), context.extentBytes());
     long extents = store.extents(size);
-    site.checkRoom(extents, List.of());
-    var snapshots = site.classicSnapshotsOf(origin);
+    context.checkRoom(extents, List.of());
+    var snapshots = context.classicSnapshotsOf(origin);
     if (snapshots.size() >= MANY_CLASSIC_SNAPSHOTS) {
-      draft.note(
+      builder.note(
           "%s has %d classic snapshots already; every first write is copied once for each",
           origin.fullName(), snapshots.size());
     }
     if (!change.active()) {
-      draft.note("a classic snapshot is active whenever its origin is");
+      builder.note("a classic snapshot is active whenever its origin is");
     }
-    warnOfBoot(site, draft, origin);
+    warnOfBoot(context, builder, origin);
     if (extents == store.largestExtents()) {
-      draft.note("the store holds all of the origin, so it cannot overflow");
+      builder.note("the store holds all of the origin, so it cannot overflow");
     }
-    return draft
-        .precondition("%s is free for the store of %s", site.groupName(), site.size(extents))
+    return builder
+        .precondition("%s is free for the store of %s", context.groupName(), context.size(extents))
         .backUp()
         .step(
-            classicSnapshot(site, origin, change.name(), extents, change.readOnly(), change.tags()))
-        .expect("a classic snapshot %s of %s", site.in(change.name()), origin.fullName())
+            classicSnapshot(
+                context, origin, change.name(), extents, change.readOnly(), change.tags()))
+        .expect("a classic snapshot %s of %s", context.in(change.name()), origin.fullName())
         .expect(
             "%s: %d extents (%s) taken for its store",
-            site.groupName(), extents, site.size(extents))
+            context.groupName(), extents, context.size(extents))
         .note(
             "while it exists, %s can be extended only when inactive; if its store fills, the snapshot is lost",
             origin.fullName())
-        .finished();
+        .build();
   }
 
   /// Warns if the host could take a classic snapshot for its origin: see [BootReferences].
-  static void warnOfBoot(Site site, Drafting draft, VolumeRow origin) {
-    var reference = site.around().bootReference();
+  static void warnOfBoot(PlanContext context, PlanBuilder builder, VolumeRow origin) {
+    var reference = context.inputs().bootReference();
     if (reference != null) {
-      draft.note(
+      builder.note(
           "%s will match the snapshot too, which may be used in place of %s at boot; write %s there",
-          reference, origin.fullName(), site.device(origin.name()));
+          reference, origin.fullName(), context.device(origin.name()));
     }
   }
 
   /// The step that makes a classic snapshot.
   static Step classicSnapshot(
-      Site site,
+      PlanContext context,
       VolumeRow origin,
       String name,
       long extents,
@@ -183,35 +188,36 @@ final class SnapshotPlans {
       arguments.add("-pr");
     }
     arguments.addAll(List.of("-n", name));
-    arguments.addAll(tagsOf(site, tags, origin.uuid()));
+    arguments.addAll(tagsOf(context, tags, origin.uuid()));
     arguments.add(origin.fullName());
     return made(
-        site,
+        context,
         name,
         Condition.Kind.CLASSIC_SNAPSHOT,
-        "take the classic snapshot %s".formatted(site.in(name)),
+        "take the classic snapshot %s".formatted(context.in(name)),
         arguments);
   }
 
   private static Step made(
-      Site site, String name, Condition.Kind kind, String title, List<String> arguments) {
+      PlanContext context, String name, Condition.Kind kind, String title, List<String> arguments) {
     return Step.of(
             title,
             LvmCommand.of("lvcreate", arguments),
-            new Condition.Made(site.groupUuid(), name, site.id().text(), kind))
-        .requiring(new Condition.NameFree(site.groupUuid(), name))
-        .undoneBy(LvmCommand.of("lvremove", "-y", site.in(name)));
+            new Condition.Made(context.groupUuid(), name, context.id().text(), kind))
+        .requiring(new Condition.NameFree(context.groupUuid(), name))
+        .undoneBy(LvmCommand.of("lvremove", "-y", context.in(name)));
   }
 
   /// The options that add the caller's tags and Lumeo's. A snapshot of an encrypted volume inherits
   /// its key tag.
-  static List<String> tagsOf(Site site, Collection<String> tags, @Nullable String originUuid) {
+  static List<String> tagsOf(
+      PlanContext context, Collection<String> tags, @Nullable String originUuid) {
     var all = new TreeSet<>(tags);
     all.add(OwnTags.MANAGED);
-    all.add(OwnTags.run(site.id()));
+    all.add(OwnTags.run(context.id()));
     if (originUuid != null) {
       all.add(OwnTags.origin(originUuid));
-      site.group().volumes().stream()
+      context.group().volumes().stream()
           .filter(volume -> volume.uuid().equals(originUuid))
           .flatMap(volume -> OwnTags.keyFileIn(volume.tags()).stream())
           .map(OwnTags::keyFile)
@@ -220,9 +226,10 @@ final class SnapshotPlans {
     return all.stream().flatMap(tag -> List.of("--addtag", tag).stream()).toList();
   }
 
-  static Draft<Step> cloneOf(Site site, Drafting draft, CreateClone change) throws StorageFailure {
-    var source = originOf(site, change.source());
-    Guards.snapshotNameIsFree(site, change.name());
+  static Draft<Step> cloneOf(PlanContext context, PlanBuilder builder, CreateClone change)
+      throws StorageFailure {
+    var source = originOf(context, change.source());
+    Guards.snapshotNameIsFree(context, change.name());
     Names.checkTagsOfNew(change.tags());
     if (!source.isThin()) {
       throw new Unsupported(
@@ -231,16 +238,16 @@ final class SnapshotPlans {
     }
     var tags = new TreeSet<>(change.tags());
     tags.add(OwnTags.CLONE);
-    return thin(site, draft, source, change.name(), change.active(), false, tags, "clone")
+    return thin(context, builder, source, change.name(), change.active(), false, tags, "clone")
         .note(
             "a file system on it has the UUID of its source; to have it at boot, give it a new UUID, then: lumeo lvm maintain autoactivate %s",
-            site.in(change.name()))
-        .finished();
+            context.in(change.name()))
+        .build();
   }
 
-  static Draft<Step> extendStore(Site site, Drafting draft, ExtendSnapshotStore change)
-      throws StorageFailure {
-    var snapshot = site.volume(change.snapshot());
+  static Draft<Step> extendStore(
+      PlanContext context, PlanBuilder builder, ExtendSnapshotStore change) throws StorageFailure {
+    var snapshot = context.volume(change.snapshot());
     Guards.visible(snapshot);
     if (!snapshot.isClassicSnapshot()) {
       throw new Refused(
@@ -249,29 +256,30 @@ final class SnapshotPlans {
     Guards.snapshotIsValid(snapshot);
     Guards.settled(snapshot);
     Guards.isGrowth(
-        site, "the store of " + snapshot.fullName(), snapshot.sizeBytes(), change.sizeBytes());
-    var store = CowStore.of(snapshot, site.extentBytes());
-    long now = site.extents(snapshot.sizeBytes());
-    long extents = Math.min(site.extents(change.sizeBytes()), store.largestExtents());
-    draft.touching(snapshot);
+        context, "the store of " + snapshot.fullName(), snapshot.sizeBytes(), change.sizeBytes());
+    var store = CowStore.of(snapshot, context.extentBytes());
+    long now = context.extents(snapshot.sizeBytes());
+    long extents = Math.min(context.extents(change.sizeBytes()), store.largestExtents());
+    builder.touching(snapshot);
     if (extents <= now) {
-      return draft.alreadySo(
+      return builder.alreadySo(
           "the store of %s is as large as that, or as it can be".formatted(snapshot.fullName()));
     }
-    site.checkRoom(extents - now, List.of());
-    return draft
+    context.checkRoom(extents - now, List.of());
+    return builder
         .backUp()
         .step(
             Step.of(
                     "extend the store of %s to %s"
-                        .formatted(snapshot.fullName(), site.size(extents)),
+                        .formatted(snapshot.fullName(), context.size(extents)),
                     LvmCommand.of("lvextend", "-l", Long.toString(extents), snapshot.fullName()),
                     new Condition.Sized(
-                        snapshot.uuid(), snapshot.fullName(), extents * site.extentBytes()))
+                        snapshot.uuid(), snapshot.fullName(), extents * context.extentBytes()))
                 .requiring(new Condition.Named(snapshot.uuid(), snapshot.name())))
         .expect(
-            "%s: %d extents (%s) taken", site.groupName(), extents - now, site.size(extents - now))
+            "%s: %d extents (%s) taken",
+            context.groupName(), extents - now, context.size(extents - now))
         .note("a store is never made smaller again")
-        .finished();
+        .build();
   }
 }

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 
 /// Measures the exclusive space of volumes and snapshots, by `thin_ls` and `thin_delta` on a
 /// metadata snapshot.
-record SnapshotSpaceReader(HostCommands host, FrozenMetadata frozen) {
+record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataSnapshots) {
   /// Short, as the metadata snapshot pins the pool's metadata blocks.
   private static final Duration DEADLINE = Duration.ofMinutes(1);
 
@@ -41,8 +41,8 @@ record SnapshotSpaceReader(HostCommands host, FrozenMetadata frozen) {
               group.volumes().stream()
                   .filter(volume -> volume.isThin() && volume.pool().equals(pool.name()))
                   .toList();
-          if (thin.stream().anyMatch(SnapshotSpaceReader::isInALine)) {
-            return frozen.during(state, pool, metadata -> read(metadata, thin));
+          if (thin.stream().anyMatch(SnapshotSpaceReader::hasKnownOrigin)) {
+            return metadataSnapshots.during(state, pool, metadata -> read(metadata, thin));
           }
         }
       }
@@ -91,7 +91,8 @@ record SnapshotSpaceReader(HostCommands host, FrozenMetadata frozen) {
           if (progress.isCancelled()) {
             throw new StorageFailure.Cancelled("counting was stopped before " + pool.fullName());
           }
-          bytes.putAll(frozen.during(state, pool, metadata -> exclusiveBytes(metadata, thin)));
+          bytes.putAll(
+              metadataSnapshots.during(state, pool, metadata -> exclusiveBytes(metadata, thin)));
         }
       }
     }
@@ -112,13 +113,13 @@ record SnapshotSpaceReader(HostCommands host, FrozenMetadata frozen) {
   }
 
   /// Whether it is a snapshot whose origin LVM still knows.
-  private static boolean isInALine(VolumeRow volume) {
+  private static boolean hasKnownOrigin(VolumeRow volume) {
     return volume.isThinSnapshot() && !volume.originUuid().isEmpty();
   }
 
   private static List<VolumeRow> oldestFirst(List<VolumeRow> thin) {
     return thin.stream()
-        .filter(volume -> isInALine(volume) && volume.createdAt() != null)
+        .filter(volume -> hasKnownOrigin(volume) && volume.createdAt() != null)
         .sorted(Comparator.comparing(VolumeRow::createdAt).thenComparing(VolumeRow::uuid))
         .toList();
   }
@@ -173,7 +174,7 @@ record SnapshotSpaceReader(HostCommands host, FrozenMetadata frozen) {
     try {
       var result = host.run(command);
       return result.succeeded() && !result.truncated()
-          ? Optional.of(DeltaAnswer.of(result.stdout()).bytes())
+          ? Optional.of(ThinDeltaParser.of(result.stdout()).bytes())
           : Optional.empty();
     } catch (StorageFailure.TimedOut tooLong) {
       // The exclusive bytes remain as a lower bound.

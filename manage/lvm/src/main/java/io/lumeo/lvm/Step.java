@@ -122,7 +122,7 @@ record Step(
   }
 
   /// Whether it could lose data on the wrong target: it has no undo, and is no mere extension.
-  boolean takesAway() {
+  boolean isDestructive() {
     return undo.isEmpty()
         && !(done instanceof Condition.Sized || done instanceof Condition.MetadataSized);
   }

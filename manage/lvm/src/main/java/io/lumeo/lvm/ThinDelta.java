@@ -6,32 +6,32 @@ import io.lumeo.storage.Extent;
 import io.lumeo.storage.StorageFailure;
 import org.jspecify.annotations.Nullable;
 
-/// Compares two thin devices of one pool with `thin_delta`; [DeltaAnswer] parses the output.
+/// Compares two thin devices of one pool with `thin_delta`; [ThinDeltaParser] parses the output.
 ///
-/// @param frozen keeps the metadata readable
-record ThinDelta(HostCommands host, FrozenMetadata frozen) {
+/// @param metadataSnapshots keeps the metadata readable
+record ThinDelta(HostCommands host, MetadataSnapshots metadataSnapshots) {
   /// Where a thin snapshot differs from another one of its pool.
   ///
   /// @param snapshot its uuid
   /// @param base the other one's, or null for a volume that never held anything
-  Delta between(Site site, String snapshot, @Nullable String base) throws StorageFailure {
-    var first = site.volume(snapshot);
-    Guards.canBeCarried(site, first);
-    var second = base == null ? first : site.volume(base);
-    Guards.canBeCarried(site, second);
+  Delta between(PlanContext context, String snapshot, @Nullable String base) throws StorageFailure {
+    var first = context.volume(snapshot);
+    Guards.canBeCopied(context, first);
+    var second = base == null ? first : context.volume(base);
+    Guards.canBeCopied(context, second);
     if (!first.poolUuid().equals(second.poolUuid())) {
       throw new StorageFailure.Refused(
           "%s and %s are not in one pool, so they have no block in common"
               .formatted(first.fullName(), second.fullName()));
     }
-    var answer = new DeltaAnswer(base == null ? 0 : second.sizeBytes());
-    frozen.during(
-        site.host(),
-        site.volume(first.poolUuid()),
+    var parser = new ThinDeltaParser(base == null ? 0 : second.sizeBytes());
+    metadataSnapshots.during(
+        context.host(),
+        context.volume(first.poolUuid()),
         metadata ->
             host.expectSuccess(
-                command(metadata, id(first), id(second)).within(Step.SHORT).to(answer)));
-    var delta = answer.delta();
+                command(metadata, id(first), id(second)).within(Step.SHORT).to(parser)));
+    var delta = parser.delta();
     return new Delta(
         Extent.tidy(delta.written(), first.sizeBytes()),
         Extent.tidy(delta.emptied(), first.sizeBytes()));

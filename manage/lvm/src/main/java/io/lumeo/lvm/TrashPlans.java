@@ -21,78 +21,80 @@ final class TrashPlans {
 
   private TrashPlans() {}
 
-  static Draft<Step> trash(Site site, Drafting draft, Trash change) throws StorageFailure {
-    var volume = removable(site, change.volume());
-    draft.touching(volume);
+  static Draft<Step> trash(PlanContext context, PlanBuilder builder, Trash change)
+      throws StorageFailure {
+    var volume = removable(context, change.volume());
+    builder.touching(volume);
     if (change.timeToLive().isNegative()) {
       throw new Refused("nothing stays in the trash for less than no time");
     }
-    var until = site.id().moment().plus(change.timeToLive());
+    var until = context.id().moment().plus(change.timeToLive());
     if (OwnTags.trashedNameIn(volume.tags()).isPresent()) {
-      return sooner(draft, volume, until);
+      return sooner(builder, volume, until);
     }
-    var name = trashName(site, volume);
+    var name = trashName(context, volume);
     var tags = new TreeSet<>(Set.of(OwnTags.trash(volume.name()), OwnTags.trashUntil(until)));
-    draft
+    builder
         .backUp()
         .step(VolumePlans.tagging(volume, volume.name(), tags, new TreeSet<>()))
-        .step(VolumePlans.renaming(site, volume, name))
+        .step(VolumePlans.renaming(context, volume, name))
         .expect("%s is called %s until %s", volume.fullName(), name, until)
         .expect("no space is freed before it is purged");
     if (volume.isClassicSnapshot()) {
-      draft.note("a classic snapshot goes on taking what its origin overwrites, and can overflow");
+      builder.note(
+          "a classic snapshot goes on taking what its origin overwrites, and can overflow");
     } else if (volume.active()) {
-      draft.step(VolumePlans.deactivation(volume, name));
+      builder.step(VolumePlans.deactivation(volume, name));
     }
-    return draft.finished();
+    return builder.build();
   }
 
   /// The expiry of a trashed volume may be brought forward to free space, never postponed.
-  private static Draft<Step> sooner(Drafting draft, VolumeRow volume, Instant until)
+  private static Draft<Step> sooner(PlanBuilder builder, VolumeRow volume, Instant until)
       throws StorageFailure {
     if (OwnTags.trashedUntilIn(volume.tags()).filter(end -> !until.isBefore(end)).isPresent()) {
-      return draft.alreadySo("%s is in the trash already".formatted(volume.fullName()));
+      return builder.alreadySo("%s is in the trash already".formatted(volume.fullName()));
     }
     var tags = new TreeSet<>(Set.of(OwnTags.trashUntil(until)));
     var old = new TreeSet<>(volume.tags());
     old.removeIf(tag -> !OwnTags.isOfTrashTime(tag));
-    return draft
+    return builder
         .backUp()
         .step(VolumePlans.tagging(volume, volume.name(), tags, old))
         .expect("%s stays in the trash until %s and no longer", volume.fullName(), until)
-        .finished();
+        .build();
   }
 
-  private static String trashName(Site site, VolumeRow volume) throws StorageFailure {
-    var brief = TRASH_NAME + site.id().brief();
+  private static String trashName(PlanContext context, VolumeRow volume) throws StorageFailure {
+    var brief = TRASH_NAME + context.id().brief();
     try {
       var full = brief + "-" + volume.name();
-      Guards.nameIsFree(site, full);
+      Guards.nameIsFree(context, full);
       return full;
     } catch (Refused tooLong) {
-      Guards.newNameIsFree(site, volume, brief);
+      Guards.newNameIsFree(context, volume, brief);
       return brief;
     }
   }
 
-  static Draft<Step> restore(Site site, Drafting draft, RestoreFromTrash change)
+  static Draft<Step> restore(PlanContext context, PlanBuilder builder, RestoreFromTrash change)
       throws StorageFailure {
-    var volume = site.volume(change.volume());
+    var volume = context.volume(change.volume());
     Guards.visible(volume);
     Guards.settled(volume);
     var name =
         OwnTags.trashedNameIn(volume.tags())
             .orElseThrow(() -> new Refused("%s is not in the trash".formatted(volume.fullName())));
-    draft.touching(volume).backUp();
+    builder.touching(volume).backUp();
     if (!volume.name().equals(name)) {
-      Guards.newNameIsFree(site, volume, name);
-      draft.step(VolumePlans.renaming(site, volume, name));
+      Guards.newNameIsFree(context, volume, name);
+      builder.step(VolumePlans.renaming(context, volume, name));
     }
-    draft.step(VolumePlans.tagging(volume, name, new TreeSet<>(), trashTags(volume)));
+    builder.step(VolumePlans.tagging(volume, name, new TreeSet<>(), trashTags(volume)));
     if (!volume.active()) {
-      draft.step(VolumePlans.activation(volume, name));
+      builder.step(VolumePlans.activation(volume, name));
     }
-    return draft.expect("%s is called %s again", volume.fullName(), site.in(name)).finished();
+    return builder.expect("%s is called %s again", volume.fullName(), context.in(name)).build();
   }
 
   private static SortedSet<String> trashTags(VolumeRow volume) {
@@ -101,32 +103,34 @@ final class TrashPlans {
     return tags;
   }
 
-  static Draft<Step> purge(Site site, Drafting draft, Purge change) throws StorageFailure {
-    var volume = removable(site, change.volume());
-    hasHadItsTime(site, volume);
-    return removal(draft, volume);
+  static Draft<Step> purge(PlanContext context, PlanBuilder builder, Purge change)
+      throws StorageFailure {
+    var volume = removable(context, change.volume());
+    checkExpired(context, volume);
+    return removal(builder, volume);
   }
 
-  static Draft<Step> delete(Site site, Drafting draft, Delete change) throws StorageFailure {
-    return removal(draft, removable(site, change.volume()));
+  static Draft<Step> delete(PlanContext context, PlanBuilder builder, Delete change)
+      throws StorageFailure {
+    return removal(builder, removable(context, change.volume()));
   }
 
-  private static VolumeRow removable(Site site, String uuid) throws StorageFailure {
-    var volume = site.volume(uuid);
+  private static VolumeRow removable(PlanContext context, String uuid) throws StorageFailure {
+    var volume = context.volume(uuid);
     Guards.visible(volume);
     Guards.isNotAPool(volume);
     Guards.madeByLumeo(volume);
     OwnTags.checkNotHeld(volume.fullName(), volume.tags());
     Guards.settled(volume);
     Guards.notInUse(volume);
-    Guards.hasNoClassicSnapshots(site, volume);
+    Guards.hasNoClassicSnapshots(context, volume);
     return volume;
   }
 
   /// Removes a volume that has passed the guards.
-  static Draft<Step> removal(Drafting draft, VolumeRow volume) {
+  static Draft<Step> removal(PlanBuilder builder, VolumeRow volume) {
     var tags = new TreeSet<>(volume.tags());
-    return draft
+    return builder
         .touching(volume)
         .backUp()
         .step(
@@ -143,11 +147,11 @@ final class TrashPlans {
             volume.isThin()
                 ? "nothing brings a thin volume back"
                 : "a backup of the group's metadata brings it back until its space is used again, if LVM does not discard what it removes (issue_discards in lvm.conf)")
-        .finished();
+        .build();
   }
 
   /// Leftover inspection clones and incomplete copies may be purged at once.
-  private static void hasHadItsTime(Site site, VolumeRow volume) throws Refused {
+  private static void checkExpired(PlanContext context, VolumeRow volume) throws Refused {
     if (volume.tags().contains(OwnTags.VERIFY) || OwnTags.isArriving(volume.tags())) {
       return;
     }
@@ -166,7 +170,7 @@ final class TrashPlans {
                 new Refused(
                     "nobody knows until when %s is to stay in the trash; restore it, then trash it again"
                         .formatted(volume.fullName())));
-    if (site.id().moment().isBefore(until)) {
+    if (context.id().moment().isBefore(until)) {
       throw new Refused(
           "%s stays in the trash until %s; if its space is needed now: lumeo lvm volume remove %s --keep-for 0s"
               .formatted(volume.fullName(), until, volume.fullName()));

@@ -14,7 +14,7 @@ record VolumeAttributes(
     boolean allocationLocked,
     boolean fixedMinor,
     State state,
-    Answer open,
+    TriState open,
     Target target,
     boolean zeroes,
     Health health,
@@ -177,7 +177,7 @@ record VolumeAttributes(
   }
 
   static VolumeAttributes parse(String letters) {
-    var a = new Letters(letters);
+    var a = new AttributeString(letters);
     return new VolumeAttributes(
         TYPES.getOrDefault(a.at(1), Type.OTHER),
         PERMISSIONS.getOrDefault(a.at(2), Permission.OTHER),
@@ -192,11 +192,11 @@ record VolumeAttributes(
         a.is(10, 'k'));
   }
 
-  private static Answer open(char letter) {
+  private static TriState open(char letter) {
     return switch (letter) {
-      case 'o' -> Answer.YES;
-      case 'X' -> Answer.UNKNOWN;
-      default -> Answer.NO;
+      case 'o' -> TriState.YES;
+      case 'X' -> TriState.UNKNOWN;
+      default -> TriState.NO;
     };
   }
 }

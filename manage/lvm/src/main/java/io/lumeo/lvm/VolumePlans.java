@@ -17,117 +17,125 @@ import java.util.TreeSet;
 final class VolumePlans {
   private VolumePlans() {}
 
-  static Draft<Step> create(Site site, Drafting draft, CreateVolume change) throws StorageFailure {
-    Guards.nameIsFree(site, change.name());
+  static Draft<Step> create(PlanContext context, PlanBuilder builder, CreateVolume change)
+      throws StorageFailure {
+    Guards.nameIsFree(context, change.name());
     Names.checkTagsOfNew(change.tags());
     if (change.sizeBytes() <= 0) {
       throw new Refused("a volume is larger than nothing");
     }
     if (change.keyFile() != null) {
-      EncryptionPlans.check(site, change.sizeBytes(), change.keyFile());
+      EncryptionPlans.check(context, change.sizeBytes(), change.keyFile());
     }
-    long extents = site.extents(change.sizeBytes());
-    if (extents * site.extentBytes() != change.sizeBytes()) {
-      draft.note("rounded up to whole extents: %s", site.size(extents));
+    long extents = context.extents(change.sizeBytes());
+    if (extents * context.extentBytes() != change.sizeBytes()) {
+      builder.note("rounded up to whole extents: %s", context.size(extents));
     }
-    draft.backUp();
-    return change.pool().equals(site.groupUuid())
-        ? thick(site, draft, change, extents)
-        : thin(site, draft, change, extents);
+    builder.backUp();
+    return change.pool().equals(context.groupUuid())
+        ? thick(context, builder, change, extents)
+        : thin(context, builder, change, extents);
   }
 
-  private static Draft<Step> thick(Site site, Drafting draft, CreateVolume change, long extents)
+  private static Draft<Step> thick(
+      PlanContext context, PlanBuilder builder, CreateVolume change, long extents)
       throws StorageFailure {
-    site.checkRoom(extents, List.of());
+    context.checkRoom(extents, List.of());
     // -y: old signatures in the space it happens to get are nobody's and are wiped.
     var arguments =
         new ArrayList<>(List.of("-y", "-Wy", "-l", Long.toString(extents), "-n", change.name()));
-    arguments.addAll(tagsOf(site, change));
-    arguments.add(site.groupName());
-    return made(site, draft, change, Condition.Kind.THICK, arguments)
-        .expect("a volume %s of %s", site.in(change.name()), site.size(extents))
-        .expect("%s: %d extents taken", site.groupName(), extents)
-        .finished();
+    arguments.addAll(tagsOf(context, change));
+    arguments.add(context.groupName());
+    return made(context, builder, change, Condition.Kind.THICK, arguments)
+        .expect("a volume %s of %s", context.in(change.name()), context.size(extents))
+        .expect("%s: %d extents taken", context.groupName(), extents)
+        .build();
   }
 
-  private static Draft<Step> thin(Site site, Drafting draft, CreateVolume change, long extents)
+  private static Draft<Step> thin(
+      PlanContext context, PlanBuilder builder, CreateVolume change, long extents)
       throws StorageFailure {
-    var pool = site.volume(change.pool());
+    var pool = context.volume(change.pool());
     Guards.isAPool(pool);
-    Guards.poolAdmits(site, pool);
+    Guards.poolAdmits(context, pool);
     var arguments =
         new ArrayList<>(
-            List.of("-T", "-V", extents * site.extentBytes() + "b", "-n", change.name()));
-    arguments.addAll(tagsOf(site, change));
+            List.of("-T", "-V", extents * context.extentBytes() + "b", "-n", change.name()));
+    arguments.addAll(tagsOf(context, change));
     arguments.add(pool.fullName());
-    return made(site, draft, change, Condition.Kind.THIN, arguments)
+    return made(context, builder, change, Condition.Kind.THIN, arguments)
         .expect(
             "a thin volume %s of %s in %s",
-            site.in(change.name()), site.size(extents), pool.fullName())
+            context.in(change.name()), context.size(extents), pool.fullName())
         .note("it takes space when it is written to; the pool must be watched")
-        .finished();
+        .build();
   }
 
-  private static List<String> tagsOf(Site site, CreateVolume change) {
+  private static List<String> tagsOf(PlanContext context, CreateVolume change) {
     var tags = new TreeSet<>(change.tags());
     if (change.keyFile() != null) {
       tags.add(OwnTags.keyFile(change.keyFile()));
     }
-    return SnapshotPlans.tagsOf(site, tags, null);
+    return SnapshotPlans.tagsOf(context, tags, null);
   }
 
-  private static Drafting made(
-      Site site, Drafting draft, CreateVolume change, Condition.Kind kind, List<String> arguments) {
-    draft.step(made(site, change.name(), kind, arguments));
+  private static PlanBuilder made(
+      PlanContext context,
+      PlanBuilder builder,
+      CreateVolume change,
+      Condition.Kind kind,
+      List<String> arguments) {
+    builder.step(made(context, change.name(), kind, arguments));
     if (change.keyFile() != null) {
-      EncryptionPlans.encrypt(site, draft, change.name(), kind, change.keyFile());
+      EncryptionPlans.encrypt(context, builder, change.name(), kind, change.keyFile());
     }
-    return draft;
+    return builder;
   }
 
-  static Step made(Site site, String name, Condition.Kind kind, List<String> arguments) {
+  static Step made(PlanContext context, String name, Condition.Kind kind, List<String> arguments) {
     return Step.of(
-            "make the volume %s".formatted(site.in(name)),
+            "make the volume %s".formatted(context.in(name)),
             LvmCommand.of("lvcreate", arguments),
-            new Condition.Made(site.groupUuid(), name, site.id().text(), kind))
-        .requiring(new Condition.NameFree(site.groupUuid(), name))
-        .undoneBy(LvmCommand.of("lvremove", "-y", site.in(name)));
+            new Condition.Made(context.groupUuid(), name, context.id().text(), kind))
+        .requiring(new Condition.NameFree(context.groupUuid(), name))
+        .undoneBy(LvmCommand.of("lvremove", "-y", context.in(name)));
   }
 
-  static Draft<Step> activate(Site site, Drafting draft, Activate change) throws StorageFailure {
-    var volume = site.volume(change.volume());
+  static Draft<Step> activate(PlanContext context, PlanBuilder builder, Activate change)
+      throws StorageFailure {
+    var volume = context.volume(change.volume());
     Guards.visible(volume);
-    draft.touching(volume);
+    builder.touching(volume);
     if (change.active() && volume.active() && Guards.hasMerge(volume)) {
-      return completeMerge(site, draft, volume);
+      return completeMerge(context, builder, volume);
     }
     if (volume.active() == change.active()) {
-      return draft.alreadySo(
+      return builder.alreadySo(
           "%s is %s already".formatted(volume.fullName(), change.active() ? "active" : "inactive"));
     }
     if (Guards.hasMerge(volume)) {
-      draft.backUp(); // which begins with its activation
+      builder.backUp(); // which begins with its activation
     }
     return change.active()
-        ? draft.step(activation(volume, volume.name())).finished()
-        : deactivate(site, draft, volume);
+        ? builder.step(activation(volume, volume.name())).build()
+        : deactivate(context, builder, volume);
   }
 
-  private static Draft<Step> completeMerge(Site site, Drafting draft, VolumeRow volume)
-      throws StorageFailure {
+  private static Draft<Step> completeMerge(
+      PlanContext context, PlanBuilder builder, VolumeRow volume) throws StorageFailure {
     Guards.notInUse(volume);
     var snapshot =
-        site.group().volumes().stream()
+        context.group().volumes().stream()
             .filter(other -> other.hidden() && other.origin().equals(volume.name()))
             .findFirst()
             .orElseThrow(() ->
                 new Refused(
                     "a merge into %s is going on; wait until it has ended"
                         .formatted(volume.fullName())));
-    draft.backUp().expect("%s is what %s was", volume.fullName(), snapshot.fullName());
+    builder.backUp().expect("%s is what %s was", volume.fullName(), snapshot.fullName());
     return snapshot.isThin()
-        ? draft.step(thinMerge(volume, snapshot)).finished()
-        : draft.step(beginMerge(volume)).step(awaitMerge(volume, snapshot)).finished();
+        ? builder.step(thinMerge(volume, snapshot)).build()
+        : builder.step(beginMerge(volume)).step(awaitMerge(volume, snapshot)).build();
   }
 
   private static Step thinMerge(VolumeRow volume, VolumeRow snapshot) {
@@ -185,7 +193,7 @@ final class VolumePlans {
         .undoneBy(LvmCommand.of("lvchange", "-ay", "-K", full));
   }
 
-  private static Draft<Step> deactivate(Site site, Drafting draft, VolumeRow volume)
+  private static Draft<Step> deactivate(PlanContext context, PlanBuilder builder, VolumeRow volume)
       throws StorageFailure {
     if (volume.isClassicSnapshot()) {
       throw new Refused(
@@ -194,63 +202,66 @@ final class VolumePlans {
     }
     Guards.isNotAPool(volume);
     Guards.notInUse(volume);
-    for (var snapshot : site.classicSnapshotsOf(volume)) {
+    for (var snapshot : context.classicSnapshotsOf(volume)) {
       Guards.notInUse(snapshot);
-      draft.note("its snapshot %s becomes inactive with it", snapshot.fullName());
+      builder.note("its snapshot %s becomes inactive with it", snapshot.fullName());
     }
-    return draft.step(deactivation(volume, volume.name())).finished();
+    return builder.step(deactivation(volume, volume.name())).build();
   }
 
-  static Draft<Step> rename(Site site, Drafting draft, Rename change) throws StorageFailure {
-    var volume = site.volume(change.volume());
+  static Draft<Step> rename(PlanContext context, PlanBuilder builder, Rename change)
+      throws StorageFailure {
+    var volume = context.volume(change.volume());
     Guards.visible(volume);
     Guards.settled(volume);
-    draft.touching(volume);
+    builder.touching(volume);
     if (volume.name().equals(change.newName())) {
-      return draft.alreadySo("%s is called so already".formatted(volume.fullName()));
+      return builder.alreadySo("%s is called so already".formatted(volume.fullName()));
     }
-    Guards.newNameIsFree(site, volume, change.newName());
-    return draft
+    Guards.newNameIsFree(context, volume, change.newName());
+    return builder
         .backUp()
-        .step(renaming(site, volume, change.newName()))
-        .expect("%s is called %s", volume.fullName(), site.in(change.newName()))
-        .note("whatever names %s, such as fstab, must be changed too", site.device(volume.name()))
-        .finished();
+        .step(renaming(context, volume, change.newName()))
+        .expect("%s is called %s", volume.fullName(), context.in(change.newName()))
+        .note(
+            "whatever names %s, such as fstab, must be changed too", context.device(volume.name()))
+        .build();
   }
 
-  static Step renaming(Site site, VolumeRow volume, String newName) {
+  static Step renaming(PlanContext context, VolumeRow volume, String newName) {
     return Step.of(
             "rename %s to %s".formatted(volume.fullName(), newName),
-            LvmCommand.of("lvrename", site.groupName(), volume.name(), newName),
+            LvmCommand.of("lvrename", context.groupName(), volume.name(), newName),
             new Condition.Named(volume.uuid(), newName))
         .requiring(
             new Condition.Named(volume.uuid(), volume.name()),
-            new Condition.NameFree(site.groupUuid(), newName))
-        .undoneBy(LvmCommand.of("lvrename", site.groupName(), newName, volume.name()));
+            new Condition.NameFree(context.groupUuid(), newName))
+        .undoneBy(LvmCommand.of("lvrename", context.groupName(), newName, volume.name()));
   }
 
-  static Draft<Step> setTags(Site site, Drafting draft, SetTags change) throws StorageFailure {
-    var volume = site.volume(change.volume());
+  static Draft<Step> setTags(PlanContext context, PlanBuilder builder, SetTags change)
+      throws StorageFailure {
+    var volume = context.volume(change.volume());
     Guards.visible(volume);
     Names.checkTags(change.add());
     Names.checkTags(change.remove());
-    draft.touching(volume);
+    builder.touching(volume);
     var add = new TreeSet<>(change.add());
     add.removeAll(volume.tags());
     var remove = new TreeSet<>(change.remove());
     remove.retainAll(volume.tags());
     remove.removeAll(change.add());
     if (add.isEmpty() && remove.isEmpty()) {
-      return draft.alreadySo("the tags of %s are so already".formatted(volume.fullName()));
+      return builder.alreadySo("the tags of %s are so already".formatted(volume.fullName()));
     }
     var changes = new ArrayList<String>();
     add.forEach(tag -> changes.add("tag %s added".formatted(tag)));
     remove.forEach(tag -> changes.add("tag %s removed".formatted(tag)));
-    return draft
+    return builder
         .backUp()
         .step(tagging(volume, volume.name(), add, remove))
         .expect("%s: %s", volume.fullName(), String.join(", ", changes))
-        .finished();
+        .build();
   }
 
   /// Changes tags of the volume that is called `name` by then.

@@ -139,44 +139,44 @@ record VolumeRow(Row row, List<SegmentRow> segments) {
     return !row.text("lv_active").isEmpty() && !row.text("lv_active").equals("0");
   }
 
-  Answer open() {
-    return row.answer("lv_device_open");
+  TriState open() {
+    return row.flag("lv_device_open");
   }
 
   boolean readOnly() {
     return row.text("lv_permissions").startsWith("read-only");
   }
 
-  Answer suspended() {
-    return row.answer("lv_suspended");
+  TriState suspended() {
+    return row.flag("lv_suspended");
   }
 
   /// Whether `lvchange -ay` leaves it inactive, silently, unless it is given `-K`.
   boolean skipsActivation() {
-    return row.answer("lv_skip_activation").isYes();
+    return row.flag("lv_skip_activation").isYes();
   }
 
   boolean merging() {
-    return row.answer("lv_merging").isYes();
+    return row.flag("lv_merging").isYes();
   }
 
   boolean converting() {
-    return row.answer("lv_converting").isYes();
+    return row.flag("lv_converting").isYes();
   }
 
   boolean mergeFailed() {
-    return row.answer("lv_merge_failed").isYes();
+    return row.flag("lv_merge_failed").isYes();
   }
 
   /// Whether it is a classic snapshot that has overflowed: its content is lost.
   boolean snapshotInvalid() {
-    return row.answer("lv_snapshot_invalid").isYes()
+    return row.flag("lv_snapshot_invalid").isYes()
         || attributes().state() == VolumeAttributes.State.INVALID
         || attributes().state() == VolumeAttributes.State.INVALID_SUSPENDED;
   }
 
-  Answer checkNeeded() {
-    return row.answer("lv_check_needed");
+  TriState checkNeeded() {
+    return row.flag("lv_check_needed");
   }
 
   /// `partial`, `out_of_data`, `refresh needed`, …; empty when it is well.
@@ -218,7 +218,7 @@ record VolumeRow(Row row, List<SegmentRow> segments) {
   }
 
   boolean historical() {
-    return row.answer("lv_historical").isYes();
+    return row.flag("lv_historical").isYes();
   }
 
   boolean isThinPool() {

@@ -72,7 +72,7 @@ class AttributesTest {
     assertThat(attributes.allocation()).isEqualTo(Allocation.CONTIGUOUS);
     assertThat(attributes.allocationLocked()).isTrue();
     assertThat(attributes.fixedMinor()).isTrue();
-    assertThat(attributes.open()).isEqualTo(Answer.YES);
+    assertThat(attributes.open()).isEqualTo(TriState.YES);
     assertThat(attributes.target()).isEqualTo(Target.THIN);
     assertThat(attributes.zeroes()).isTrue();
     assertThat(attributes.skipsActivation()).isTrue();
@@ -80,7 +80,7 @@ class AttributesTest {
     assertThat(plain.permission()).isEqualTo(Permission.READ_ONLY);
     assertThat(plain.allocation()).isEqualTo(Allocation.CLING);
     assertThat(plain.allocationLocked()).isFalse();
-    assertThat(plain.open()).isEqualTo(Answer.UNKNOWN);
+    assertThat(plain.open()).isEqualTo(TriState.UNKNOWN);
   }
 
   @Test

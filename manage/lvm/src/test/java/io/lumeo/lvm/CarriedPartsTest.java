@@ -410,8 +410,8 @@ class CarriedPartsTest {
   /// Of a database a night's changes can be millions of runs.
   @Test
   void whatHasChangedInTooManyPlacesIsToldMoreRoughly() throws StorageFailure {
-    long runs = DeltaAnswer.MOST_PARTS + 9L;
-    var answer = new DeltaAnswer(Long.MAX_VALUE);
+    long runs = ThinDeltaParser.MOST_PARTS + 9L;
+    var answer = new ThinDeltaParser(Long.MAX_VALUE);
     answer.write(UTF_8.encode("<superblock data_block_size=\"128\">"));
     for (long i = 0; i < runs; i++) {
       answer.write(
@@ -421,7 +421,7 @@ class CarriedPartsTest {
     }
     answer.write(UTF_8.encode("</superblock>"));
     var delta = answer.delta();
-    assertThat(delta.written()).hasSizeLessThan(DeltaAnswer.MOST_PARTS);
+    assertThat(delta.written()).hasSizeLessThan(ThinDeltaParser.MOST_PARTS);
     assertThat(delta.written().getFirst().offset()).isZero();
     assertThat(delta.written().getLast().end()).isEqualTo((4 * runs - 3) * BLOCK);
     assertThat(delta.emptied()).as("nothing else is emptied").hasSize((int) runs);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.helper.Vocabulary;
+import io.lumeo.commands.helper.Allowlist;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.Maintenance;
 import io.lumeo.storage.Pool;
@@ -40,7 +40,7 @@ class DeviceTroublesTest {
           new Random(1));
 
   private CommandResult answer(Command command) {
-    assertThat(Vocabulary.allows(command)).as("the helper runs %s", command).isTrue();
+    assertThat(Allowlist.allows(command)).as("the helper runs %s", command).isTrue();
     var answer =
         recorded
             .answer(command)
@@ -151,7 +151,7 @@ class DeviceTroublesTest {
       return "";
     }
     var words = plan.steps().getLast().arguments();
-    assertThat(Vocabulary.allows(Command.of(words))).as("the helper runs %s", words).isTrue();
+    assertThat(Allowlist.allows(Command.of(words))).as("the helper runs %s", words).isTrue();
     return words.get(1) + " " + String.join(" ", words.subList(4, words.size()));
   }
 }

@@ -219,10 +219,10 @@ class EncryptionTest {
         old: 0 458752 crypt aes-xts-plain64 0000000000000000 0 254:7 4096 2 allow_discards sector_size:4096
         odd: 0 8 crypt
         """;
-    assertThat(Unlocked.parse(tables))
+    assertThat(CryptMapping.parse(tables))
         .containsOnly(
-            Map.entry("254:4", new Unlocked("vg-a-crypt", 16 * MIB, 84 * MIB, true, false)),
-            Map.entry("254:7", new Unlocked("old", 2 * MIB, 224 * MIB, false, true)));
+            Map.entry("254:4", new CryptMapping("vg-a-crypt", 16 * MIB, 84 * MIB, true, false)),
+            Map.entry("254:7", new CryptMapping("old", 2 * MIB, 224 * MIB, false, true)));
   }
 
   private static TreeSet<String> none() {

@@ -1002,7 +1002,7 @@ class GuardsTest {
     var copies = beside(host, report -> report.replace(":\"vg\"", ":\"copy\""));
     var planner = new Planner("host", DriverRules.defaults());
     assertThatThrownBy(() ->
-            planner.plan(copies, Surroundings.NONE, rename(a, "b"), PlanId.at(NOW, new Random(1))))
+            planner.plan(copies, PlanInputs.NONE, rename(a, "b"), PlanId.at(NOW, new Random(1))))
         .isInstanceOf(Refused.class)
         .hasMessageContaining("vg and copy are copies of one group");
   }

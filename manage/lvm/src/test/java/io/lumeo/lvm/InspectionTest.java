@@ -11,7 +11,7 @@ import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
-import io.lumeo.commands.Confinement;
+import io.lumeo.commands.MountSandbox;
 import io.lumeo.storage.Inspection;
 import io.lumeo.storage.Inspection.Finding;
 import io.lumeo.storage.Inspection.Verdict;
@@ -404,8 +404,8 @@ class InspectionTest {
     public CommandResult run(Command command) throws CommandFailure, InterruptedException {
       var a = command.arguments();
       ran.add(String.join(" ", a));
-      int mount = a.indexOf(Confinement.MOUNT_SCRIPT);
-      int script = Math.max(mount, a.indexOf(Confinement.RANGE_SCRIPT));
+      int mount = a.indexOf(MountSandbox.MOUNT_SCRIPT);
+      int script = Math.max(mount, a.indexOf(MountSandbox.RANGE_SCRIPT));
       var inside = script < 0 ? a : a.subList(script + 6, a.size());
       var mounting = mount < 0 ? "" : "mount -t " + a.get(mount + 2);
       var line = String.join(" ", inside);

@@ -55,7 +55,7 @@ class LvmInventoryIT {
     var transcript = new Transcript();
     var commands = transcript.recording(host);
     var reader = new LvmReader(commands, InstantSource.fixed(Instant.EPOCH));
-    var state = reader.readClosely();
+    var state = reader.readInDetail();
     ExampleHost.check(state);
     ExampleHost.checkSamples(state, new UsageReader(commands).usage(state));
     assertThat(reader.version().isAtLeast(2, 3, 16)).isTrue();
@@ -81,26 +81,26 @@ class LvmInventoryIT {
   @Test
   void bothComplainInTheSameWords() throws Exception {
     for (var host : List.of(guest.commands(), guest.commands(LvmTools.ofDebian13()))) {
-      expectComplaint(host, Complaint.NoSpace.class, "lvcreate", "-l", "9999", "-n", "no", "main");
-      expectComplaint(host, Complaint.NoSpace.class, "lvextend", "-l", "9999", "main/grown");
-      expectComplaint(host, Complaint.NotLarger.class, "lvextend", "-l", "1", "main/grown");
-      expectComplaint(host, Complaint.Exists.class, "lvcreate", "-l", "1", "-n", "grown", "main");
-      expectComplaint(host, Complaint.OriginActive.class, "lvextend", "-l", "+1", "main/my-data");
+      expectComplaint(host, LvmError.NoSpace.class, "lvcreate", "-l", "9999", "-n", "no", "main");
+      expectComplaint(host, LvmError.NoSpace.class, "lvextend", "-l", "9999", "main/grown");
+      expectComplaint(host, LvmError.NotLarger.class, "lvextend", "-l", "1", "main/grown");
+      expectComplaint(host, LvmError.Exists.class, "lvcreate", "-l", "1", "-n", "grown", "main");
+      expectComplaint(host, LvmError.OriginActive.class, "lvextend", "-l", "+1", "main/my-data");
       expectComplaint(
-          host, Complaint.SnapshotInvalid.class, "lvconvert", "--merge", "main/over-snap");
-      expectComplaint(host, Complaint.Gone.class, "lvremove", "main/none");
-      expectComplaint(host, Complaint.Gone.class, "lvchange", "-ay", "none/none");
-      expectComplaint(host, Complaint.InUse.class, "lvremove", "-y", "main/files");
-      expectComplaint(host, Complaint.WantedAnswer.class, "lvremove", "wide/striped");
+          host, LvmError.SnapshotInvalid.class, "lvconvert", "--merge", "main/over-snap");
+      expectComplaint(host, LvmError.Gone.class, "lvremove", "main/none");
+      expectComplaint(host, LvmError.Gone.class, "lvchange", "-ay", "none/none");
+      expectComplaint(host, LvmError.InUse.class, "lvremove", "-y", "main/files");
+      expectComplaint(host, LvmError.UnexpectedPrompt.class, "lvremove", "wide/striped");
     }
   }
 
   private static void expectComplaint(
-      Commands host, Class<? extends Complaint> complaint, String... command) throws Exception {
+      Commands host, Class<? extends LvmError> complaint, String... command) throws Exception {
     var line = LvmCommand.of(command[0], List.of(command).subList(1, command.length));
     var result = host.run(Command.of(line));
     assertThat(result.exit()).as(result.toString()).isEqualTo(5);
-    assertThat(Complaint.of(result.stderr())).as(result.stderr()).isInstanceOf(complaint);
+    assertThat(LvmError.of(result.stderr())).as(result.stderr()).isInstanceOf(complaint);
   }
 
   @Test

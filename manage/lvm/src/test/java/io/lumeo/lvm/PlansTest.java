@@ -328,15 +328,15 @@ class PlansTest {
 
   @Test
   void stripesAndCopiesAreCounted() throws StorageFailure {
-    assertThat(Footprint.of(laidOut("striped", 3), 10)).isEqualTo(new Footprint(12, 12, 3));
-    assertThat(Footprint.of(laidOut("raid1", 2), 10)).isEqualTo(new Footprint(10, 20, 2));
-    assertThat(Footprint.of(laidOut("linear", 1), 10)).isEqualTo(new Footprint(10, 10, 1));
-    assertThat(Footprint.of(laidOut("thin", 0), 10)).isEqualTo(new Footprint(10, 0, 0));
-    assertThat(Footprint.of(laidOut("raid10", 4), 9)).isEqualTo(new Footprint(10, 20, 4));
-    assertThat(Footprint.of(laidOut("raid5_ls", 4), 10)).isEqualTo(new Footprint(12, 16, 4));
-    assertThat(Footprint.of(laidOut("raid6", 5), 10)).isEqualTo(new Footprint(12, 20, 5));
-    assertThat(Footprint.layout(laidOut("raid6", 5))).isEqualTo(new Layout(3, 2));
-    assertThatThrownBy(() -> Footprint.of(laidOut("cache", 1), 10))
+    assertThat(SpaceDemand.of(laidOut("striped", 3), 10)).isEqualTo(new SpaceDemand(12, 12, 3));
+    assertThat(SpaceDemand.of(laidOut("raid1", 2), 10)).isEqualTo(new SpaceDemand(10, 20, 2));
+    assertThat(SpaceDemand.of(laidOut("linear", 1), 10)).isEqualTo(new SpaceDemand(10, 10, 1));
+    assertThat(SpaceDemand.of(laidOut("thin", 0), 10)).isEqualTo(new SpaceDemand(10, 0, 0));
+    assertThat(SpaceDemand.of(laidOut("raid10", 4), 9)).isEqualTo(new SpaceDemand(10, 20, 4));
+    assertThat(SpaceDemand.of(laidOut("raid5_ls", 4), 10)).isEqualTo(new SpaceDemand(12, 16, 4));
+    assertThat(SpaceDemand.of(laidOut("raid6", 5), 10)).isEqualTo(new SpaceDemand(12, 20, 5));
+    assertThat(SpaceDemand.layout(laidOut("raid6", 5))).isEqualTo(new Layout(3, 2));
+    assertThatThrownBy(() -> SpaceDemand.of(laidOut("cache", 1), 10))
         .isInstanceOf(StorageFailure.Unsupported.class);
   }
 

@@ -35,7 +35,7 @@ class RecordedHostTest {
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
   void lettersAndFieldsAgreeAboutAllOfIt(String recording) throws StorageFailure {
-    assertThat(Contradictions.in(read(Transcript.ofLvmHost(recording)).report())).isEmpty();
+    assertThat(AttributeCrossCheck.in(read(Transcript.ofLvmHost(recording)).report())).isEmpty();
   }
 
   @ParameterizedTest
@@ -154,6 +154,6 @@ class RecordedHostTest {
   }
 
   private static HostState read(Transcript transcript) throws StorageFailure {
-    return new LvmReader(transcript.replay(), InstantSource.fixed(NOW)).readClosely();
+    return new LvmReader(transcript.replay(), InstantSource.fixed(NOW)).readInDetail();
   }
 }

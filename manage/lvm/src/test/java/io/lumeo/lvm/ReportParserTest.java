@@ -49,10 +49,10 @@ class ReportParserTest {
     assertThat(row.tags()).containsExactly("a", "b");
     assertThat(row.dataPercent()).hasValue(12.5);
     assertThat(row.active()).isTrue();
-    assertThat(row.open()).isEqualTo(Answer.YES);
+    assertThat(row.open()).isEqualTo(TriState.YES);
     assertThat(row.skipsActivation()).isFalse();
     assertThat(row.origin()).isEmpty();
-    assertThat(row.checkNeeded()).isEqualTo(Answer.UNKNOWN);
+    assertThat(row.checkNeeded()).isEqualTo(TriState.UNKNOWN);
   }
 
   @Test

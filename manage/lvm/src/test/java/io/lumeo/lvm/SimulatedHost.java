@@ -6,7 +6,7 @@ import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
-import io.lumeo.commands.helper.Vocabulary;
+import io.lumeo.commands.helper.Allowlist;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -389,8 +389,8 @@ public final class SimulatedHost implements Commands {
     var words =
         command.arguments().stream()
             .map(word ->
-                word.replaceFirst("^/(tmp|var|dev/shm)/.*/vgcfg(?=/|$)", Vocabulary.BACKUPS)
-                    .replace("/run/lumeo/inspect", Vocabulary.INSPECTIONS))
+                word.replaceFirst("^/(tmp|var|dev/shm)/.*/vgcfg(?=/|$)", Allowlist.BACKUPS)
+                    .replace("/run/lumeo/inspect", Allowlist.INSPECTIONS))
             .toList();
     var helped =
         new Command(
@@ -403,8 +403,8 @@ public final class SimulatedHost implements Commands {
             command.streams());
     var program = words.getFirst();
     boolean isOwn = program.startsWith("/") || words.contains("cp") || words.contains("test");
-    if (!isOwn && !Vocabulary.allows(helped)) {
-      throw new AssertionError("the helper does not run this, see Vocabulary: " + helped);
+    if (!isOwn && !Allowlist.allows(helped)) {
+      throw new AssertionError("the helper does not run this, see Allowlist: " + helped);
     }
   }
 

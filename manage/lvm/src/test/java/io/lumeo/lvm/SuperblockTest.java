@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.commands.Command;
 import io.lumeo.commands.LocalCommands;
-import io.lumeo.commands.helper.Vocabulary;
-import io.lumeo.lvm.FileSystemSpan.Question;
+import io.lumeo.commands.helper.Allowlist;
+import io.lumeo.lvm.FileSystemSpan.Query;
 import io.lumeo.testing.ScriptedCommands;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -49,16 +49,16 @@ class SuperblockTest {
   @Test
   void manyAreReadByOneProcess() throws Exception {
     var image = made("one", 8L << 20, "mkfs.ext4", "-q", "-F");
-    var questions = new ArrayList<Question>();
+    var queries = new ArrayList<Query>();
     for (int i : IntStream.range(0, 20).toArray()) {
       var link = Files.createSymbolicLink(folder.resolve("v" + i), Path.of(image));
-      questions.add(new Question("ext4", link.toString(), false));
+      queries.add(new Query("ext4", link.toString(), false));
     }
     var heads = ScriptedCommands.answering(host.commands()::run);
-    assertThat(FileSystemSpan.ask(new HostCommands(heads), questions))
+    assertThat(FileSystemSpan.ask(new HostCommands(heads), queries))
         .hasSize(20)
         .allSatisfy((question, span) -> assertThat(span).isEqualTo(8L << 20));
     assertThat(heads.ran()).hasSize(1);
-    assertThat(Vocabulary.allows(Superblock.command(List.of("/dev/vg/a", "/dev/vg/b")))).isTrue();
+    assertThat(Allowlist.allows(Superblock.command(List.of("/dev/vg/a", "/dev/vg/b")))).isTrue();
   }
 }

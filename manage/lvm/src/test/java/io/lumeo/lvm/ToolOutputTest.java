@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.entry;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.lvm.FileSystemSpan.Question;
+import io.lumeo.lvm.FileSystemSpan.Query;
 import io.lumeo.lvm.LvmSettings.Extension;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.ScriptedCommands;
@@ -212,15 +212,15 @@ class ToolOutputTest {
 
   private static Optional<Long> span(HostCommands host, String type, String place)
       throws StorageFailure {
-    var question = new Question(type, place, place.startsWith("/mnt"));
+    var question = new Query(type, place, place.startsWith("/mnt"));
     return Optional.ofNullable(FileSystemSpan.ask(host, List.of(question)).get(question));
   }
 
   @Test
   void manyFileSystemsAreAskedByFewCommands() throws StorageFailure {
-    var a = new Question("ext4", "/dev/a", false);
-    var b = new Question("ext3", "/dev/b", false);
-    var mounted = new Question("xfs", "/mnt/c", true);
+    var a = new Query("ext4", "/dev/a", false);
+    var b = new Query("ext3", "/dev/b", false);
+    var mounted = new Query("xfs", "/mnt/c", true);
     var asked = new ArrayList<String>();
     var host =
         host(command -> {
@@ -240,8 +240,8 @@ class ToolOutputTest {
 
   @Test
   void whatIsNotAnsweredTogetherIsAskedAlone() throws StorageFailure {
-    var a = new Question("ext4", "/dev/a", false);
-    var b = new Question("ext4", "/dev/b", false);
+    var a = new Query("ext4", "/dev/a", false);
+    var b = new Query("ext4", "/dev/b", false);
     var halfAnAnswer =
         host(command ->
             command.program().equals("find")
@@ -262,8 +262,8 @@ class ToolOutputTest {
 
   @Test
   void aLabelThatLooksLikeAnotherDeviceIsNotBelieved() throws StorageFailure {
-    var a = new Question("ext4", "/dev/a", false);
-    var b = new Question("ext4", "/dev/b", false);
+    var a = new Query("ext4", "/dev/a", false);
+    var b = new Query("ext4", "/dev/b", false);
     var forged = "/dev/a\nFilesystem volume name:   x\n" + dump("/dev/b", 1) + dump("", 10);
     var host =
         host(command ->
@@ -284,7 +284,7 @@ class ToolOutputTest {
   void settingsAreLvmsOwnAndProfilesOverrideThem() throws StorageFailure {
     var asked = new ArrayList<String>();
     var time = new AtomicReference<>(Instant.EPOCH);
-    var answers = new RecentAnswers(host(command -> settings(command, asked)), time::get);
+    var answers = new CommandCache(host(command -> settings(command, asked)), time::get);
     var reader = new SettingsReader(answers);
     var report = report("fast", "gone");
     var settings = reader.read(report, true);
@@ -302,7 +302,7 @@ class ToolOutputTest {
     assertThat(asked).hasSize(6);
     assertThat(reader.read(report, true).profiles()).isEqualTo(settings.profiles());
     assertThat(asked).as("what had no answer").hasSize(8).endsWith("lvm", "pgrep");
-    time.set(Instant.EPOCH.plus(RecentAnswers.KEPT));
+    time.set(Instant.EPOCH.plus(CommandCache.TIME_TO_LIVE));
     reader.read(report, false);
     assertThat(asked).as("nobody watches the pools").hasSize(12);
     answers.forget();
@@ -313,7 +313,7 @@ class ToolOutputTest {
   @Test
   void whoWatchesAPoolRunsAndNobodyAsks() throws StorageFailure {
     var asked = new ArrayList<String>();
-    var answers = new RecentAnswers(host(command -> settings(command, asked)), Instant::now);
+    var answers = new CommandCache(host(command -> settings(command, asked)), Instant::now);
     var watched = new SegmentRow(new Row(Map.of("seg_monitor", "monitored")));
     var pool = new VolumeRow(new Row(Map.of("lv_layout", "thin,pool")), List.of(watched));
     var group = new GroupRow(new Row(Map.of()));
@@ -327,7 +327,7 @@ class ToolOutputTest {
   @Test
   void whereThereIsNoThinPoolNobodyAsksHowTheyAreExtended() throws StorageFailure {
     var asked = new ArrayList<String>();
-    var answers = new RecentAnswers(host(command -> settings(command, asked)), Instant::now);
+    var answers = new CommandCache(host(command -> settings(command, asked)), Instant::now);
     var settings =
         new SettingsReader(answers).read(new LvmReport(List.of(), List.of(), List.of()), false);
     assertThat(settings.thinPools()).isEqualTo(Extension.OFF);

@@ -4,8 +4,8 @@ import static io.lumeo.compatibility.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.commands.Command;
-import io.lumeo.commands.Confinement;
-import io.lumeo.commands.helper.Vocabulary;
+import io.lumeo.commands.MountSandbox;
+import io.lumeo.commands.helper.Allowlist;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.StoreSize;
 import io.lumeo.storage.Inspection.Finding;
@@ -108,16 +108,16 @@ class LvmInspectionIT {
 
   /// Whoever asks the helper need not resolve links first, as an inspection does.
   private static void theHelperReadsNothingThroughALink(LvmGuest guest) {
-    var place = Path.of(Vocabulary.INSPECTIONS, "01KJMMANG0HHNSNJRJNVNBSND1");
+    var place = Path.of(Allowlist.INSPECTIONS, "01KJMMANG0HHNSNJRJNVNBSND1");
     guest.shell("mkdir -p %s", place);
     var attack =
-        Confinement.inMount(
+        MountSandbox.inMount(
             "ext4",
             "nosuid,nodev,noexec,nosymfollow,ro,noload",
             "/dev/vg/thick-snap",
             place,
             List.of("sha256sum", "--", "./etc/escape", "./host/etc/passwd", "./etc/sentinel"));
-    assertThat(Vocabulary.allows(Command.of(attack))).isTrue();
+    assertThat(Allowlist.allows(Command.of(attack))).isTrue();
     assertThat(guest.rig.run(attack.toArray()).stdout()).isEqualTo(SUM + "  ./etc/sentinel\n");
   }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.helper.Vocabulary;
+import io.lumeo.commands.helper.Allowlist;
 import io.lumeo.pools.FileSystemInspector;
 import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Progress;
@@ -67,7 +67,7 @@ class ServedVolumesTest {
     var found =
         ServedVolumes.seenBy(host, true).inspect(INSPECTION, ADDRESS, REQUEST, Progress.none());
     assertThat(found.passed()).as(found.toString()).isTrue();
-    assertThat(host.ran()).allMatch(Vocabulary::allows);
+    assertThat(host.ran()).allMatch(Allowlist::allows);
     assertThat(ran())
         .contains("e2fsck -fn /dev/loop7", "losetup --detach /dev/loop7")
         .anyMatch(line -> line.startsWith("nbdfuse /run/lumeo-helper/inspect/" + INSPECTION))
@@ -90,7 +90,7 @@ class ServedVolumesTest {
   @Test
   void whatAKilledInspectionHasLeftIsTakenDown() throws StorageFailure {
     ServedVolumes.seenBy(host, true).removeLeftover(INSPECTION);
-    assertThat(host.ran()).allMatch(Vocabulary::allows);
+    assertThat(host.ran()).allMatch(Allowlist::allows);
     assertThat(ran())
         .contains("losetup --detach /dev/loop7")
         .anyMatch(line -> line.startsWith("umount --lazy "));

@@ -39,7 +39,7 @@ public final class HelperCommands implements Commands {
 
   @Override
   public CommandResult run(Command command) throws CommandFailure, InterruptedException {
-    if (!Vocabulary.allows(command)) {
+    if (!Allowlist.allows(command)) {
       return others.run(command);
     }
     boolean isAsked = false;
@@ -48,8 +48,8 @@ public final class HelperCommands implements Commands {
       var out = new DataOutputStream(new BufferedOutputStream(Channels.newOutputStream(channel)));
       var in = new DataInputStream(new BufferedInputStream(Channels.newInputStream(channel)));
       isAsked = true;
-      Wire.send(out, command);
-      return Wire.result(in, command.outputLimitBytes());
+      HelperProtocol.send(out, command);
+      return HelperProtocol.result(in, command.outputLimitBytes());
     } catch (ClosedByInterruptException e) {
       Thread.interrupted();
       throw new InterruptedException("interrupted while the helper ran " + command.program());

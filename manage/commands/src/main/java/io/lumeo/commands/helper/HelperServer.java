@@ -25,7 +25,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import jdk.net.ExtendedSocketOptions;
 
-/// The root helper: runs [Vocabulary] commands for set users.
+/// The root helper: runs [Allowlist] commands for set users.
 ///
 /// Peers are identified by kernel socket credentials. Each connection carries one command, which is
 /// killed if the peer hangs up.
@@ -93,12 +93,12 @@ public final class HelperServer implements AutoCloseable {
       var out = new DataOutputStream(new BufferedOutputStream(Channels.newOutputStream(client)));
       if (!users.contains(user)) {
         LOG.log(Level.WARNING, "{0} may not ask for anything", user);
-        Wire.answer(
+        HelperProtocol.answer(
             out, new CommandFailure.NotStarted("the helper does nothing for '%s'".formatted(user)));
         return;
       }
       var in = new BufferedInputStream(Channels.newInputStream(client));
-      var command = Wire.receive(new DataInputStream(in));
+      var command = HelperProtocol.receive(new DataInputStream(in));
       var runner = Thread.currentThread();
       var watch = threads.submit(() -> interruptWhenGone(in, runner));
       try {
@@ -124,16 +124,16 @@ public final class HelperServer implements AutoCloseable {
 
   private void run(Command command, DataOutputStream out) throws IOException, InterruptedException {
     try {
-      if (!Vocabulary.allows(command)
+      if (!Allowlist.allows(command)
           || !isAboutDisksOnly(command)
           || !EncryptableVolumes.of(commands).allow(command)) {
         LOG.log(Level.WARNING, "refused: {0}", command);
         throw new CommandFailure.NotStarted(
             "%s is nothing that the helper does for others".formatted(command));
       }
-      Wire.answer(out, commands.run(command));
+      HelperProtocol.answer(out, commands.run(command));
     } catch (CommandFailure failure) {
-      Wire.answer(out, failure);
+      HelperProtocol.answer(out, failure);
     }
   }
 

@@ -7,8 +7,8 @@ import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
-import io.lumeo.commands.Confinement;
 import io.lumeo.commands.LocalCommands;
+import io.lumeo.commands.MountSandbox;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -175,7 +175,7 @@ class HelperTest {
       })
   void whatWouldMakeOneRootIsRefused(String line) {
     var words = line.replace("CONFIG", CONFIG).split("\\|", -1);
-    assertThat(Vocabulary.allows(Command.of(List.of(words)))).isFalse();
+    assertThat(Allowlist.allows(Command.of(List.of(words)))).isFalse();
   }
 
   @Test
@@ -193,19 +193,20 @@ class HelperTest {
                 allowedInImage(safe, "sh")))
         .containsOnly(List.of(false, false));
     assertThat(
-            Vocabulary.allows(
-                Command.of(Confinement.onRange("/dev/vg/a", 0, 512, true, List.of("sh")))))
+            Allowlist.allows(
+                Command.of(MountSandbox.onRange("/dev/vg/a", 0, 512, true, List.of("sh")))))
         .isFalse();
   }
 
   /// On a whole device, and in a partition.
   private static List<Boolean> allowedInImage(String options, String... program) {
-    var place = Path.of(Vocabulary.INSPECTIONS, "01KJMMANG0HHNSNJRJNVNBSND1");
-    var inRange = Confinement.inMount("ext4", options, Confinement.RANGE, place, List.of(program));
+    var place = Path.of(Allowlist.INSPECTIONS, "01KJMMANG0HHNSNJRJNVNBSND1");
+    var inRange =
+        MountSandbox.inMount("ext4", options, MountSandbox.RANGE, place, List.of(program));
     return Stream.of(
-            Confinement.inMount("ext4", options, "/dev/vg/a", place, List.of(program)),
-            Confinement.onRange("/dev/vg/a", 512, 4096, false, inRange))
-        .map(words -> Vocabulary.allows(Command.of(words)))
+            MountSandbox.inMount("ext4", options, "/dev/vg/a", place, List.of(program)),
+            MountSandbox.onRange("/dev/vg/a", 512, 4096, false, inRange))
+        .map(words -> Allowlist.allows(Command.of(words)))
         .toList();
   }
 
@@ -213,9 +214,9 @@ class HelperTest {
   void aPoolsMetadataAreFrozenToBeReadAndNoOtherDeviceIsSentAMessage() {
     var freezing =
         List.of("dmsetup", "message", "vg0-my--pool-tpool", "0", "reserve_metadata_snap");
-    assertThat(Vocabulary.allows(Command.of(freezing))).isTrue();
+    assertThat(Allowlist.allows(Command.of(freezing))).isTrue();
     assertThat(
-            Vocabulary.allows(
+            Allowlist.allows(
                 Command.of("dmsetup", "message", "vg0-home", "0", "reserve_metadata_snap")))
         .isFalse();
   }
@@ -257,10 +258,10 @@ class HelperTest {
         \tthin_pool_autoextend_percent=20
         }
         """;
-    assertThat(Vocabulary.allows(write.reading(text))).isTrue();
-    assertThat(Vocabulary.allows(write.reading(text + "global { thin_check_executable=\"/x\" }\n")))
+    assertThat(Allowlist.allows(write.reading(text))).isTrue();
+    assertThat(Allowlist.allows(write.reading(text + "global { thin_check_executable=\"/x\" }\n")))
         .isFalse();
-    assertThat(Vocabulary.allows(Command.of("lvm", "version").with("LVM_SYSTEM_DIR", "/tmp")))
+    assertThat(Allowlist.allows(Command.of("lvm", "version").with("LVM_SYSTEM_DIR", "/tmp")))
         .isFalse();
   }
 }

@@ -16,7 +16,7 @@ import java.util.List;
 /// file, since each CLI command is a new process.
 ///
 /// @param marks the folder of the marks, one a group
-record OldBackups(HostCommands host, DriverRules rules, Path marks, InstantSource clock) {
+record BackupPruner(HostCommands host, DriverRules rules, Path marks, InstantSource clock) {
   private static final Duration LOOKED_FOR_EVERY = Duration.ofHours(1);
 
   /// Prunes, and adds the result to a change's outcome. A failure to prune does not fail the

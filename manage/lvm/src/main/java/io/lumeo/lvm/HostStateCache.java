@@ -7,14 +7,14 @@ import org.jspecify.annotations.Nullable;
 
 /// Caches the latest [HostState] for a few seconds of planning. Any change made here invalidates
 /// it; changes by others are detected when a plan is applied. Thread-safe.
-final class LastLook {
+final class HostStateCache {
   static final Duration KEPT = Duration.ofSeconds(10);
 
   private final InstantSource clock;
   private @Nullable HostState state;
   private long changes;
 
-  LastLook(InstantSource clock) {
+  HostStateCache(InstantSource clock) {
     this.clock = clock;
   }
 

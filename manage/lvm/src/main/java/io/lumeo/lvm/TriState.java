@@ -1,7 +1,7 @@
 package io.lumeo.lvm;
 
 /// A three-valued report field: yes, no or unknown. Inactive volumes often give unknown.
-enum Answer {
+enum TriState {
   YES,
   NO,
   UNKNOWN;

@@ -29,18 +29,18 @@ import java.util.TreeMap;
 
 /// Runs the steps of one plan as commands on a host, and verifies each against the host's state,
 /// which counts for more than the exit status. After a timeout the result is unknown.
-final class HostSteps implements StepRunner<Step> {
+final class LvmStepRunner implements StepRunner<Step> {
   /// How long to wait for a volume to be closed: probes by an agent or `blkid` open each volume
   /// briefly.
-  static final Duration LET_GO = Duration.ofSeconds(3);
+  static final Duration CLOSE_WAIT = Duration.ofSeconds(3);
 
-  static final Duration BETWEEN_LOOKS = Duration.ofMillis(200);
+  static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
   private final Commands commands;
   private final LvmReader reader;
   private final Draft<Step> draft;
   private final HostState before;
-  private final List<String> said = new ArrayList<>();
+  private final List<String> output = new ArrayList<>();
   private HostState now;
 
   /// Whether LVM's report is unchanged by this plan since the last read.
@@ -50,7 +50,7 @@ final class HostSteps implements StepRunner<Step> {
   private boolean newest = true;
 
   /// @param before the host as it was found; the group's lock is held since before that
-  HostSteps(Commands commands, LvmReader reader, Draft<Step> draft, HostState before) {
+  LvmStepRunner(Commands commands, LvmReader reader, Draft<Step> draft, HostState before) {
     this.commands = commands;
     this.reader = reader;
     this.draft = draft;
@@ -66,10 +66,10 @@ final class HostSteps implements StepRunner<Step> {
 
   /// Reads what these conditions need: LVM's report and the contents of some volumes.
   private void look(List<Condition> conditions) throws StorageFailure {
-    var volumes = toLookInto(conditions);
+    var volumes = toProbe(conditions);
     boolean isOfContents = fresh && !volumes.isEmpty() && volumes.size() == conditions.size();
     now = isOfContents ? reader.withContents(now, volumes) : reader.again(before, volumes);
-    var since = toLookInto(conditions);
+    var since = toProbe(conditions);
     if (!volumes.containsAll(since)) {
       now = reader.withContents(now, since); // this plan has made it just now
     }
@@ -77,10 +77,9 @@ final class HostSteps implements StepRunner<Step> {
     newest = true;
   }
 
-  private Set<String> toLookInto(List<Condition> conditions) {
+  private Set<String> toProbe(List<Condition> conditions) {
     var volumes = new HashSet<String>();
-    conditions.forEach(
-        condition -> condition.volumeToLookInto(now.report()).ifPresent(volumes::add));
+    conditions.forEach(condition -> condition.volumeToProbe(now.report()).ifPresent(volumes::add));
     return volumes;
   }
 
@@ -137,13 +136,13 @@ final class HostSteps implements StepRunner<Step> {
   @Override
   public Optional<String> hindrance(Step step) throws StorageFailure {
     boolean isSeen =
-        (step.takesAway() ? newest : fresh)
-            && now.contents().keySet().containsAll(toLookInto(step.requires()));
+        (step.isDestructive() ? newest : fresh)
+            && now.contents().keySet().containsAll(toProbe(step.requires()));
     if (!step.requires().isEmpty() && !isSeen) {
       look(step.requires());
     }
     var failing = failing(step);
-    var waiting = new RetryWindow(LET_GO, BETWEEN_LOOKS);
+    var waiting = new RetryWindow(CLOSE_WAIT, POLL_INTERVAL);
     while (failing.orElse(null) instanceof Condition.NotInUse && waiting.goesOn()) {
       look(step.requires());
       failing = failing(step);
@@ -238,7 +237,12 @@ final class HostSteps implements StepRunner<Step> {
       }
       // Skips echoed input, and backups, whose file is reported.
       if (step.input().isEmpty() && backup(step).isEmpty()) {
-        result.stdout().lines().map(Words::printable).filter(l -> !l.isBlank()).forEach(said::add);
+        result
+            .stdout()
+            .lines()
+            .map(Words::printable)
+            .filter(l -> !l.isBlank())
+            .forEach(output::add);
       }
       return;
     }
@@ -268,7 +272,7 @@ final class HostSteps implements StepRunner<Step> {
             .group(draft.plan().pool())
             .map(group -> group.group().extentBytes())
             .orElse(0L);
-    return Complaint.of(result.stderr()).failure(step.title(), result.complaint(), extentBytes);
+    return LvmError.of(result.stderr()).failure(step.title(), result.complaint(), extentBytes);
   }
 
   @Override
@@ -278,7 +282,7 @@ final class HostSteps implements StepRunner<Step> {
     var result = new HostCommands(commands).run(undo);
     if (step.done() instanceof Condition.Made made
         && made.kind() == Condition.Kind.CLASSIC_SNAPSHOT) {
-      letGoOfHalfBuilt();
+      removeLeftoverRealDevice();
     }
     look();
     if (isToBeSeen(step)) {
@@ -291,7 +295,7 @@ final class HostSteps implements StepRunner<Step> {
 
   /// If a frozen file system kept the origin from being suspended, LVM leaves its `-real` device
   /// behind, which blocks deactivating the group. The kernel removes none that is in use.
-  private void letGoOfHalfBuilt() throws StorageFailure {
+  private void removeLeftoverRealDevice() throws StorageFailure {
     var origin = now.report().volume(Planner.target(draft.plan().change()));
     if (origin.isPresent()) {
       var device = origin.get().deviceMapperPath().replace("/dev/mapper/", "") + "-real";
@@ -319,7 +323,7 @@ final class HostSteps implements StepRunner<Step> {
     if (then.isPresent() && since.isPresent()) {
       difference(then.get().group(), since.get().group()).ifPresent(effects::add);
     }
-    effects.addAll(said);
+    effects.addAll(output);
     return effects;
   }
 

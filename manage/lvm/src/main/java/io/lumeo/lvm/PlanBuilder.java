@@ -11,9 +11,9 @@ import java.util.TreeSet;
 
 /// Builder of a plan. Texts are [String#formatted] format strings.
 @SuppressWarnings("AnnotateFormatMethod")
-final class Drafting {
+final class PlanBuilder {
   private final String system;
-  private final Site site;
+  private final PlanContext context;
   private final Change change;
   private final List<String> preconditions = new ArrayList<>();
   private final List<Step> steps = new ArrayList<>();
@@ -21,33 +21,33 @@ final class Drafting {
   private final List<String> notes = new ArrayList<>();
   private final SortedSet<String> volumes = new TreeSet<>();
 
-  Drafting(String system, Site site, Change change) {
+  PlanBuilder(String system, PlanContext context, Change change) {
     this.system = system;
-    this.site = site;
+    this.context = context;
     this.change = change;
   }
 
-  Drafting touching(VolumeRow volume) {
+  PlanBuilder touching(VolumeRow volume) {
     volumes.add(volume.uuid());
     return this;
   }
 
-  Drafting precondition(String words, Object... values) {
+  PlanBuilder precondition(String words, Object... values) {
     preconditions.add(words.formatted(values));
     return this;
   }
 
-  Drafting expect(String words, Object... values) {
+  PlanBuilder expect(String words, Object... values) {
     expected.add(words.formatted(values));
     return this;
   }
 
-  Drafting note(String words, Object... values) {
+  PlanBuilder note(String words, Object... values) {
     notes.add(words.formatted(values));
     return this;
   }
 
-  Drafting step(Step step) {
+  PlanBuilder step(Step step) {
     steps.add(step);
     for (var condition : step.requires()) {
       if (!preconditions.contains(condition.words())) {
@@ -58,16 +58,16 @@ final class Drafting {
   }
 
   /// Adds steps that back up the group's metadata to Lumeo's backup folder, under a [BackupName].
-  Drafting backUp() {
-    var folder = site.rules().backupFolder().toString();
+  PlanBuilder backUp() {
+    var folder = context.rules().backupFolder().toString();
     var file = folder + "/" + backupName().fileName();
     return step(Step.harmless(
             "make the folder for backups", List.of("mkdir", "-p", "-m", "700", folder)))
-        .step(Step.backUp(site.groupName(), file));
+        .step(Step.backUp(context.groupName(), file));
   }
 
   BackupName backupName() {
-    return BackupName.of(site, reason());
+    return BackupName.of(context, reason());
   }
 
   /// `CreateSnapshot` → `create-snapshot`.
@@ -84,17 +84,17 @@ final class Drafting {
     steps.clear();
     expected.clear();
     notes.add(why);
-    return finished();
+    return build();
   }
 
-  Draft<Step> finished() {
+  Draft<Step> build() {
     return new Draft<>(
         new Plan(
-            site.id().text(),
+            context.id().text(),
             system,
             change,
-            site.groupUuid(),
-            site.group().group().sequence(),
+            context.groupUuid(),
+            context.group().group().sequence(),
             List.copyOf(preconditions),
             steps.stream().map(Step::shown).toList(),
             List.copyOf(expected),

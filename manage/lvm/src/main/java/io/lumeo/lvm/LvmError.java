@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 
 /// Classifies the stderr of a failed LVM command into actionable errors. The wording is the same in
 /// lvm2 2.03.16, 2.03.31 and 2.03.40.
-sealed interface Complaint {
+sealed interface LvmError {
   Pattern NO_SPACE =
       Pattern.compile(
           "[Ii]nsufficient free space: (?<needed>\\d+) extents? needed, but only (?<free>\\d+)");
@@ -45,37 +45,37 @@ sealed interface Complaint {
 
   Pattern NEEDS_ANSWER = Pattern.compile("\\[y/n\\]");
 
-  record NoSpace(long neededExtents, long freeExtents) implements Complaint {}
+  record NoSpace(long neededExtents, long freeExtents) implements LvmError {}
 
-  record NoPlace(long neededExtents) implements Complaint {}
+  record NoPlace(long neededExtents) implements LvmError {}
 
   /// It is as large already.
-  record NotLarger() implements Complaint {}
+  record NotLarger() implements LvmError {}
 
-  record Exists() implements Complaint {}
+  record Exists() implements LvmError {}
 
-  record OriginActive() implements Complaint {}
+  record OriginActive() implements LvmError {}
 
-  record SnapshotInvalid() implements Complaint {}
+  record SnapshotInvalid() implements LvmError {}
 
-  record PoolFull() implements Complaint {}
+  record PoolFull() implements LvmError {}
 
-  record Gone() implements Complaint {}
+  record Gone() implements LvmError {}
 
-  record InUse() implements Complaint {}
+  record InUse() implements LvmError {}
 
   /// The file system is frozen, which LVM must do itself when it suspends the volume.
-  record Frozen() implements Complaint {}
+  record Frozen() implements LvmError {}
 
   /// The key does not unlock the volume.
-  record WrongKey() implements Complaint {}
+  record WrongKey() implements LvmError {}
 
   /// An unexpected prompt; with stdin closed, the command assumed no.
-  record WantedAnswer() implements Complaint {}
+  record UnexpectedPrompt() implements LvmError {}
 
-  record Other() implements Complaint {}
+  record Other() implements LvmError {}
 
-  static Complaint of(String errors) {
+  static LvmError of(String errors) {
     for (var pattern : List.of(NO_SPACE, NO_SPACE_FOR_NEW)) {
       var space = pattern.matcher(errors);
       if (space.find()) {
@@ -112,7 +112,7 @@ sealed interface Complaint {
       return new WrongKey();
     }
     if (NEEDS_ANSWER.matcher(errors).find()) {
-      return new WantedAnswer();
+      return new UnexpectedPrompt();
     }
     return IN_USE.matcher(errors).find() ? new InUse() : new Other();
   }
@@ -152,7 +152,7 @@ sealed interface Complaint {
           new StorageFailure.Refused(text + "; remove its snapshots or deactivate it first");
       case SnapshotInvalid() ->
           new StorageFailure.Refused(text + "; it overflowed and its content is lost, remove it");
-      case WantedAnswer() ->
+      case UnexpectedPrompt() ->
           new StorageFailure.CommandFailed(
               text + "; it asked a question that the plan did not foresee, so it was answered no");
       case NotLarger(), Exists(), Other() -> new StorageFailure.CommandFailed(text);

@@ -5,8 +5,8 @@ import java.util.List;
 
 /// Compares `lv_attr` with the named fields of a report. Both come from the same LVM, so a mismatch
 /// means that Lumeo misreads one of them, and becomes a warning.
-final class Contradictions {
-  private Contradictions() {}
+final class AttributeCrossCheck {
+  private AttributeCrossCheck() {}
 
   /// One line for each.
   static List<String> in(LvmReport report) {
@@ -40,7 +40,7 @@ final class Contradictions {
             : VolumeAttributes.Permission.READ_ONLY)) {
       what.add("whether it is read-only");
     }
-    if (letters.open() == Answer.YES && volume.open() == Answer.NO) {
+    if (letters.open() == TriState.YES && volume.open() == TriState.NO) {
       what.add("whether it is open");
     }
     if (letters.type() == VolumeAttributes.Type.THIN_POOL != volume.isThinPool()) {

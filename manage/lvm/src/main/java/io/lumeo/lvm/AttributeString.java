@@ -2,7 +2,7 @@ package io.lumeo.lvm;
 
 /// An LVM attribute string, indexed from 1 as in the manual. Positions past its end read as `-`,
 /// since older versions print fewer.
-record Letters(String text) {
+record AttributeString(String text) {
 
   char at(int position) {
     return position <= text.length() ? text.charAt(position - 1) : '-';

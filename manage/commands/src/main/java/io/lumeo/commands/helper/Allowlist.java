@@ -1,7 +1,7 @@
 package io.lumeo.commands.helper;
 
 import io.lumeo.commands.Command;
-import io.lumeo.commands.Confinement;
+import io.lumeo.commands.MountSandbox;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 ///
 /// Key files must be in `/etc/cryptsetup-keys.d`, as for systemd. An arbitrary key path would let a
 /// client test guesses at the content of root's files.
-public final class Vocabulary {
+public final class Allowlist {
   /// Where the helper keeps backups of groups' metadata; its own, so that nobody can put a link in
   /// their place.
   public static final String BACKUPS = "/var/lib/lumeo-helper/vgcfg";
@@ -80,8 +80,8 @@ public final class Vocabulary {
     types.put("INSPECTION", INSPECTIONS + "/" + PLAN);
     types.put("INSIDE", "\\." + PARTS);
     types.put("ENTRY", Pattern.quote("%p\\0%y\\0%l\\0"));
-    types.put("MOUNT_SCRIPT", Pattern.quote(Confinement.MOUNT_SCRIPT));
-    types.put("RANGE_SCRIPT", Pattern.quote(Confinement.RANGE_SCRIPT));
+    types.put("MOUNT_SCRIPT", Pattern.quote(MountSandbox.MOUNT_SCRIPT));
+    types.put("RANGE_SCRIPT", Pattern.quote(MountSandbox.RANGE_SCRIPT));
     types.put("MODE", "r[ow]");
     types.put("ATTACHED", INSPECTIONS + "/" + PLAN + "-volume");
     types.put("SHOWN", INSPECTIONS + "/" + PLAN + "-volume/disk");
@@ -104,7 +104,7 @@ public final class Vocabulary {
     return compiled;
   }
 
-  private static final List<Phrase> PHRASES =
+  private static final List<CommandPattern> PATTERNS =
       """
       lvm version
       lvm systemid
@@ -199,11 +199,11 @@ public final class Vocabulary {
       rmdir {ATTACHED}
       """
           .lines()
-          .flatMap(Vocabulary::forDevicesAndPartitions)
-          .map(line -> new Phrase(line, TYPES))
+          .flatMap(Allowlist::forDevicesAndPartitions)
+          .map(line -> new CommandPattern(line, TYPES))
           .toList();
 
-  private Vocabulary() {}
+  private Allowlist() {}
 
   /// `{CONTENT}` stands for a whole device, or for a range of one.
   private static Stream<String> forDevicesAndPartitions(String line) {
@@ -213,7 +213,7 @@ public final class Vocabulary {
     return Stream.of(
         line.replace("{CONTENT}", "{DEVICE}"),
         "sh -c {RANGE_SCRIPT} sh {MODE} {NUMBER} {NUMBER} {DEVICE} "
-            + line.replace("{CONTENT}", Confinement.RANGE));
+            + line.replace("{CONTENT}", MountSandbox.RANGE));
   }
 
   /// Whether the helper runs it.
@@ -221,7 +221,7 @@ public final class Vocabulary {
     return command.environment().isEmpty()
         && command.streams().equals(Command.Streams.NONE)
         && (command.input() == null || isProfile(command))
-        && PHRASES.stream().anyMatch(phrase -> phrase.allows(command.arguments()));
+        && PATTERNS.stream().anyMatch(pattern -> pattern.allows(command.arguments()));
   }
 
   /// The one thing that may be written: a profile that says when a pool grows, and nothing else.

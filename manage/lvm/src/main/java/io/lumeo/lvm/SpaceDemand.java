@@ -10,21 +10,21 @@ import java.util.List;
 /// @param extents how many more extents the volume gets, rounded to its stripes
 /// @param taken how many extents that takes in all, copies included
 /// @param devices on how many devices at once
-record Footprint(long extents, long taken, long devices) {
+record SpaceDemand(long extents, long taken, long devices) {
 
   /// For `more` extents at the end of a volume.
-  static Footprint of(VolumeRow volume, long more) throws StorageFailure {
+  static SpaceDemand of(VolumeRow volume, long more) throws StorageFailure {
     if (volume.segments().isEmpty()) {
-      return new Footprint(more, more, 1);
+      return new SpaceDemand(more, more, 1);
     }
     var last = volume.segments().getLast();
     Guards.isExtendable(volume.fullName(), last);
     if (last.type().equals("thin")) {
-      return new Footprint(more, 0, 0);
+      return new SpaceDemand(more, 0, 0);
     }
     var spread = Spread.of(last);
     long rounded = Math.ceilDiv(more, spread.data()) * spread.data();
-    return new Footprint(rounded, rounded / spread.data() * spread.devices(), spread.devices());
+    return new SpaceDemand(rounded, rounded / spread.data() * spread.devices(), spread.devices());
   }
 
   /// The layout, for choosing a growth size. Parity counts as a full copy, which errs on the large
@@ -57,26 +57,26 @@ record Footprint(long extents, long taken, long devices) {
   }
 
   /// Checks that the group has the space outside its reserve.
-  void checkRoom(Site site) throws StorageFailure {
+  void checkRoom(PlanContext context) throws StorageFailure {
     if (taken > 0) {
-      site.checkRoom(taken, List.of());
-      checkSpread(site);
+      context.checkRoom(taken, List.of());
+      checkSpread(context);
     }
   }
 
   /// Checks for the space, reserve included.
-  void checkRoomWithReserve(Site site, long besides) throws StorageFailure {
-    site.checkRoomWithReserve(taken + besides);
-    checkSpread(site);
+  void checkRoomWithReserve(PlanContext context, long besides) throws StorageFailure {
+    context.checkRoomWithReserve(taken + besides);
+    checkSpread(context);
   }
 
-  private void checkSpread(Site site) throws OutOfSpace {
+  private void checkSpread(PlanContext context) throws OutOfSpace {
     long each = devices == 0 ? 0 : Math.ceilDiv(taken, devices);
-    if (devices > 1 && site.devicesWithRoom(each) < devices) {
+    if (devices > 1 && context.devicesWithRoom(each) < devices) {
       throw new OutOfSpace(
           "the volume lies on %d devices at once, and %s has not so many with %s free on each"
-              .formatted(devices, site.groupName(), site.size(each)),
-          each * site.extentBytes());
+              .formatted(devices, context.groupName(), context.size(each)),
+          each * context.extentBytes());
     }
   }
 }

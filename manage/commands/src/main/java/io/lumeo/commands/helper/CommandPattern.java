@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 /// A word matches itself. `{TYPE}` matches any word of that type, `{TYPE}+` one or more. Brackets
 /// hold alternatives of one or more words, repeated any number of times. Whole words are matched
 /// left to right without backtracking, so patterns are easy to audit.
-final class Phrase {
+final class CommandPattern {
   /// Takes words from a position on, and says where it ended; -1 if they do not fit.
   private interface Part {
     int match(List<String> words, int from);
@@ -23,7 +23,7 @@ final class Phrase {
   private final List<Part> parts = new ArrayList<>();
 
   /// @param types what the names in braces stand for
-  Phrase(String line, Map<String, Pattern> types) {
+  CommandPattern(String line, Map<String, Pattern> types) {
     var rest = line.strip();
     while (!rest.isEmpty()) {
       if (rest.startsWith("[")) {

@@ -15,40 +15,40 @@ import java.util.function.Predicate;
 /// configuration and installed programs. Each costs as much as a full report.
 ///
 /// Call [#forget] before a decision that depends on them. Thread-safe.
-final class RecentAnswers {
-  static final Duration KEPT = Duration.ofMinutes(5);
+final class CommandCache {
+  static final Duration TIME_TO_LIVE = Duration.ofMinutes(5);
 
   private final HostCommands host;
   private final InstantSource clock;
 
   /// Replaced on invalidation, so that a command still in flight cannot store a stale result.
-  private final AtomicReference<Map<String, Answer>> heard;
+  private final AtomicReference<Map<String, Entry>> entries;
 
-  private record Answer(Instant at, CommandResult result) {
+  private record Entry(Instant at, CommandResult result) {
     boolean isRecent(Instant now) {
-      return !now.isBefore(at) && now.isBefore(at.plus(KEPT));
+      return !now.isBefore(at) && now.isBefore(at.plus(TIME_TO_LIVE));
     }
   }
 
-  RecentAnswers(HostCommands host, InstantSource clock) {
+  CommandCache(HostCommands host, InstantSource clock) {
     this(host, clock, new AtomicReference<>(new ConcurrentHashMap<>()));
   }
 
-  private RecentAnswers(
-      HostCommands host, InstantSource clock, AtomicReference<Map<String, Answer>> heard) {
+  private CommandCache(
+      HostCommands host, InstantSource clock, AtomicReference<Map<String, Entry>> entries) {
     this.host = host;
     this.clock = clock;
-    this.heard = heard;
+    this.entries = entries;
   }
 
   /// The same cache, with misses run through `other`.
-  RecentAnswers through(HostCommands other) {
-    return new RecentAnswers(other, clock, heard);
+  CommandCache through(HostCommands other) {
+    return new CommandCache(other, clock, entries);
   }
 
   /// Whether it is not cached.
   boolean lacks(Command command) {
-    var known = heard.get().get(command.toString());
+    var known = entries.get().get(command.toString());
     return known == null || !known.isRecent(clock.instant());
   }
 
@@ -59,7 +59,7 @@ final class RecentAnswers {
 
   /// The same, caching the results that `holds` accepts.
   CommandResult run(Command command, Predicate<CommandResult> holds) throws StorageFailure {
-    var since = heard.get();
+    var since = entries.get();
     var now = clock.instant();
     var known = since.get(command.toString());
     if (known != null && known.isRecent(now)) {
@@ -67,14 +67,14 @@ final class RecentAnswers {
     }
     var result = host.run(command);
     if (holds.test(result)) {
-      since.put(command.toString(), new Answer(now, result));
+      since.put(command.toString(), new Entry(now, result));
     }
     return result;
   }
 
   /// Empties the cache.
   void forget() {
-    heard.set(new ConcurrentHashMap<>());
+    entries.set(new ConcurrentHashMap<>());
   }
 
   HostCommands host() {

@@ -13,23 +13,22 @@ import org.jspecify.annotations.Nullable;
 /// @param version of the host's LVM; null where the change does not depend on it
 /// @param bootReference how the host finds the origin of a classic snapshot at boot, if that is by
 ///   its UUID or label
-record Surroundings(
+record PlanInputs(
     Map<String, Content> devices,
     Set<String> missingTools,
     Map<String, String> backups,
     @Nullable LvmVersion version,
     @Nullable String bootReference) {
 
-  static final Surroundings NONE = new Surroundings(Map.of(), Set.of(), Map.of());
+  static final PlanInputs NONE = new PlanInputs(Map.of(), Set.of(), Map.of());
 
-  Surroundings {
+  PlanInputs {
     devices = Map.copyOf(devices);
     missingTools = Set.copyOf(missingTools);
     backups = Map.copyOf(backups);
   }
 
-  Surroundings(
-      Map<String, Content> devices, Set<String> missingTools, Map<String, String> backups) {
+  PlanInputs(Map<String, Content> devices, Set<String> missingTools, Map<String, String> backups) {
     this(devices, missingTools, backups, null, null);
   }
 }

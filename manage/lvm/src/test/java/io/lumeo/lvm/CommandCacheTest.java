@@ -11,7 +11,7 @@ import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
 /// What is believed for a while is what was said after it was last forgotten, and said in earnest.
-class RecentAnswersTest {
+class CommandCacheTest {
   private static final Command QUESTION = Command.of("lvm", "lvmconfig");
 
   private Instant now = Instant.parse("2026-03-01T12:00:00Z");
@@ -19,8 +19,8 @@ class RecentAnswersTest {
   private int exit;
   private Runnable meanwhile = () -> {};
 
-  private final RecentAnswers answers =
-      new RecentAnswers(
+  private final CommandCache answers =
+      new CommandCache(
           new HostCommands(
               new Commands() {
                 @Override

@@ -13,10 +13,10 @@ import java.util.regex.Pattern;
 /// @param name what it is called in `/dev/mapper`
 /// @param offsetBytes where on the volume it begins: what is before that is LUKS's header
 /// @param sizeBytes how much of the volume it shows
-/// @param asksForKey whether the key is in the kernel keyring, as with LUKS2: then
-///     `cryptsetup resize` needs the key file
+/// @param asksForKey whether the key is in the kernel keyring, as with LUKS2: then `cryptsetup
+///   resize` needs the key file
 /// @param discards whether it passes discards on
-record Unlocked(
+record CryptMapping(
     String name, long offsetBytes, long sizeBytes, boolean asksForKey, boolean discards) {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
   private static final int SECTOR_BYTES = 512;
@@ -50,7 +50,7 @@ record Unlocked(
   }
 
   /// Those of a host, by the number of the device that each lies on: `253:4`.
-  static Map<String, Unlocked> all(HostCommands host) throws StorageFailure {
+  static Map<String, CryptMapping> all(HostCommands host) throws StorageFailure {
     var output = host.expectSuccess(COMMAND);
     if (!output.lines().allMatch(line -> ANY_LINE.matcher(line).matches())) {
       throw new StorageFailure.CommandFailed(
@@ -60,14 +60,14 @@ record Unlocked(
     return parse(output);
   }
 
-  static Map<String, Unlocked> parse(String output) {
-    var all = new HashMap<String, Unlocked>();
+  static Map<String, CryptMapping> parse(String output) {
+    var all = new HashMap<String, CryptMapping>();
     for (var line : output.lines().toList()) {
       var fields = LINE.matcher(line);
       if (fields.matches()) {
         all.put(
             fields.group("below"),
-            new Unlocked(
+            new CryptMapping(
                 fields.group("name"),
                 Long.parseLong(fields.group("offset")) * SECTOR_BYTES,
                 Long.parseLong(fields.group("size")) * SECTOR_BYTES,

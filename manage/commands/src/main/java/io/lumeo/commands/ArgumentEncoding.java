@@ -5,11 +5,11 @@ import java.util.List;
 
 /// Checks that the JVM can encode a program's arguments. In the `C` locale, non-ASCII letters would
 /// silently become question marks and name another file.
-final class Encoding {
+final class ArgumentEncoding {
   private static final Charset NATIVE =
       Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
 
-  private Encoding() {}
+  private ArgumentEncoding() {}
 
   static void check(List<String> arguments) throws CommandFailure {
     check(arguments, NATIVE);

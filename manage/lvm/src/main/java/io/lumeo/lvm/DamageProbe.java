@@ -9,7 +9,7 @@ import java.util.Optional;
 
 /// Distinguishes damage from raw data where `blkid` finds no signature, by searching for backup
 /// superblocks and partition tables.
-record LostSignature(HostCommands host, DiskContent content, Progress progress) {
+record DamageProbe(HostCommands host, DiskContent content, Progress progress) {
   /// `xfs_repair` tries the usual places first. Then it reads all of the device, which for raw data
   /// is in vain.
   private static final Duration XFS_SEARCH = Duration.ofSeconds(30);

@@ -10,17 +10,17 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /// Detects a command that hangs in the kernel, and then blocks changes to the host until it is read
 /// successfully, as each would hang too.
-final class HostWatch implements Commands {
+final class HangDetector implements Commands {
   private final Commands commands;
 
   /// The command that hangs; empty while none does.
   private final AtomicReference<String> stuck;
 
-  HostWatch(Commands commands) {
+  HangDetector(Commands commands) {
     this(commands, new AtomicReference<>(""));
   }
 
-  private HostWatch(Commands commands, AtomicReference<String> stuck) {
+  private HangDetector(Commands commands, AtomicReference<String> stuck) {
     this.commands = commands;
     this.stuck = stuck;
   }
@@ -41,11 +41,11 @@ final class HostWatch implements Commands {
   }
 
   @Override
-  public Commands ahead(List<Command> questions) throws CommandFailure, InterruptedException {
+  public Commands ahead(List<Command> batch) throws CommandFailure, InterruptedException {
     try {
-      return new HostWatch(commands.ahead(questions), stuck);
+      return new HangDetector(commands.ahead(batch), stuck);
     } catch (CommandFailure.Stuck e) {
-      stuck.set("one of " + questions);
+      stuck.set("one of " + batch);
       throw e;
     }
   }
@@ -61,7 +61,7 @@ final class HostWatch implements Commands {
   }
 
   /// Resets the detector after the host was read successfully.
-  void answers() {
+  void reset() {
     stuck.set("");
   }
 }

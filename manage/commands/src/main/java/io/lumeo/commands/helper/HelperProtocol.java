@@ -16,8 +16,8 @@ import java.util.Map;
 
 /// The helper's wire protocol: one command and one reply per connection. Numbers are big-endian;
 /// strings are a byte length followed by UTF-8.
-final class Wire {
-  private static final int GREETING = 0x4c554d32; // LUM2
+final class HelperProtocol {
+  private static final int MAGIC = 0x4c554d32; // LUM2
   private static final int MOST_WORDS = 65_536;
   private static final int MOST_REQUEST_BYTES = 16 << 20;
   private static final int MOST_INPUT_BYTES = 64 << 10;
@@ -27,10 +27,10 @@ final class Wire {
   private static final byte TIMED_OUT = 2;
   private static final byte STUCK = 3;
 
-  private Wire() {}
+  private HelperProtocol() {}
 
   static void send(DataOutputStream out, Command command) throws IOException {
-    out.writeInt(GREETING);
+    out.writeInt(MAGIC);
     out.writeInt(command.arguments().size());
     for (var word : command.arguments()) {
       write(out, word.getBytes(UTF_8));
@@ -50,7 +50,7 @@ final class Wire {
 
   /// @throws IOException if it is no command, or larger than any that is run
   static Command receive(DataInputStream in) throws IOException {
-    if (in.readInt() != GREETING) {
+    if (in.readInt() != MAGIC) {
       throw new IOException("a helper of another version was asked");
     }
     int count = bounded(in.readInt(), MOST_WORDS);

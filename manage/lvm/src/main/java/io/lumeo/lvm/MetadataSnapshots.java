@@ -17,7 +17,7 @@ import java.util.Optional;
 ///
 /// @param marks the folder of those marks
 /// @param locks allow one reader per pool, as each would release the other's snapshot
-record FrozenMetadata(HostCommands host, Path marks, ChangeLocks locks) {
+record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks) {
   /// A pool whose metadata are full stops. LVM makes no thin snapshot beyond this either.
   private static final int MOST_METADATA_PERCENT = 75;
 
@@ -43,17 +43,17 @@ record FrozenMetadata(HostCommands host, Path marks, ChangeLocks locks) {
 
   /// Releases reservations that killed processes left in active pools. One that cannot be released
   /// now stays marked.
-  void letGoOfWhatWasLeft(HostState state) throws StorageFailure {
+  void releaseLeftovers(HostState state) throws StorageFailure {
     for (var group : state.report().groups()) {
       for (var pool : group.volumes()) {
         if (pool.isThinPool() && pool.active() && isMarked(pool.uuid())) {
-          letGo(pool);
+          releaseIfUnlocked(pool);
         }
       }
     }
   }
 
-  private void letGo(VolumeRow pool) throws StorageFailure {
+  private void releaseIfUnlocked(VolumeRow pool) throws StorageFailure {
     try (var held = locks.takeIfFree(pool.uuid(), what(pool)).orElse(null)) {
       if (held != null) {
         release(device(pool), marks.resolve(pool.uuid()));
@@ -102,7 +102,7 @@ record FrozenMetadata(HostCommands host, Path marks, ChangeLocks locks) {
   }
 
   private static void hasRoom(HostState state, VolumeRow pool) throws StorageFailure.Refused {
-    Guards.poolIsWell(state, pool);
+    Guards.poolIsHealthy(state, pool);
     if (pool.metadataPercent().orElse(0) > MOST_METADATA_PERCENT) {
       throw new StorageFailure.Refused(
           "the metadata of %s are more than %d %% full, and would fill while they are read; extend them first"

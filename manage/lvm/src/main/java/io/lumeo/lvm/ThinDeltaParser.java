@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 /// Streaming parser for `thin_delta` output, which can have millions of runs for a fragmented
 /// volume. Versions 0.9 and 1.x share the format: runs of blocks that are the same, different, or
 /// in one device only.
-final class DeltaAnswer implements WritableByteChannel {
+final class ThinDeltaParser implements WritableByteChannel {
   /// Maximum number of extents. Beyond it the closest are merged, so the gaps are transferred too:
   /// slower, but correct.
   static final int MOST_PARTS = 1 << 18;
@@ -34,17 +34,17 @@ final class DeltaAnswer implements WritableByteChannel {
   private boolean whole;
 
   /// @param commonBytes the size of the second device. Shared blocks beyond it count as written, as
-  ///     they were never visible there: a shrunk volume keeps its blocks and shows them again when
-  ///     it grows. 0 for all blocks of the first
-  DeltaAnswer(long commonBytes) {
+  ///   they were never visible there: a shrunk volume keeps its blocks and shows them again when it
+  ///   grows. 0 for all blocks of the first
+  ThinDeltaParser(long commonBytes) {
     this.commonBytes = commonBytes;
   }
 
   /// Parses a whole output for two devices of one size.
   static Delta of(String text) throws StorageFailure {
-    var answer = new DeltaAnswer(Long.MAX_VALUE);
-    text.chars().forEach(next -> answer.take((char) next));
-    return answer.delta();
+    var parser = new ThinDeltaParser(Long.MAX_VALUE);
+    text.chars().forEach(next -> parser.take((char) next));
+    return parser.delta();
   }
 
   @Override

@@ -10,7 +10,7 @@ import java.util.List;
 /// ```
 /// sudo -n -- env -i LC_ALL=C … timeout -k 2 60 lvm lvs
 /// ```
-record Enclosure(Command command, boolean sudo) {
+record CommandWrapper(Command command, boolean sudo) {
   private static final int KILL_AFTER_SECONDS = 2;
   private static final int TIMED_OUT = 124;
   private static final int NOT_EXECUTABLE = 126;
@@ -19,9 +19,9 @@ record Enclosure(Command command, boolean sudo) {
 
   /// Extra wait on this side: a command killed in time counts as timed out, one still running as
   /// stuck. Longer than it takes to detect a dead connection.
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration GRACE = Duration.ofSeconds(20);
 
-  Enclosure {
+  CommandWrapper {
     if (command.program().contains("=") || command.program().startsWith("-")) {
       throw new IllegalArgumentException("not the name of a program: " + command.program());
     }
@@ -46,7 +46,7 @@ record Enclosure(Command command, boolean sudo) {
   }
 
   Duration outerDeadline() {
-    return Duration.ofSeconds(seconds()).plus(PATIENCE);
+    return Duration.ofSeconds(seconds()).plus(GRACE);
   }
 
   /// Runs the wrapped command. A timeout here means that `timeout` could not kill it, so it is

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /// The context of one plan: its volume group, the host's state and the driver's rules.
-record Site(HostState host, Surroundings around, DriverRules rules, PlanId id, Group group) {
+record PlanContext(HostState host, PlanInputs inputs, DriverRules rules, PlanId id, Group group) {
 
   String groupUuid() {
     return group.group().uuid();

@@ -12,7 +12,7 @@ import java.util.List;
 /// container it fails at random.
 ///
 /// The two scripts are constants. Whatever varies is an argument, which the shell does not parse.
-public final class Confinement {
+public final class MountSandbox {
   /// The exit status when the file system could not be mounted.
   public static final int NOT_MOUNTED = 32;
 
@@ -41,7 +41,7 @@ public final class Confinement {
       """
           .formatted(NO_LOOP_DEVICE);
 
-  private Confinement() {}
+  private MountSandbox() {}
 
   /// The arguments that run `program` in a new mount namespace, with the root of a file system as
   /// its working directory. What the host unmounts meanwhile is unmounted there too.

@@ -23,23 +23,23 @@ import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /// HTTP client for a provider, which may be slow, down or an impostor. Follows no redirects.
-final class Questions {
+final class ProviderHttpClient {
   private static final int LONGEST_BYTES = 1 << 20;
   private static final int OK = 200;
 
-  private final Duration patience;
+  private final Duration timeout;
   private final @Nullable Path authority;
   private @Nullable HttpClient http;
 
-  /// @param patience per request, until the last byte of the response
+  /// @param timeout per request, until the last byte of the response
   /// @param authority that alone may have signed the provider's certificate, or null
-  Questions(Duration patience, @Nullable Path authority) {
-    this.patience = patience;
+  ProviderHttpClient(Duration timeout, @Nullable Path authority) {
+    this.timeout = timeout;
     this.authority = authority;
   }
 
   /// A response.
-  record Answer(URI from, int status, String body) {
+  record Response(URI from, int status, String body) {
     /// @throws Unavailable if the body is not a JSON object
     Map<String, Object> json() throws Unavailable {
       try {
@@ -50,7 +50,7 @@ final class Questions {
     }
 
     /// This response, if its status is 200.
-    Answer wanted() throws Unavailable {
+    Response requireOk() throws Unavailable {
       if (status != OK) {
         throw new Unavailable("%s answers with status %d".formatted(from, status));
       }
@@ -58,22 +58,22 @@ final class Questions {
     }
   }
 
-  Answer get(URI address) throws Unavailable {
-    return ask(HttpRequest.newBuilder(address).header("Accept", "application/json"));
+  Response get(URI address) throws Unavailable {
+    return send(HttpRequest.newBuilder(address).header("Accept", "application/json"));
   }
 
-  Answer ask(HttpRequest.Builder question) throws Unavailable {
-    var request = question.build();
+  Response send(HttpRequest.Builder builder) throws Unavailable {
+    var request = builder.build();
     var address = request.uri();
     var coming =
         client().sendAsync(request, BodyHandlers.limiting(BodyHandlers.ofString(), LONGEST_BYTES));
     try {
-      var response = coming.get(patience.toMillis(), TimeUnit.MILLISECONDS);
-      return new Answer(address, response.statusCode(), response.body());
+      var response = coming.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+      return new Response(address, response.statusCode(), response.body());
     } catch (TimeoutException e) {
       coming.cancel(true);
       throw new Unavailable(
-          "%s has not answered within %d ms".formatted(address, patience.toMillis()), e);
+          "%s has not answered within %d ms".formatted(address, timeout.toMillis()), e);
     } catch (ExecutionException e) {
       throw new Unavailable("%s cannot be asked: %s".formatted(address, why(e)), e);
     } catch (InterruptedException e) {

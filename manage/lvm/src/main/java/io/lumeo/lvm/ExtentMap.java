@@ -7,8 +7,8 @@ import java.util.TreeSet;
 
 /// Describes where a volume's extents lie, in one form for LVM's report and for a metadata backup.
 /// Segments on other volumes give only their type, as those volumes are in the group too.
-final class Places {
-  private Places() {}
+final class ExtentMap {
+  private ExtentMap() {}
 
   /// Where a volume of a group lies now.
   static Set<String> of(VolumeRow volume, List<DeviceRow> devices) {

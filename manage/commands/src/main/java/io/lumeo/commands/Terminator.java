@@ -1,15 +1,15 @@
 package io.lumeo.commands;
 
 /// Stops or kills a process.
-interface Ending {
-  void ask(ProcessHandle process);
+interface Terminator {
+  void terminate(ProcessHandle process);
 
   void kill(ProcessHandle process);
 
-  Ending BY_SIGNALS =
-      new Ending() {
+  Terminator BY_SIGNALS =
+      new Terminator() {
         @Override
-        public void ask(ProcessHandle process) {
+        public void terminate(ProcessHandle process) {
           process.destroy();
         }
 
