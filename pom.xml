@@ -34,8 +34,8 @@
     <module>manage/operations/audit</module>
     <module>manage/operations/alerts</module>
     <module>manage/operations/reports</module>
-    <module>manage/operations/agent</module>
     <module>manage/operations/doctor</module>
+    <module>manage/operations/agent</module>
     <module>manage/operations/tuning</module>
     <module>access/nbd</module>
     <module>access/accounts</module>

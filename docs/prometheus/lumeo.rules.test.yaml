@@ -15,7 +15,7 @@ tests:
       - {series: 'lumeo_vg_extension_step_bytes{host="db1",vg="vg0"}', values: '10x20'}
       - {series: 'lumeo_thin_pool_time_to_full_seconds{host="db1",vg="vg0",pool="p",resource="data",quantile="0.1"}', values: '700000x20'}
     alert_rule_test:
-      - {eval_time: 15m, alertname: SnapshotStoreFull}
+      - {eval_time: 15m, alertname: SnapshotFull}
       - {eval_time: 15m, alertname: SnapshotInvalid}
       - {eval_time: 15m, alertname: PoolDataFull}
       - {eval_time: 15m, alertname: GroupCannotExtend}
@@ -37,16 +37,16 @@ tests:
       - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
         eval_time: 1m
         exp_samples:
-          - {labels: '{alertname="SnapshotStoreFull",severity="warning"}', value: 1}
+          - {labels: '{alertname="SnapshotFull",severity="warning"}', value: 1}
           - {labels: '{alertname="PoolDataFull",severity="warning"}', value: 2}
           - {labels: '{alertname="PoolMetadataFull",severity="warning"}', value: 1}
           - {labels: '{alertname="PoolMetadataFull",severity="critical"}', value: 1}
           - {labels: '{alertname="FileSystemFull",severity="warning"}', value: 1}
           - {labels: '{alertname="FileSystemFull",severity="critical"}', value: 1}
-      - expr: count(ALERTS{alertname="SnapshotStoreFull",alertstate="firing"})
+      - expr: count(ALERTS{alertname="SnapshotFull",alertstate="firing"})
         eval_time: 8m
         exp_samples: [{value: 2}]
-      - expr: count(ALERTS{alertname="SnapshotStoreFull",alertstate="firing",severity="critical"})
+      - expr: count(ALERTS{alertname="SnapshotFull",alertstate="firing",severity="critical"})
         eval_time: 15m
         exp_samples: [{value: 1}]
   - name: what is so or is not
@@ -98,14 +98,14 @@ tests:
           - {labels: '{alertname="SnapshotCleanUpFailed",severity="warning"}', value: 1}
           - {labels: '{alertname="PoolNeedsCheck",severity="critical"}', value: 1}
           - {labels: '{alertname="PoolReadOnly",severity="critical"}', value: 1}
-          - {labels: '{alertname="PoolOutOfData",severity="critical"}', value: 1}
+          - {labels: '{alertname="PoolOutOfSpace",severity="critical"}', value: 1}
           - {labels: '{alertname="PoolFailed",severity="critical"}', value: 1}
           - {labels: '{alertname="ExtensionFailed",severity="critical"}', value: 1}
           - {labels: '{alertname="GroupCannotExtend",severity="warning"}', value: 1}
-          - {labels: '{alertname="AutoextendMisconfigured",severity="warning"}', value: 1}
+          - {labels: '{alertname="PoolNotWatched",severity="warning"}', value: 1}
           - {labels: '{alertname="SelfExtensionBeyondLimit",severity="warning"}', value: 1}
           - {labels: '{alertname="PolicyMatchesNothing",severity="warning"}', value: 1}
-          - {labels: '{alertname="PoolMetadataTooSmall",severity="warning"}', value: 1}
+          - {labels: '{alertname="PoolMetadataFillsFirst",severity="warning"}', value: 1}
           - {labels: '{alertname="GrowthRuleMatchesNothing",severity="warning"}', value: 1}
           - {labels: '{alertname="SnapshotsLeftBehind",severity="warning"}', value: 1}
           - {labels: '{alertname="SnapshotRunFailed",severity="warning"}', value: 1}

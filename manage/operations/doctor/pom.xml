@@ -21,7 +21,7 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
-      <artifactId>lvm</artifactId>
+      <artifactId>alerts</artifactId>
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
@@ -29,7 +29,7 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
-      <artifactId>alerts</artifactId>
+      <artifactId>lvm</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -7,7 +7,7 @@ import { zh } from '../../main/web/words/zh.ts';
 
 const ALERT: Alert = {
   id: '1',
-  rule: 'SnapshotStoreFull',
+  rule: 'SnapshotFull',
   state: 'firing',
   severity: 'warning',
   system: 'db1',

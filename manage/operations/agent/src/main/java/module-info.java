@@ -13,6 +13,7 @@ module io.lumeo.agent {
   requires transitive io.lumeo.reports;
   requires transitive io.lumeo.state;
   requires transitive io.lumeo.storage;
+  requires io.lumeo.doctor;
   requires java.sql;
   requires jdk.httpserver;
   requires jdk.unsupported;

@@ -1,6 +1,9 @@
 package io.lumeo.lvm;
 
+import io.lumeo.storage.Advisor;
+import io.lumeo.storage.CheckResult;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Symptoms;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +45,21 @@ public record Checkup(
     faults = List.copyOf(faults);
     warnings = List.copyOf(warnings);
     ambiguousAtBoot = Map.copyOf(ambiguousAtBoot);
+  }
+
+  /// What is wrong by what only LVM knows.
+  ///
+  /// @param advisor of this inventory
+  public CheckResult diagnose(Advisor advisor) {
+    var host = CheckedHost.of(advisor, this);
+    var symptoms = new Symptoms(inventory);
+    new ThinPoolChecks(host, symptoms).run();
+    new SnapshotChecks(host, symptoms).run();
+    new VolumeChecks(host, symptoms).run();
+    new GroupChecks(host, symptoms).run();
+    new HostChecks(host, this, symptoms).run();
+    new DeviceChecks(host, this, symptoms).run();
+    return new CheckResult(inventory, symptoms.all());
   }
 
   public Optional<Group> group(String uuid) {

@@ -3,8 +3,10 @@ package io.lumeo.lvm;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.Commands;
 import io.lumeo.lvm.HostState.Content;
+import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.ChangeLocks;
+import io.lumeo.storage.CheckResult;
 import io.lumeo.storage.Delta;
 import io.lumeo.storage.Draft;
 import io.lumeo.storage.Extent;
@@ -39,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -139,6 +142,12 @@ public final class LvmSystem implements StorageSystem {
     known = state;
     commands.reset();
     return state;
+  }
+
+  @Override
+  public CheckResult diagnose(Function<Inventory, Advisor> advisors) throws StorageFailure {
+    var checkup = checkup();
+    return checkup.diagnose(advisors.apply(checkup.inventory()));
   }
 
   /// The inventory and all that LVM and the kernel say besides, for whoever looks for what would

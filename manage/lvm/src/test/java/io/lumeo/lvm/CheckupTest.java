@@ -5,15 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
+import io.lumeo.storage.Advisor;
+import io.lumeo.storage.Plan;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Symptom;
+import io.lumeo.storage.Trouble;
 import io.lumeo.storage.Volume;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.testing.Transcript;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -74,6 +81,51 @@ class CheckupTest {
     assertThat(backups.sequence("half")).isEmpty();
     assertThat(backups.archiveFolder()).isEqualTo("/var/lib/lvm/archive");
     assertThat(backups.archivedFiles()).isEqualTo(2);
+  }
+
+  /// What each check says is in the doctor's tests.
+  @Test
+  void everyWarningAndFaultIsASymptom() throws StorageFailure {
+    var recorded = Transcript.ofLvmHost("debian12.transcript");
+    var seen =
+        checkup(
+            ScriptedCommands.answering(
+                command -> recorded.answer(command).orElseGet(() -> backups(command))));
+    var faults =
+        Stream.of(Checkup.DeviceFault.Kind.values())
+            .map(kind -> new Checkup.DeviceFault(kind, "/dev/x", "/dev/x"))
+            .toList();
+    var warnings =
+        Stream.of(LvmWarning.Kind.values())
+            .map(kind -> new LvmWarning(kind, "/dev/x", ""))
+            .toList();
+    var sick =
+        new Checkup(
+            seen.inventory(),
+            seen.version(),
+            seen.watching(),
+            seen.backups(),
+            seen.groups(),
+            seen.thinPools(),
+            seen.volumes(),
+            seen.devices(),
+            faults,
+            warnings,
+            Map.of());
+    var steps = List.of(new Plan.Step("do it", List.of(), List.of()));
+    var advisor =
+        new Advisor(
+            seen.inventory(),
+            change -> new Plan("", "", change, "", 0, List.of(), steps, List.of(), List.of()),
+            List.of());
+    var symptoms = sick.diagnose(advisor).symptoms();
+    assertThat(symptoms)
+        .filteredOn(symptom -> (symptom.object() + symptom.detail()).contains("/dev/x"))
+        .hasSize(faults.size() + warnings.size());
+    assertThat(symptoms)
+        .filteredOn(symptom -> symptom.trouble() == Trouble.FILE_SYSTEM_BEHIND)
+        .extracting(Symptom::subject)
+        .contains(seen.inventory().volume("main/grown").orElseThrow().uuid());
   }
 
   private static CommandResult backups(Command command) {

@@ -8,6 +8,8 @@ import org.jspecify.annotations.Nullable;
 /// @param text a command as it is typed; a sentence for [Kind#MANUAL]
 /// @param change what the command does; null unless it is of [Kind#CHANGE]
 public record Advice(Kind kind, String text, @Nullable Change change) {
+  private static final String LOOKS = " # only looks";
+
   public enum Kind {
     /// A command whose change the planner has accepted.
     CHANGE,
@@ -34,8 +36,15 @@ public record Advice(Kind kind, String text, @Nullable Change change) {
     return new Advice(Kind.MANUAL, sentence, null);
   }
 
+  /// The sentence, or the command that only looks, which is shown as this [#line].
+  public static Advice ofLine(String line) {
+    return line.endsWith(LOOKS)
+        ? look(line.substring(0, line.length() - LOOKS.length()))
+        : manual(line);
+  }
+
   /// As it is shown. The mark of a command that only looks is a comment to a shell.
   public String line() {
-    return kind == Kind.LOOK ? text + " # only looks" : text;
+    return kind == Kind.LOOK ? text + LOOKS : text;
   }
 }

@@ -3,6 +3,7 @@ package io.lumeo.storage;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Base class for decorators: delegates every call to another [StorageSystem].
@@ -32,6 +33,11 @@ public abstract class ForwardingSystem implements StorageSystem {
   @Override
   public Inventory outline() throws StorageFailure {
     return system.outline();
+  }
+
+  @Override
+  public CheckResult diagnose(Function<Inventory, Advisor> advisors) throws StorageFailure {
+    return system.diagnose(advisors);
   }
 
   @Override

@@ -30,4 +30,9 @@ public record Health(State state, String reason) {
   public boolean isOk() {
     return state == State.OK;
   }
+
+  /// The reason without the general hint that follows it.
+  public String problem() {
+    return reason.split("; ", 2)[0];
+  }
 }

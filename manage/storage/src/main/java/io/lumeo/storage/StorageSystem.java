@@ -4,6 +4,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,14 @@ public interface StorageSystem {
   /// where a system has to be asked for the rest.
   default Inventory outline() throws StorageFailure {
     return inventory();
+  }
+
+  /// A close look for troubles that only this system can see. Dearer than [#inventory]; changes
+  /// nothing.
+  ///
+  /// @param advisors gives the advisor for the inventory of this look
+  default CheckResult diagnose(Function<Inventory, Advisor> advisors) throws StorageFailure {
+    return new CheckResult(inventory(), List.of());
   }
 
   /// How full everything is, without taking the system's locks: cheap enough for every few seconds.

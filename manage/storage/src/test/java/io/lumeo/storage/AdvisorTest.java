@@ -95,6 +95,16 @@ class AdvisorTest {
   }
 
   @Test
+  void symptomsNameTheirSubjectsByUuid() {
+    var symptoms = new Symptoms(accepting.inventory());
+    symptoms.add(
+        Trouble.POOL_INACTIVE, THIN, "inactive", List.of(Advice.ofLine("dmesg # only looks")));
+    symptoms.add(Trouble.VOLUME_FAILED, DATA, "gone", List.of());
+    assertThat(symptoms.all()).extracting(Symptom::subject).containsExactly("thin", "data");
+    assertThat(symptoms.all().getFirst().advice()).containsExactly(Advice.look("dmesg"));
+  }
+
+  @Test
   void whatIsRefusedIsNoCommand() {
     var refusing =
         advisor(_ -> {

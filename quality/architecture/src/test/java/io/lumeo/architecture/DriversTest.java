@@ -10,9 +10,9 @@ class DriversTest {
   /// The drivers, and the class that chooses one for a configured system.
   private static final String DRIVERS = "lvm\\..*|pools\\..*|cli.operations.ConfiguredHosts";
 
-  /// What exists only for LVM or measures it: its checkup, its tuning, its tools for block devices.
+  /// What exists only for LVM or measures it: its tuning, its tools for block devices.
   private static final String LVM_VERBS =
-      "(doctor|tuning|benchmarks)\\..*|cli.operations.(DoctorCommand|AttachedVolume|ServedVolumes)";
+      "(tuning|benchmarks)\\..*|cli.operations.(AttachedVolume|ServedVolumes)";
 
   @Test
   void onlyItsOwnVerbsKnowTheLvmDriver() {

@@ -38,6 +38,7 @@ class LayersTest {
           "configuration",
           "audit",
           "alerts",
+          "doctor",
           "reports");
 
   /// Package → the packages of ours that it may use besides itself. What is not a key does not
@@ -64,7 +65,7 @@ class LayersTest {
               entry("agent", AGENT),
               entry("agent.runs", AGENT),
               entry("agent.watch", AGENT),
-              entry("doctor", Set.of("storage", "lvm", "policies")),
+              entry("doctor", Set.of("storage", "alerts", "policies")),
               entry("tuning", Set.of("storage", "commands", "lvm", "forecasts")),
               entry("nbd", Set.of("block")),
               entry("pools", Set.of("storage", "thin", "block")),

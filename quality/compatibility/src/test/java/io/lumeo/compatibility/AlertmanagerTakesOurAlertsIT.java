@@ -52,7 +52,7 @@ class AlertmanagerTakesOurAlertsIT {
 
       alerting.look(List.of(up(), snapshot("quote\" and ünicode", 0.75)));
       assertThat(alerting.deliver()).isEmpty();
-      assertThat(alertmanager.await("/api/v2/alerts", body -> body.contains("SnapshotStoreFull")))
+      assertThat(alertmanager.await("/api/v2/alerts", body -> body.contains("SnapshotFull")))
           .contains("\"severity\":\"warning\"", "\"lv\":\"quote\\\" and ünicode\"", "next_steps");
 
       alerting.look(List.of(up(), snapshot("quote\" and ünicode", 0.95)));

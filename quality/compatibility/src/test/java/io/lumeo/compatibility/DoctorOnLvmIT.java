@@ -7,19 +7,20 @@ import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertState;
 import io.lumeo.alerts.Evaluator;
 import io.lumeo.alerts.Observations;
+import io.lumeo.alerts.Rules;
+import io.lumeo.alerts.Severity;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
 import io.lumeo.doctor.Doctor;
 import io.lumeo.doctor.Finding;
-import io.lumeo.doctor.Severity;
-import io.lumeo.doctor.Trouble;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.storage.Advice;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Trouble;
 import io.lumeo.testing.Repository;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -57,7 +58,7 @@ class DoctorOnLvmIT {
 
   @TempDir Path folder;
 
-  /// Where each is found. A new trouble does not compile before it has its case.
+  /// Where each is found. A new check fails the test before it has its case.
   private static String subject(Trouble trouble) {
     return switch (trouble) {
       case POOL_FAILED -> "vg/failed";
@@ -113,6 +114,7 @@ class DoctorOnLvmIT {
       case BACKUP_OUTDATED -> "astray";
       case ARCHIVE_CROWDED -> "/run/lvm-system/archive";
       case MONITOR_NOT_RUNNING, BACKUPS_OFF, TOOL_WARNING -> "guest";
+      default -> throw new AssertionError("the sick host has no case of " + trouble);
     };
   }
 
@@ -124,7 +126,8 @@ class DoctorOnLvmIT {
       var system = LvmGuest.system(unchanged, folder, DriverRules.defaults().reservePercent());
       var checkup = system.checkup();
       var advisor = new Advisor(checkup.inventory(), system::preview, List.of());
-      var findings = Doctor.examine(checkup, advisor).findings();
+      var findings =
+          Doctor.examine(checkup.diagnose(advisor), advisor, Rules.defaults()).findings();
       var now = checkup.inventory().takenAt();
       var alerts =
           Evaluator.evaluate(
@@ -152,12 +155,14 @@ class DoctorOnLvmIT {
       var all = new ArrayList<>(findings);
       all.addAll(withOtherSettings(guest));
       assertThat(Trouble.values())
+          .filteredOn(trouble ->
+              trouble.compareTo(Trouble.TOOL_WARNING) <= 0 || Rules.of(trouble).isChecked())
           .filteredOn(trouble -> find(all, trouble, subject(trouble)).isEmpty())
           .as("not found")
           .isEmpty();
       assertThat(findings)
           .filteredOn(finding ->
-              finding.trouble() == Trouble.TOOL_WARNING && finding.severity() != Severity.NOTE)
+              finding.trouble() == Trouble.TOOL_WARNING && finding.severity() != Severity.INFO)
           .as("all else that LVM warns of is understood")
           .allMatch(finding -> finding.problem().contains("segment type does not match"));
     }
@@ -245,7 +250,7 @@ class DoctorOnLvmIT {
         case LOOK ->
             assertThat(step.text())
                 .matches(
-                    "(lvs|vgs|pvs|lsblk|dmesg|cat|findmnt|pgrep|journalctl|timedatectl|losetup --list|wipefs --no-act|dmsetup (status|info)|lumeo plan list)( .*)?");
+                    "(lvs|vgs|pvs|lsblk|dmesg|cat|findmnt|pgrep|journalctl|timedatectl|systemctl status|df|losetup --list|wipefs --no-act|dmsetup (status|info)|lumeo plan list)( .*)?");
         case MANUAL -> assertThat(step.text()).matches("[A-Z].*\\.");
       }
     }

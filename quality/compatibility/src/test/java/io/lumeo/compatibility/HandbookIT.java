@@ -3,8 +3,8 @@ package io.lumeo.compatibility;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.doctor.Trouble;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Trouble;
 import io.lumeo.testing.Repository;
 import java.io.IOException;
 import java.io.RandomAccessFile;

@@ -2,6 +2,7 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.alerts.Rules;
 import io.lumeo.block.FileDevice;
 import io.lumeo.commands.Commands;
 import io.lumeo.doctor.Doctor;
@@ -153,7 +154,8 @@ final class LvmGuest implements AutoCloseable {
   /// What the doctor says of it now.
   Examination examine() throws StorageFailure {
     var checkup = system.checkup();
-    return Doctor.examine(checkup, new Advisor(checkup.inventory(), system::preview, List.of()));
+    var advisor = new Advisor(checkup.inventory(), system::preview, List.of());
+    return Doctor.examine(checkup.diagnose(advisor), advisor, Rules.defaults());
   }
 
   Outcome apply(Change change) throws StorageFailure {

@@ -2,6 +2,9 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.runs.GrowthItem;
+import io.lumeo.agent.watch.OnDemand;
+import io.lumeo.alerts.Rules;
+import io.lumeo.alerts.Severity;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Output;
 import io.lumeo.cli.SystemOptions;
@@ -11,18 +14,17 @@ import io.lumeo.doctor.Examination;
 import io.lumeo.doctor.Finding;
 import io.lumeo.doctor.Gauge;
 import io.lumeo.doctor.NagiosAnswer;
-import io.lumeo.doctor.Severity;
 import io.lumeo.doctor.TextReport;
-import io.lumeo.doctor.Trouble;
-import io.lumeo.lvm.LvmSystem;
 import io.lumeo.policies.GrowthRule;
 import io.lumeo.storage.Advice;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Trouble;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -81,13 +83,11 @@ final class DoctorCommand implements Callable<Integer> {
     var host = located.setup();
     var configuration = located.configuration();
     var words = options.hostWords(name);
-    if (host.system() instanceof LvmSystem lvm) {
-      var checkup = lvm.checkup();
-      var advisor = host.advisor(checkup.inventory(), words);
-      return knowing(configuration, checkup.inventory(), Doctor.examine(checkup, advisor));
-    }
-    var inventory = host.system().inventory();
-    return knowing(configuration, inventory, Doctor.examine(host.advisor(inventory, words)));
+    var diagnosis = host.system().diagnose(inventory -> host.advisor(inventory, words));
+    var inventory = diagnosis.inventory();
+    var rules = configuration.map(OnDemand::rules).orElse(Rules.defaults());
+    return knowing(
+        configuration, inventory, Doctor.examine(diagnosis, host.advisor(inventory, words), rules));
   }
 
   /// What a configuration lets grow, if there is one.
@@ -157,7 +157,7 @@ final class DoctorCommand implements Callable<Integer> {
 
     /// A [Finding].
     public record FindingView(
-        Severity severity,
+        String severity,
         Trouble trouble,
         String subject,
         String problem,
@@ -165,7 +165,7 @@ final class DoctorCommand implements Callable<Integer> {
         List<AdviceView> advice) {
       static FindingView of(Finding finding) {
         return new FindingView(
-            finding.severity(),
+            finding.level().toLowerCase(Locale.ROOT),
             finding.trouble(),
             finding.subject(),
             finding.problem(),

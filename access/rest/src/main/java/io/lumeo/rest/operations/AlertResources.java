@@ -170,8 +170,11 @@ final class AlertResources implements ResourceGroup {
                         .formatted(alert.fingerprint(), call.segment("remedy"))));
     var change = remedy.change();
     if (change != null) {
-      return Answer.ok(
-          new RemedyResult(new ChangeResources(systems).make(call, system, change), List.of()));
+      var made = new ChangeResources(systems).make(call, system, change);
+      if (!call.flag(Route.DRY_RUN)) {
+        estate.watch().checkAgain(alert);
+      }
+      return Answer.ok(new RemedyResult(made, List.of()));
     }
     var policy = Objects.requireNonNull(remedy.policy());
     var runs = new PolicyResources(estate).run(call, policy, List.of(estate.member(system)));

@@ -1,6 +1,8 @@
 package io.lumeo.agent;
 
+import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.CheckResult;
 import io.lumeo.storage.ForwardingSystem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
@@ -9,6 +11,7 @@ import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Function;
 
 /// A system as one installation sees and changes it. What is made through it names the
 /// installation. What another one has made is seen as that one's: its policy `web` is `web@` and
@@ -35,6 +38,12 @@ final class InstalledSystem extends ForwardingSystem {
   @Override
   public Inventory outline() throws StorageFailure {
     return seen(system.outline());
+  }
+
+  @Override
+  public CheckResult diagnose(Function<Inventory, Advisor> advisors) throws StorageFailure {
+    var diagnosis = system.diagnose(advisors);
+    return new CheckResult(seen(diagnosis.inventory()), diagnosis.symptoms());
   }
 
   private Inventory seen(Inventory all) {

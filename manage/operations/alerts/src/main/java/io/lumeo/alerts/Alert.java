@@ -106,6 +106,10 @@ public record Alert(
   /// What people call the thing: `vg0/data` of a volume or pool in a group, else its own name;
   /// empty when it is about none.
   public String object() {
+    var named = labels.get("object");
+    if (named != null) {
+      return named;
+    }
     var group = labels.getOrDefault("vg", "");
     var pool = labels.getOrDefault("pool", "");
     var volume = labels.getOrDefault("lv", "");

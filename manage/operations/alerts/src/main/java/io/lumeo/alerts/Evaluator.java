@@ -2,10 +2,12 @@ package io.lumeo.alerts;
 
 import io.lumeo.alerts.Alert.Announcement;
 import io.lumeo.alerts.Measure.Reading;
+import io.lumeo.storage.Advice;
 import io.lumeo.storage.Advisor;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,7 +33,8 @@ import org.jspecify.annotations.Nullable;
 /// then stay as they are. What is no longer seen on a host that does answer is gone, and its alerts
 /// end.
 ///
-/// Of the alerts of one trouble only the gravest is shown and announced: see [Inhibition].
+/// Of the alerts of one trouble only the gravest is shown and announced: see [Inhibition]. Notes,
+/// of severity `info`, are listed and never announced.
 public final class Evaluator {
   private static final Duration FLAPPING_WINDOW = Duration.ofDays(1);
   private static final int MOST_DOUBLINGS = 5;
@@ -77,7 +80,26 @@ public final class Evaluator {
     return new Evaluator(settings, now).evaluate(previous, observations, new Remedies(advisors));
   }
 
-  /// Every alert that fires and is not silenced, gravest first.
+  /// All that holds now, without hold times, memory or silences: the doctor's evaluation. What a
+  /// check has found is never inhibited here.
+  public static List<KnownAlert> once(
+      List<Observation> observations, Advisor advisor, List<Rule> rules, Instant now) {
+    var atOnce = rules.stream().map(rule -> rule.withHold(Duration.ZERO)).toList();
+    var evaluator =
+        new Evaluator(new AlertSettings(atOnce, List.of(), FLAPPING_WINDOW, Duration.ZERO), now);
+    var alerts =
+        evaluator
+            .evaluate(AlertState.empty(), observations, new Remedies(_ -> Optional.of(advisor)))
+            .state()
+            .alerts();
+    var leading = Set.copyOf(evaluator.leading(alerts));
+    return alerts.stream()
+        .filter(alert -> alert.labels().containsKey("code") || leading.contains(alert))
+        .map(evaluator::known)
+        .toList();
+  }
+
+  /// Every alert that fires and is not silenced, gravest first; no notes.
   static List<Notice> standing(AlertState state, AlertSettings settings, Instant now) {
     return new Evaluator(settings, now).standing(state.alerts());
   }
@@ -122,7 +144,7 @@ public final class Evaluator {
       if (!isUnknowable || seen.containsKey(Key.of(alert)) || !rules.containsKey(alert.rule())) {
         var what = seen.get(Key.of(alert));
         var next = step(alert, what, isOfAny(alert, changed));
-        alerts.add(next.advised(isStillSo(next, what) ? remedies.of(next) : List.of()));
+        alerts.add(next.advised(advice(next, what, remedies)));
       } else {
         alerts.add(alert);
       }
@@ -136,16 +158,29 @@ public final class Evaluator {
   }
 
   /// An alert stands for a while after it was mended, and nobody is to mend it twice.
-  private static boolean isStillSo(Alert alert, @Nullable Seen seen) {
-    return seen != null && seen.rule().reached(alert.labels(), alert.value(), alert.level()) >= 0;
+  private static List<Advice> advice(Alert alert, @Nullable Seen seen, Remedies remedies) {
+    if (seen == null || seen.rule().reached(alert.labels(), alert.value(), alert.level()) < 0) {
+      return List.of();
+    }
+    return seen.rule().isChecked() ? seen.reading().advice() : remedies.of(alert);
   }
 
   /// What each rule sees. Of several values for one thing, the worst counts.
   private Map<Key, Seen> read(Map<String, List<Observation>> observations) {
     var seen = new LinkedHashMap<Key, Seen>();
+    var ruledOut =
+        observations.getOrDefault(Observations.RULED_OUT, List.of()).stream()
+            .map(
+                no -> Arrays.asList(no.labels().get("rule"), no.labels().get("host"), no.subject()))
+            .collect(Collectors.toSet());
     for (var rule : settings.rules()) {
       for (var reading : rule.measure().read(observations, now)) {
-        seen.merge(new Key(rule.name(), reading.labels()), new Seen(rule, reading), Seen::worseOf);
+        if (ruledOut.isEmpty()
+            || !ruledOut.contains(
+                Arrays.asList(rule.name(), reading.labels().get("host"), reading.subject()))) {
+          seen.merge(
+              new Key(rule.name(), reading.labels()), new Seen(rule, reading), Seen::worseOf);
+        }
       }
     }
     return seen;
@@ -358,7 +393,7 @@ public final class Evaluator {
           : Optional.of(notice(Notice.Kind.RESOLVED, alert, told.severity()));
     }
     var severity = severity(alert);
-    if (isSilenced(alert, severity)) {
+    if (severity == Severity.INFO || isSilenced(alert, severity)) {
       return Optional.empty();
     }
     if (told == null) {
@@ -409,7 +444,7 @@ public final class Evaluator {
   private List<Notice> standing(List<Alert> alerts) {
     return leading(alerts).stream()
         .filter(alert -> alert.phase() == Alert.Phase.FIRING)
-        .filter(alert -> !isSilenced(alert, severity(alert)))
+        .filter(alert -> severity(alert) != Severity.INFO && !isSilenced(alert, severity(alert)))
         .map(alert -> notice(Notice.Kind.STILL_FIRING, alert, severity(alert)))
         .sorted(GRAVEST_FIRST)
         .toList();

@@ -15,14 +15,22 @@ record Inhibition(Map<String, Rule> rules) {
   /// The rules of each trouble. Of two alerts with the same severity the earlier one leads.
   private static final List<List<String>> TROUBLES =
       List.of(
-          List.of("PoolOutOfData", "PoolFillingFast", "PoolDataFull", "PoolFullSoon"),
-          List.of("PoolMetadataFull", "PoolFullSoon metadata", "PoolMetadataTooSmall"),
+          List.of(
+              "PoolOutOfSpace",
+              "PoolFillingFast",
+              "PoolDataFull",
+              "PoolFullSoon",
+              "PoolNotExtended",
+              "SnapshotsRefused"),
+          List.of("PoolMetadataFull", "PoolFullSoon metadata", "PoolMetadataFillsFirst"),
           List.of("FileSystemFillingFast", "FileSystemFull", "FileSystemFullSoon"),
           List.of(
               "SnapshotInvalid",
               "SnapshotStoreFillingFast",
-              "SnapshotStoreFull",
-              "SnapshotStoreFullSoon"));
+              "SnapshotFull",
+              "SnapshotStoreFullSoon",
+              "SnapshotNotExtended"),
+          List.of("GroupCannotExtend", "GroupFull"));
 
   /// One alert for each trouble. Alerts of rules that are not in force are left out.
   List<Alert> leading(List<Alert> alerts) {

@@ -1,5 +1,6 @@
 package io.lumeo.alerts;
 
+import io.lumeo.storage.Advice;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,9 +22,14 @@ public sealed interface Measure {
   String expression();
 
   /// One value of one thing, and why it is so where that was seen.
-  record Reading(SortedMap<String, String> labels, double value, String because, String subject) {
+  record Reading(
+      SortedMap<String, String> labels,
+      double value,
+      String because,
+      String subject,
+      List<Advice> advice) {
     Reading(SortedMap<String, String> labels, double value) {
-      this(labels, value, "", "");
+      this(labels, value, "", "", List.of());
     }
   }
 
@@ -43,7 +49,8 @@ public sealed interface Measure {
                   observation.labels(),
                   observation.value(),
                   observation.because(),
-                  observation.subject()));
+                  observation.subject(),
+                  observation.advice()));
         }
       }
       return readings;
@@ -77,7 +84,8 @@ public sealed interface Measure {
                   observation.labels(),
                   observation.value() / divisor,
                   observation.because(),
-                  observation.subject()));
+                  observation.subject(),
+                  observation.advice()));
         }
       }
       return readings;

@@ -56,6 +56,11 @@ public record MetricFamily(String name, Type type, String help, List<String> lab
               "1 if the record of what was done is not as it was written, or cannot be.",
               List.of()),
           of("unfinished_plans", GAUGE, "Changes that were begun and not ended.", HOST),
+          of(
+              "trouble",
+              GAUGE,
+              "What a check has found: 1 for a mild case, else 2.",
+              List.of("host", "code", "object")),
           of("vg_size_bytes", GAUGE, "Size of the volume group.", GROUP),
           of("vg_free_bytes", GAUGE, "What the volume group has not given out.", GROUP),
           of("vg_missing_pvs", GAUGE, "Devices of the group that are not there.", GROUP),

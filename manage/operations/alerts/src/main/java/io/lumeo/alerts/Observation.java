@@ -1,6 +1,8 @@
 package io.lumeo.alerts;
 
+import io.lumeo.storage.Advice;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -13,8 +15,14 @@ import java.util.TreeMap;
 /// @param because why it is so, in a sentence with neither capital nor full stop, for the people
 ///   who are told of it; empty when nobody knows
 /// @param subject the uuid of the pool or volume that it was seen of; empty for anything else
+/// @param advice what a check recommends for it
 public record Observation(
-    String metric, SortedMap<String, String> labels, double value, String because, String subject) {
+    String metric,
+    SortedMap<String, String> labels,
+    double value,
+    String because,
+    String subject,
+    List<Advice> advice) {
 
   public Observation {
     labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
@@ -23,17 +31,17 @@ public record Observation(
   /// An observation of what `labels` name.
   public static Observation of(String metric, Map<String, String> labels, double value) {
     var sorted = labels instanceof SortedMap<String, String> any ? any : new TreeMap<>(labels);
-    return new Observation(metric, sorted, value, "", "");
+    return new Observation(metric, sorted, value, "", "", List.of());
   }
 
   /// The same, with the reason for it.
   public Observation because(String reason) {
-    return new Observation(metric, labels, value, reason, subject);
+    return new Observation(metric, labels, value, reason, subject, advice);
   }
 
   /// The same, of the pool or volume with this uuid.
   public Observation about(String uuid) {
-    return new Observation(metric, labels, value, because, uuid);
+    return new Observation(metric, labels, value, because, uuid, advice);
   }
 
   /// Whether it carries all of these labels with these values.

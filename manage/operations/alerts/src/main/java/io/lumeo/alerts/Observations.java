@@ -4,12 +4,15 @@ import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.Symptom;
+import io.lumeo.storage.Trouble;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -18,12 +21,15 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Turns what is known of storage into observations: a pure reading of values.
 public final class Observations {
   static final String UNSEEN = "unseen";
   static final String CHANGED = "changed";
+  static final String RULED_OUT = "ruled out";
+  static final String TROUBLE = "lumeo_trouble";
 
   private static final List<String> POOL_STATES =
       List.of("rw", "ro", "out_of_data", "needs_check", "failed");
@@ -55,6 +61,67 @@ public final class Observations {
     inventory.pools().forEach(observations::pool);
     inventory.volumes().forEach(observations::volume);
     return List.copyOf(observations.seen);
+  }
+
+  /// What checks have found in an inventory.
+  public static List<Observation> ofSymptoms(Inventory inventory, List<Symptom> symptoms) {
+    var reader = new Observations(inventory, List.of());
+    var merged = new LinkedHashMap<List<?>, Observation>();
+    for (var symptom : symptoms) {
+      var one = reader.observation(symptom);
+      merged.merge(List.of(one.metric(), one.labels(), one.subject()), one, Observations::both);
+    }
+    return List.copyOf(merged.values());
+  }
+
+  /// A symptom sets the flag that its rule looks at.
+  private Observation observation(Symptom symptom) {
+    var rule = Rules.of(symptom.trouble());
+    if (symptom.degree() == Symptom.Degree.RULED_OUT) {
+      return Observation.of(RULED_OUT, Map.of("host", inventory.system(), "rule", rule.name()), 1)
+          .about(symptom.subject());
+    }
+    if (rule.quantity() != Quantity.FLAG || !(rule.measure() instanceof Measure.Gauge flag)) {
+      throw new IllegalArgumentException(
+          "%s is measured; no check finds it".formatted(rule.name()));
+    }
+    var labels = new TreeMap<>(flag.only());
+    if (rule.isChecked()) {
+      labels.putAll(Map.of("host", inventory.system(), "object", symptom.object()));
+    } else {
+      inventory.pool(symptom.subject()).ifPresent(pool -> labels.putAll(labels(pool)));
+      inventory.volume(symptom.subject()).ifPresent(volume -> labels.putAll(labels(volume)));
+    }
+    var value = rule.isChecked() && symptom.degree() == Symptom.Degree.FULL ? 2 : 1;
+    return new Observation(
+        flag.metric(), labels, value, symptom.detail(), symptom.subject(), symptom.advice());
+  }
+
+  private static Observation both(Observation one, Observation other) {
+    return new Observation(
+        one.metric(),
+        one.labels(),
+        Math.max(one.value(), other.value()),
+        one.because().equals(other.because())
+            ? one.because()
+            : one.because() + "; " + other.because(),
+        one.subject(),
+        Stream.concat(one.advice().stream(), other.advice().stream()).distinct().toList());
+  }
+
+  /// How much metadata a pool takes when its data are full.
+  public static Observation metadataNeeded(Inventory inventory, Pool pool, long bytes) {
+    var labels = new Observations(inventory, List.of()).labels(pool);
+    return Observation.of("lumeo_thin_pool_metadata_needed_bytes", labels, (double) bytes)
+        .about(pool.uuid());
+  }
+
+  /// Says that a host was not checked yet, so that the alerts of earlier checks stay.
+  public static List<Observation> unchecked(String host) {
+    return Stream.of(Trouble.values())
+        .filter(trouble -> Rules.of(trouble).isChecked())
+        .map(trouble -> Observation.of(UNSEEN, Map.of("host", host, "code", trouble.code()), 1))
+        .toList();
   }
 
   /// What there is to say of a host that does not answer.
@@ -152,7 +219,11 @@ public final class Observations {
     var labels = Map.of("host", inventory.system(), "vg", group.name());
     see("vg_size_bytes", labels, group.data().sizeBytes());
     see("vg_free_bytes", labels, group.data().freeBytes());
-    see("vg_missing_pvs", labels, missingDevices(group.uuid()));
+    // LVM does not always list the device that a partial group misses.
+    see(
+        "vg_missing_pvs",
+        labels,
+        Math.max(missingDevices(group.uuid()), Status.of(group.health()) == Status.OK ? 0 : 1));
     inventory.pools().stream()
         .filter(pool -> group.uuid().equals(pool.parent()))
         .mapToLong(Observations::nextStepBytes)
@@ -199,7 +270,10 @@ public final class Observations {
         virtualBytes(pool, false));
     var state = state(pool, health);
     for (var each : POOL_STATES) {
-      see("thin_pool_state", with(labels, "state", each), each.equals(state) ? 1 : 0);
+      var flag =
+          Observation.of(
+              "lumeo_thin_pool_state", with(labels, "state", each), each.equals(state) ? 1 : 0);
+      seen.add(flag.about(subject).because(each.equals(state) ? health.problem() : ""));
     }
     var rule = pool.selfExtension();
     see("thin_pool_autoextend_misconfigured", labels, rule != null && !rule.watched() ? 1 : 0);

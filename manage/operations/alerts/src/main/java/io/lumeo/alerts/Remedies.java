@@ -55,12 +55,12 @@ final class Remedies {
           "metadata".equals(alert.labels().get("resource"))
               ? advisor.extendMetadata(pool)
               : advisor.makeRoom(pool);
-      case "PoolMetadataFull", "PoolMetadataTooSmall" -> advisor.extendMetadata(pool);
-      case "PoolOutOfData", "PoolReadOnly" -> advisor.extendWhatIsFull(pool);
+      case "PoolMetadataFull", "PoolMetadataFillsFirst" -> advisor.extendMetadata(pool);
+      case "PoolOutOfSpace", "PoolReadOnly" -> advisor.extendWhatIsFull(pool);
       case "PoolNeedsCheck" -> advisor.check(pool);
       case "PoolFailed" -> advisor.repair(pool);
       case "GroupCannotExtend" -> advisor.addDevice(pool);
-      case "AutoextendMisconfigured" ->
+      case "PoolNotWatched" ->
           advisor.propose(new Change.Maintain(pool.uuid(), Change.Maintenance.MONITOR));
       default -> List.of();
     };
@@ -68,7 +68,7 @@ final class Remedies {
 
   private static List<Advice> ofVolume(Alert alert, Volume volume, Advisor advisor) {
     return switch (alert.rule()) {
-      case "SnapshotStoreFull", "SnapshotStoreFullSoon", "SnapshotStoreFillingFast" ->
+      case "SnapshotFull", "SnapshotStoreFullSoon", "SnapshotStoreFillingFast" ->
           advisor.extendStore(volume);
       case "SnapshotInvalid" -> advisor.remove(volume);
       case "FileSystemFull", "FileSystemFullSoon", "FileSystemFillingFast" ->

@@ -166,6 +166,11 @@ public record Rule(
         newExceptions);
   }
 
+  /// Whether only a check finds it, and no figure of an inventory.
+  public boolean isChecked() {
+    return measure instanceof Measure.Gauge gauge && gauge.metric().equals(Observations.TROUBLE);
+  }
+
   /// The steps that hold for the thing with these labels.
   public List<Step> stepsOf(SortedMap<String, String> labels) {
     return exceptions.isEmpty() ? steps : exceptions.getOrDefault(labels, steps);

@@ -11,12 +11,20 @@ import io.lumeo.alerts.Measure.Gauge;
 import io.lumeo.alerts.Measure.Ratio;
 import io.lumeo.alerts.Rule.Step;
 import io.lumeo.storage.Advice;
+import io.lumeo.storage.Trouble;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/// The table of all rules with their defaults. `docs/prometheus/lumeo.rules.yaml` is written from
-/// it, so that Prometheus and the agent say the same.
+/// The one table of what can be wrong: for each [Trouble] its severity, thresholds, meaning and
+/// next steps. The doctor evaluates it once, the agent at every poll, and
+/// `docs/prometheus/lumeo.rules.yaml` is written from it.
+///
+/// A rule is measured, or it is checked: then it fires on a [io.lumeo.storage.Symptom], which
+/// brings its own advice.
 ///
 /// Where a figure is asked for between warning and critical (a snapshot at 80 %, a pool at 85 %),
 /// it is a step of its own: passing it is announced again.
@@ -26,89 +34,429 @@ public final class Rules {
   private static final double DAY = 86_400;
   private static final List<Step> IT_IS_CRITICAL = List.of(new Step(CRITICAL, 1));
   private static final List<Step> IT_IS_A_WARNING = List.of(new Step(WARNING, 1));
+  private static final List<Step> IT_IS_A_NOTE = List.of(new Step(Severity.INFO, 1));
+  private static final List<Step> NOTE_OR_WARNING =
+      List.of(new Step(Severity.INFO, 1), new Step(WARNING, 2));
 
   /// For whoever hears of an alert from Prometheus, which cannot plan a change, or hours later.
   static final String DOCTOR = look("lumeo doctor --host {host}");
+
+  private static final Map<Trouble, Rule> ROWS =
+      Stream.of(Trouble.values())
+          .collect(Collectors.toUnmodifiableMap(trouble -> trouble, Rules::row));
 
   private Rules() {}
 
   /// Every rule, with its defaults, in the order that they are listed to people.
   public static List<Rule> defaults() {
-    return List.of(
-        snapshotStoreFull(),
-        snapshotStoreFullSoon(),
-        snapshotStoreFillingFast(),
-        snapshotInvalid(),
-        snapshotCleanUpFailed(),
-        poolDataFull(),
-        poolMetadataFull(),
-        poolMetadataTooSmall(),
-        poolState(
-            "PoolNeedsCheck",
-            "needs_check",
-            "needs its metadata checked",
-            "The kernel found an error in the pool's metadata and takes no changes of it until it"
-                + " has been checked; volumes may be read-only now or after the next activation.",
-            List.of(look("dmesg | grep -i thin"), DOCTOR)),
-        poolState(
-            "PoolReadOnly",
-            "ro",
-            "is read-only",
-            "Writes to every volume of the pool fail; most often its metadata is full or could not"
-                + " be written.",
-            List.of(
-                look("dmesg | grep -i thin"),
-                look("lvs -o+lv_health_status,metadata_percent {vg}/{pool}"),
-                DOCTOR)),
-        poolState(
-            "PoolOutOfData",
-            "out_of_data",
-            "has no free data space",
-            "Writes that need new space wait, and fail after a minute unless the pool is extended;"
-                + " file systems on it may then turn read-only.",
-            List.of("Extend the pool, or remove snapshots you can spare.", DOCTOR)),
-        poolState(
-            "PoolFailed",
-            "failed",
-            "has failed",
-            "No volume of the pool can be read or written.",
-            List.of(
-                look("dmesg | grep -i thin"),
-                DOCTOR,
-                "Before a repair, copy the metadata: it is small, and a second repair may lose"
-                    + " what the first kept.")),
-        extensionFailed(),
-        groupCannotExtend(),
-        autoextendMisconfigured(),
-        selfExtensionBeyondLimit(),
-        poolFullSoon(),
-        poolFillingFast(),
-        fileSystemFull(),
-        fileSystemFullSoon(),
-        fileSystemFillingFast(),
-        policyMatchesNothing(),
-        growthRuleMatchesNothing(),
-        snapshotsLeftBehind(),
-        snapshotRunFailed(),
-        policyOverdue(),
-        verificationFailed(),
-        verificationOld(),
-        copyFailed(),
-        copyOld(),
-        deviceMissing(),
-        hostDown(),
-        inventoryOld(),
-        metricAbsent(),
-        iopsDropped(),
-        latencyHigh(),
-        planUnfinished(),
-        recordBroken(),
-        channelFailing());
+    return Stream.of(Trouble.values()).map(Rules::of).toList();
+  }
+
+  /// The row of a trouble.
+  public static Rule of(Trouble trouble) {
+    return Objects.requireNonNull(ROWS.get(trouble));
+  }
+
+  /// A table, hence long.
+  private static Rule row(Trouble trouble) {
+    return switch (trouble) {
+      case POOL_FAILED ->
+          poolState(
+              "PoolFailed",
+              "failed",
+              "has failed",
+              "No volume of the pool can be read or written.",
+              List.of(
+                  look("dmesg | grep -i thin"),
+                  DOCTOR,
+                  "Before a repair, copy the metadata: it is small, and a second repair may lose"
+                      + " what the first kept."));
+      case POOL_READ_ONLY ->
+          poolState(
+              "PoolReadOnly",
+              "ro",
+              "is read-only",
+              "Writes to every volume of the pool fail; most often its metadata is full or could not"
+                  + " be written.",
+              List.of(
+                  look("dmesg | grep -i thin"),
+                  look("lvs -o+lv_health_status,metadata_percent {vg}/{pool}"),
+                  DOCTOR));
+      case POOL_OUT_OF_SPACE ->
+          poolState(
+              "PoolOutOfSpace",
+              "out_of_data",
+              "has no free data space",
+              "Writes that need new space wait, and fail after a minute unless the pool is extended;"
+                  + " file systems on it may then turn read-only.",
+              List.of("Extend the pool, or remove snapshots you can spare.", DOCTOR));
+      case POOL_NEEDS_CHECK ->
+          poolState(
+              "PoolNeedsCheck",
+              "needs_check",
+              "needs its metadata checked",
+              "The kernel found an error in the pool's metadata and takes no changes of it until it"
+                  + " has been checked; volumes may be read-only now or after the next activation.",
+              List.of(look("dmesg | grep -i thin"), DOCTOR));
+      case TRANSACTION_ID_MISMATCH ->
+          checked(
+              trouble,
+              IT_IS_CRITICAL,
+              "LVM's metadata and a pool's own are of different moments: {object} on {host}",
+              "LVM will refuse every change of the pool and, once it is inactive, to start it again; most often a vgcfgrestore did this. Keep it active and copy the data off first.");
+      case DEVICE_MISSING -> deviceMissing();
+      case DEVICE_DUPLICATE ->
+          checked(
+              trouble,
+              IT_IS_CRITICAL,
+              "Two devices say that they are the same physical volume: {object} on {host}",
+              "LVM changes nothing in their group, and may choose the other one at the next start.");
+      case DEVICE_SHRUNK ->
+          checked(
+              trouble,
+              IT_IS_CRITICAL,
+              "A device is smaller than its physical volume: {object} on {host}",
+              "What lies beyond its end cannot be read, and volumes that reach there do not start.");
+      case DEVICE_MISMATCH ->
+          checked(
+              trouble,
+              IT_IS_CRITICAL,
+              "An active volume runs on another device than the one LVM finds: {object} on {host}",
+              "After its next activation it shows what is on the other device, which may be old.");
+      case DEVICE_ORPHANED ->
+          checked(
+              trouble,
+              IT_IS_CRITICAL,
+              "A device belongs to a group whose metadata are not found: {object} on {host}",
+              "It looks free and is not: its volumes cannot be reached.");
+      case DEVICE_OFFLINE ->
+          checked(
+              trouble,
+              IT_IS_CRITICAL,
+              "A device below a group is offline, blocked or suspended: {object} on {host}",
+              "What has no other copy or path waits or fails.");
+      case DEVICE_READ_ONLY ->
+          checked(
+              trouble,
+              IT_IS_CRITICAL,
+              "A device below a group takes no writes: {object} on {host}",
+              "Its volumes cannot be started for writing, and its group cannot be changed.");
+      case DEVICE_FILE_DELETED ->
+          checked(
+              trouble,
+              IT_IS_CRITICAL,
+              "The file of a loop device below a group was deleted: {object} on {host}",
+              "All that is on it is lost when the loop device is detached or the host stops.");
+      case GROUP_METADATA_DAMAGED ->
+          checked(
+              trouble,
+              IT_IS_CRITICAL,
+              "A device's copy of LVM's metadata cannot be read: {object} on {host}",
+              "The disk fails, or something else writes to it. With the last good copy its group is lost.");
+      case VOLUME_FAILED ->
+          checked(
+              trouble,
+              IT_IS_CRITICAL,
+              "A volume has failed: {object} on {host}",
+              "What it holds cannot be read in full, or writes to it fail.");
+      case MERGE_FAILED ->
+          checked(
+              trouble,
+              IT_IS_CRITICAL,
+              "A snapshot could not be merged into its origin: {object} on {host}",
+              "The origin may be half of one moment and half of another: restore it from elsewhere.");
+      case SNAPSHOT_INVALID -> snapshotInvalid();
+      case POOL_METADATA_FULL -> poolMetadataFull();
+      case POOL_DATA_FULL -> poolDataFull();
+      case SNAPSHOT_FULL -> snapshotStoreFull();
+      case FILE_SYSTEM_FULL -> fileSystemFull();
+      case VOLUME_SUSPENDED ->
+          checked(
+              trouble,
+              IT_IS_CRITICAL,
+              "A volume is suspended: {object} on {host}",
+              "Every write to it waits, and LVM's commands behind it.");
+      case VOLUME_DEGRADED ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "A copy of a mirrored volume is gone, or lags: {object} on {host}",
+              "The next failure takes all that is on it.");
+      case ARRAY_DEGRADED ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "An MD RAID below a group lacks a disk: {object} on {host}",
+              "The next failure may take all that is on it, and LVM sees nothing until then.");
+      case PATH_FAILED ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "A multipath device below a group has lost a path: {object} on {host}",
+              "When the last one fails, all I/O to it waits or fails.");
+      case DEVICE_RETURNED ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "A device is back, and its group was changed without it: {object} on {host}",
+              "LVM goes on treating it as missing, or it holds old metadata and perhaps the only copy of volumes that were removed with it.");
+      case GROUP_METADATA_STALE ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "A device's copy of LVM's metadata, or its header, is old: {object} on {host}",
+              "If the device was put back to an earlier state, its data are as old.");
+      case GROUP_NAME_DUPLICATE ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "Several groups have one name: {object} on {host}",
+              "Neither is changed by that name, and the wrong one may be activated at the next start.");
+      case DEVICES_FILE_STALE ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "LVM's devices file lists a device that is not found: {object} on {host}",
+              "If the disk has only got another id, as in a cloned machine, LVM no longer sees its group.");
+      case MONITOR_NOT_RUNNING ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "LVM is to extend things and dmeventd does not run, or is told of nothing: {host}",
+              "Nothing that is activated from now on is extended, whatever the thresholds say.");
+      case POOL_NOT_WATCHED -> autoextendMisconfigured();
+      case POOL_NOT_EXTENDED ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "A pool is over its threshold and was not extended: {object} on {host}",
+              "The extension has failed or dmeventd does not see the pool; it will fill.");
+      case GROUP_CANNOT_EXTEND -> groupCannotExtend();
+      case POOL_OVER_PROVISIONED ->
+          checked(
+              trouble,
+              NOTE_OR_WARNING,
+              "A pool has promised more than it has: {object} on {host}",
+              "Unless somebody extends it in time, it is full before its volumes are.");
+      case POOL_METADATA_FILLS_FIRST -> poolMetadataTooSmall();
+      case NO_METADATA_SPARE ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "A group has no place to repair a pool's metadata into: {object} on {host}",
+              "When the metadata must be repaired, a group that is full has nowhere to put them.");
+      case SNAPSHOTS_REFUSED ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "LVM would refuse the next thin snapshot: {object} on {host}",
+              "The next snapshot, by hand or by a policy, fails.");
+      case SNAPSHOT_NOT_EXTENDED ->
+          checked(
+              trouble,
+              IT_IS_A_NOTE,
+              "Nothing extends a classic snapshot's store: {object} on {host}",
+              "It is lost once more of its origin has changed than its store holds.");
+      case FILE_SYSTEM_BEHIND ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "A volume is larger than its file system: {object} on {host}",
+              "The volume was extended and what lies on it was not: the difference is of no use.");
+      case EXTENSION_BLOCKED ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "A volume fills and cannot be extended, as it has classic snapshots: {object} on {host}",
+              "When it must grow, the snapshots have to go first, or what uses it has to stop.");
+      case MERGE_WAITING ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "A merge waits for its origin to be closed: {object} on {host}",
+              "Until it is, the origin goes on with what it has, and what is written to it now is thrown away when the merge takes effect: at the next activation that finds it closed.");
+      case MOVE_UNFINISHED ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "A move of data is going on, or was cut: {object} on {host}",
+              "If no pvmove runs now, one was cut short, and the volumes that it moves are locked.");
+      case CLASSIC_SNAPSHOT_OF_THIN ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "A thin volume has a classic snapshot: {object} on {host}",
+              "It copies what is overwritten and can overflow, where a thin one would do neither; a size given to lvcreate made it so.");
+      case TOO_MANY_CLASSIC_SNAPSHOTS ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "A volume has many classic snapshots: {object} on {host}",
+              "Each write to a new place is copied for each of them.");
+      case SNAPSHOT_OLD ->
+          checked(
+              trouble,
+              NOTE_OR_WARNING,
+              "A snapshot is old, and nobody holds it: {object} on {host}",
+              "It keeps every block that its origin has changed since; a classic one also slows each write to its origin.");
+      case SNAPSHOT_FROM_THE_FUTURE ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "A snapshot is dated in the future: {object} on {host}",
+              "The clock was wrong then or is now; retention leaves such a snapshot alone.");
+      case AMBIGUOUS_AT_BOOT ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "A volume and its snapshot or clone look alike at boot: {object} on {host}",
+              "The host may mount that one in its place, with the data of an earlier time.");
+      case ACTIVATION_SKIPPED ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "A volume will not be there after the next start: {object} on {host}",
+              "It is not there after the next start, and activating it by LVM says success and does nothing.");
+      case SIGNATURES_AMBIGUOUS ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "A volume bears the signatures of several file systems: {object} on {host}",
+              "What is mounted or grown there is a guess; neither mount nor Lumeo takes it.");
+      case MOUNTED_READ_ONLY ->
+          checked(
+              trouble,
+              IT_IS_A_NOTE,
+              "A volume that could be written is mounted read-only: {object} on {host}",
+              "If nobody wanted that, the file system met an error and turned itself off: see the kernel's log, unmount and check it.");
+      case GROUP_FULL ->
+          checked(
+              trouble,
+              NOTE_OR_WARNING,
+              "A group has no extent free: {object} on {host}",
+              "Nothing in it can be extended, and no classic snapshot made; thin pools and snapshots in it then fill.");
+      case GROUP_METADATA_FULL ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "LVM's own record of a group fills its place: {object} on {host}",
+              "Each volume and snapshot takes some of it; when it is full, every change is refused.");
+      case GROUP_NAME_TOO_LONG ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "A group's name leaves no room for the names of snapshots: {object} on {host}",
+              "No policy can take a snapshot in it.");
+      case BACKUPS_OFF ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "LVM keeps no backups of its metadata: {host}",
+              "When the labels of a group's devices are overwritten, nothing says where its volumes were.");
+      case BACKUP_OUTDATED ->
+          checked(
+              trouble,
+              IT_IS_A_WARNING,
+              "The backup of a group's metadata is older than the group: {object} on {host}",
+              "What was made since cannot be found again if the labels of its devices are overwritten. LVM renews it by itself, unless that folder is full or cannot be written.");
+      case ARCHIVE_CROWDED ->
+          checked(
+              trouble,
+              IT_IS_A_NOTE,
+              "LVM's archive of old metadata has thousands of files: {object} on {host}",
+              "LVM adds two with each change and reads all their names; its retain_min and retain_days keep at least so many, never at most.");
+      case GROUP_NOT_USABLE ->
+          checked(
+              trouble,
+              IT_IS_A_NOTE,
+              "A group is exported, or another host's: {object} on {host}",
+              "Nothing in it is used or looked after here.");
+      case DEVICE_GROWN ->
+          checked(
+              trouble,
+              IT_IS_A_NOTE,
+              "A device is larger than LVM knows: {object} on {host}",
+              "The device was made larger, and its group does not know.");
+      case DEVICE_NOT_ALLOCATABLE ->
+          checked(
+              trouble,
+              IT_IS_A_NOTE,
+              "A group counts free space that it may not use: {object} on {host}",
+              "The group has less to give than it says.");
+      case DISCARDS_IGNORED ->
+          checked(
+              trouble,
+              IT_IS_A_NOTE,
+              "What file systems free never comes back to their pool: {object} on {host}",
+              "What file systems on it free never comes back, so that it only ever fills; to change that it must be inactive.");
+      case METADATA_SNAPSHOT_HELD ->
+          checked(
+              trouble,
+              IT_IS_A_NOTE,
+              "Somebody has reserved a metadata snapshot and not given it back: {object} on {host}",
+              "Metadata blocks that are replaced stay in use until it is released. If no thin_delta or thin_ls runs now, one was cut short.");
+      case POOL_INACTIVE ->
+          checked(
+              trouble,
+              IT_IS_A_NOTE,
+              "A pool is inactive: {object} on {host}",
+              "How full it is cannot be seen, and whether it would start neither.");
+      case TRASH_EXPIRED ->
+          checked(
+              trouble,
+              IT_IS_A_NOTE,
+              "A volume is in the trash past its time: {object} on {host}",
+              "It holds its space until it is purged.");
+      case INSPECTION_LEFT ->
+          checked(
+              trouble,
+              IT_IS_A_NOTE,
+              "The clone of an inspection was left behind: {object} on {host}",
+              "If none runs now, one was cut short: it holds blocks of its snapshot.");
+      case REPAIR_COPY_KEPT ->
+          checked(
+              trouble,
+              IT_IS_A_NOTE,
+              "The metadata of before a repair are still there: {object} on {host}",
+              "It is the only way back. Keep it until everything on the pool has been checked.");
+      case TOOL_WARNING ->
+          checked(
+              trouble,
+              NOTE_OR_WARNING,
+              "A tool of the host complains: {host}",
+              "One of the host's own tools says so.");
+      case SNAPSHOT_STORE_FULL_SOON -> snapshotStoreFullSoon();
+      case SNAPSHOT_STORE_FILLING_FAST -> snapshotStoreFillingFast();
+      case SNAPSHOT_CLEAN_UP_FAILED -> snapshotCleanUpFailed();
+      case EXTENSION_FAILED -> extensionFailed();
+      case SELF_EXTENSION_BEYOND_LIMIT -> selfExtensionBeyondLimit();
+      case POOL_FULL_SOON -> poolFullSoon();
+      case POOL_FILLING_FAST -> poolFillingFast();
+      case FILE_SYSTEM_FULL_SOON -> fileSystemFullSoon();
+      case FILE_SYSTEM_FILLING_FAST -> fileSystemFillingFast();
+      case POLICY_MATCHES_NOTHING -> policyMatchesNothing();
+      case GROWTH_RULE_MATCHES_NOTHING -> growthRuleMatchesNothing();
+      case SNAPSHOTS_LEFT_BEHIND -> snapshotsLeftBehind();
+      case SNAPSHOT_RUN_FAILED -> snapshotRunFailed();
+      case POLICY_OVERDUE -> policyOverdue();
+      case VERIFICATION_FAILED -> verificationFailed();
+      case VERIFICATION_OLD -> verificationOld();
+      case COPY_FAILED -> copyFailed();
+      case COPY_OLD -> copyOld();
+      case HOST_DOWN -> hostDown();
+      case INVENTORY_OLD -> inventoryOld();
+      case METRIC_ABSENT -> metricAbsent();
+      case IOPS_DROPPED -> iopsDropped();
+      case LATENCY_HIGH -> latencyHigh();
+      case PLAN_UNFINISHED -> planUnfinished();
+      case RECORD_BROKEN -> recordBroken();
+      case CHANNEL_FAILING -> channelFailing();
+    };
   }
 
   private static Rule snapshotStoreFull() {
     return share(
-        "SnapshotStoreFull",
+        "SnapshotFull",
         new Gauge("lumeo_snapshot_cow_used_ratio"),
         List.of(new Step(WARNING, 0.70), new Step(WARNING, 0.80), new Step(CRITICAL, 0.90)),
         "Snapshot {vg}/{lv} on {host} has used {value} of its store",
@@ -192,7 +540,7 @@ public final class Rules {
   /// Nothing has to fill for that to be seen: it is told of at the first look at a host.
   private static Rule poolMetadataTooSmall() {
     return new Rule(
-        "PoolMetadataTooSmall",
+        "PoolMetadataFillsFirst",
         new Ratio("lumeo_thin_pool_metadata_size_bytes", "lumeo_thin_pool_metadata_needed_bytes"),
         BELOW,
         List.of(new Step(WARNING, 1)),
@@ -249,7 +597,7 @@ public final class Rules {
 
   private static Rule autoextendMisconfigured() {
     return flag(
-        "AutoextendMisconfigured",
+        "PoolNotWatched",
         new Gauge("lumeo_thin_pool_autoextend_misconfigured"),
         IT_IS_A_WARNING,
         "Pool {vg}/{pool} on {host} is to be extended by LVM, and LVM will not do it",
@@ -534,7 +882,7 @@ public final class Rules {
         "Volumes on them are lost or without redundancy, and the group can hardly be changed.",
         List.of(
             look("pvs -o+pv_missing,pv_uuid"),
-            "Bring the device back (cable, multipath, power).",
+            "Bring the device back (cable, multipath, power). If a label was overwritten, see \"A group's metadata is lost\" in the handbook.",
             DOCTOR,
             "Do not take it out of the group before you know what lies there."));
   }
@@ -660,6 +1008,13 @@ public final class Rules {
         "Channel {channel} takes no messages",
         "Whoever listens there hears of no trouble.",
         List.of(look("journalctl -u lumeo-agent -n 50"), "Test the channel once it is mended."));
+  }
+
+  /// It waits for a second check: a volume is also suspended for a moment while a snapshot is made.
+  private static Rule checked(Trouble trouble, List<Step> steps, String title, String meaning) {
+    var measure = new Gauge(Observations.TROUBLE, Map.of("code", trouble.code()));
+    return flag(trouble.ruleName(), measure, steps, title, meaning, List.of(DOCTOR))
+        .withHold(Duration.ofMinutes(2));
   }
 
   private static String look(String command) {

@@ -4,6 +4,7 @@ import java.util.Locale;
 
 /// How soon somebody must act, from mild to grave.
 public enum Severity {
+  /// A note: worth knowing, and nothing breaks by it alone.
   INFO,
   /// Within days: a ticket.
   WARNING,

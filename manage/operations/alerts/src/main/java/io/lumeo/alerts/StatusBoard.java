@@ -62,7 +62,7 @@ public final class StatusBoard {
 
   /// Of the store of a classic snapshot.
   public Thresholds snapshotStore() {
-    return thresholds("SnapshotStoreFull");
+    return thresholds("SnapshotFull");
   }
 
   /// Of a mounted file system.

@@ -273,8 +273,8 @@ class AlertingTest {
     var chat = new Kept("chat");
     alerting.use(
         setup(
-            Route.all(mail).of(rule -> !rule.equals("SnapshotStoreFull")),
-            Route.all(chat).of("SnapshotStoreFull"::equals)));
+            Route.all(mail).of(rule -> !rule.equals("SnapshotFull")),
+            Route.all(chat).of("SnapshotFull"::equals)));
     alerting.look(List.of(up("db1"), snapshot(0.95)));
     alerting.deliver();
     assertThat(chat.messages).hasSize(1);

@@ -25,17 +25,17 @@ class EvaluatorTest {
     seen.look(up("db1"), snapshot(0.5));
     assertThat(seen.told()).isEmpty();
     seen.afterMinutes(2).look(up("db1"), snapshot(0.71));
-    assertThat(seen.told()).containsExactly("FIRING warning SnapshotStoreFull");
+    assertThat(seen.told()).containsExactly("FIRING warning SnapshotFull");
     seen.afterMinutes(2).look(up("db1"), snapshot(0.75));
     assertThat(seen.told()).isEmpty();
     seen.afterMinutes(2).look(up("db1"), snapshot(0.80));
-    assertThat(seen.told()).containsExactly("WORSE warning SnapshotStoreFull");
+    assertThat(seen.told()).containsExactly("WORSE warning SnapshotFull");
     seen.afterMinutes(2).look(up("db1"), snapshot(0.91));
-    assertThat(seen.told()).containsExactly("WORSE critical SnapshotStoreFull");
+    assertThat(seen.told()).containsExactly("WORSE critical SnapshotFull");
     seen.afterMinutes(2).look(up("db1"), snapshot(0.2));
     assertThat(seen.told()).isEmpty();
     seen.afterMinutes(5).look(up("db1"), snapshot(0.2));
-    assertThat(seen.told()).containsExactly("RESOLVED critical SnapshotStoreFull");
+    assertThat(seen.told()).containsExactly("RESOLVED critical SnapshotFull");
     seen.afterMinutes(5).look(up("db1"), snapshot(0.2));
     assertThat(seen.told()).isEmpty();
   }
@@ -71,7 +71,7 @@ class EvaluatorTest {
     assertThat(seen.told()).isEmpty();
     seen.afterMinutes(2).look(up("db1"), snapshot(0.67));
     seen.afterMinutes(6).look(up("db1"), snapshot(0.67));
-    assertThat(seen.told()).containsExactly("RESOLVED warning SnapshotStoreFull");
+    assertThat(seen.told()).containsExactly("RESOLVED warning SnapshotFull");
   }
 
   @Test
@@ -81,7 +81,7 @@ class EvaluatorTest {
     seen.after(Duration.ofHours(4).minusSeconds(1)).look(up("db1"), snapshot(0.75));
     assertThat(seen.told()).isEmpty();
     seen.after(Duration.ofSeconds(1)).look(up("db1"), snapshot(0.75));
-    assertThat(seen.told()).containsExactly("STILL_FIRING warning SnapshotStoreFull");
+    assertThat(seen.told()).containsExactly("STILL_FIRING warning SnapshotFull");
     seen.after(Duration.ofHours(1)).look(up("db1"), snapshot(0.75));
     assertThat(seen.told()).isEmpty();
   }
@@ -111,7 +111,7 @@ class EvaluatorTest {
     seen.afterMinutes(1).look(up("db1"), snapshot(0.1));
     seen.told();
     seen.afterMinutes(5).look(up("db1"), snapshot(0.1));
-    assertThat(seen.told()).containsExactly("RESOLVED warning SnapshotStoreFull");
+    assertThat(seen.told()).containsExactly("RESOLVED warning SnapshotFull");
   }
 
   @Test
@@ -140,7 +140,7 @@ class EvaluatorTest {
             snapshot("db1", "b", 0.75),
             snapshot("db1", "c", 0.95));
     assertThat(seen.told())
-        .containsExactly("FIRING critical SnapshotStoreFull", "FIRING warning SnapshotStoreFull");
+        .containsExactly("FIRING critical SnapshotFull", "FIRING warning SnapshotFull");
   }
 
   @Test
@@ -162,7 +162,7 @@ class EvaluatorTest {
     seen.told();
     seen.afterMinutes(1).look(up("db1"));
     seen.afterMinutes(6).look(up("db1"));
-    assertThat(seen.told()).containsExactly("RESOLVED critical SnapshotStoreFull");
+    assertThat(seen.told()).containsExactly("RESOLVED critical SnapshotFull");
   }
 
   @Test
@@ -187,7 +187,7 @@ class EvaluatorTest {
     seen.afterMinutes(59).look(up("db1"), snapshot(0.95), snapshot("db1", "other", 0.95));
     assertThat(seen.told()).isEmpty();
     seen.afterMinutes(1).look(up("db1"), snapshot(0.95), snapshot("db1", "other", 0.95));
-    assertThat(seen.told()).containsExactly("FIRING critical SnapshotStoreFull");
+    assertThat(seen.told()).containsExactly("FIRING critical SnapshotFull");
   }
 
   @Test
@@ -219,7 +219,7 @@ class EvaluatorTest {
     seen.told();
     seen.settings = new AlertSettings(List.of(), List.of(), Duration.ofHours(4), Duration.ZERO);
     seen.afterMinutes(1).look(down("db1"));
-    assertThat(seen.told()).containsExactly("RESOLVED critical SnapshotStoreFull");
+    assertThat(seen.told()).containsExactly("RESOLVED critical SnapshotFull");
     seen.after(Duration.ofDays(2)).look(up("db1"));
     assertThat(seen.state.alerts()).isEmpty();
   }
@@ -232,7 +232,7 @@ class EvaluatorTest {
         new AlertSettings(
             seen.settings.rules().stream()
                 .map(rule ->
-                    rule.name().equals("SnapshotStoreFull")
+                    rule.name().equals("SnapshotFull")
                         ? rule.withSteps(List.of(new Step(Severity.WARNING, 0.5)))
                         : rule)
                 .toList(),

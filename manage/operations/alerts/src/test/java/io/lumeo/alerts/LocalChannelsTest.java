@@ -34,7 +34,7 @@ class LocalChannelsTest {
       assertThat(request.header("Authorization")).isEqualTo("Bearer t0ken");
       var json = Samples.json(request.body());
       var firing = json.get(0);
-      assertThat(firing.at("/labels/alertname").stringValue()).isEqualTo("SnapshotStoreFull");
+      assertThat(firing.at("/labels/alertname").stringValue()).isEqualTo("SnapshotFull");
       assertThat(firing.at("/labels/severity").stringValue()).isEqualTo("critical");
       assertThat(firing.at("/labels/lv").stringValue()).isEqualTo("a");
       assertThat(firing.at("/labels/pool").isMissingNode()).isTrue();

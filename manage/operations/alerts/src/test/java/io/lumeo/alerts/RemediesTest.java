@@ -1,15 +1,19 @@
 package io.lumeo.alerts;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.lumeo.storage.Advice;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Plan;
+import io.lumeo.storage.Symptoms;
+import io.lumeo.storage.Trouble;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,11 +40,11 @@ class RemediesTest {
     "PoolFullSoon, pool, pool0, data, --data 60G",
     "PoolFullSoon, pool, pool0, metadata, --metadata 2G",
     "PoolFillingFast, pool, pool0, data, --data 60G",
-    "PoolMetadataTooSmall, pool, pool0, '', --metadata 2G",
+    "PoolMetadataFillsFirst, pool, pool0, '', --metadata 2G",
     "PoolNeedsCheck, pool, pool0, '', with a check",
     "PoolReadOnly, pool, pool0, '', with a check",
     "PoolFailed, pool, pool0, '', pool repair",
-    "AutoextendMisconfigured, pool, pool0, '', maintain monitor",
+    "PoolNotWatched, pool, pool0, '', maintain monitor",
     "GroupCannotExtend, pool, '', '', blank disk",
     "SnapshotStoreFullSoon, lv, root-snap, '', snapshot extend",
     "SnapshotStoreFillingFast, lv, root-snap, '', snapshot extend",
@@ -59,7 +63,9 @@ class RemediesTest {
     assertThat(Rules.defaults()).extracting(Rule::name).contains(rule);
     assertThat(
             new Remedies(RemediesTest::advisor)
-                .of(Alert.unseen(rule, labels, NOW).seen(new Measure.Reading(labels, 1, "", uuid)))
+                .of(
+                    Alert.unseen(rule, labels, NOW)
+                        .seen(new Measure.Reading(labels, 1, "", uuid, List.of())))
                 .getFirst()
                 .text())
         .contains(advice);
@@ -110,7 +116,7 @@ class RemediesTest {
         .map(Notice::alert)
         .filteredOn(alert -> alert.subject().equals("pool-uuid"))
         .extracting(Alert::rule)
-        .containsExactly("PoolOutOfData");
+        .containsExactly("PoolOutOfSpace");
     var rules = AlertSettings.defaults();
     var statuses = new StatusBoard(rules.rules(), Evaluator.known(full.state(), rules, NOW));
     assertThat(statuses.of("db1", Inventories.db1().pool("pool-uuid").orElseThrow()))
@@ -130,6 +136,30 @@ class RemediesTest {
         Evaluator.evaluate(AlertState.empty(), List.of(late), AlertSettings.defaults(), NOW);
     assertThat(Remedy.of(alerts.standing().getFirst().alert()))
         .containsExactly(new Remedy(Remedy.Action.RUN, "lumeo policy run daily", null, "daily"));
+  }
+
+  @Test
+  void aSymptomFiresWithItsAdviceOrRulesOutWhatTheFiguresSay() {
+    var inventory = Inventories.db1();
+    var pool = inventory.pool("pool-uuid").orElseThrow();
+    var symptoms = new Symptoms(inventory);
+    symptoms.ruleOut(Trouble.POOL_DATA_FULL, pool.uuid());
+    symptoms.add(Trouble.POOL_NEEDS_CHECK, pool, "it is marked", List.of());
+    symptoms.add(Trouble.TOOL_WARNING, "db1", true, "odd", List.of());
+    symptoms.add(Trouble.TOOL_WARNING, "db1", "worse", List.of(Advice.look("dmesg")));
+    var seen = new ArrayList<>(Observations.of(inventory, List.of(), NOW));
+    seen.addAll(Observations.ofSymptoms(inventory, symptoms.all()));
+    var found = Evaluator.once(seen, advisor("db1").orElseThrow(), Rules.defaults(), NOW);
+    assertThat(found)
+        .extracting(known -> known.alert().rule())
+        .contains("PoolNeedsCheck")
+        .doesNotContain("PoolDataFull");
+
+    assertThat(found)
+        .map(KnownAlert::alert)
+        .filteredOn(alert -> alert.rule().equals("ToolWarning"))
+        .extracting(Alert::because, Alert::advice)
+        .containsExactly(tuple("odd; worse", List.of(Advice.look("dmesg"))));
   }
 
   private static Evaluation look(AlertState before, List<UsageSample> fresher) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.alerts.Measure.Gauge;
 import io.lumeo.alerts.Rule.Step;
+import io.lumeo.storage.Trouble;
 import io.lumeo.testing.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,9 +29,9 @@ class RulesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "SnapshotStoreFull, 0.70, WARNING",
-    "SnapshotStoreFull, 0.80, WARNING",
-    "SnapshotStoreFull, 0.90, CRITICAL",
+    "SnapshotFull, 0.70, WARNING",
+    "SnapshotFull, 0.80, WARNING",
+    "SnapshotFull, 0.90, CRITICAL",
     "PoolDataFull, 0.80, WARNING",
     "PoolDataFull, 0.85, WARNING",
     "PoolDataFull, 0.90, CRITICAL",
@@ -132,7 +133,7 @@ class RulesTest {
     var text =
         AlertText.of(
             rule("PoolDataFull"),
-            alert.seen(new Measure.Reading(labels, 0.914, "it is\nso", "")),
+            alert.seen(new Measure.Reading(labels, 0.914, "it is\nso", "", List.of())),
             NOW);
     assertThat(text.title()).isEqualTo("Data of pool vg0/p; rm -rf '/' on db?1 is 91.4 % full");
     assertThat(text.meaning()).endsWith("look as if they had room. Why: it is?so.");
@@ -167,7 +168,7 @@ class RulesTest {
   void theWorstOfSeveralValuesOfOneThingCounts() {
     var seen = new Seen();
     seen.look(Seen.up("db1"), Seen.snapshot(0.5), Seen.snapshot(0.95), Seen.snapshot(0.1));
-    assertThat(seen.told()).containsExactly("FIRING critical SnapshotStoreFull");
+    assertThat(seen.told()).containsExactly("FIRING critical SnapshotFull");
   }
 
   @Test
@@ -228,8 +229,11 @@ class RulesTest {
 
   private static String table() {
     var table =
-        new StringBuilder("| rule | steps | after | what it means |\n| --- | --- | --- | --- |\n");
-    for (var rule : Rules.defaults()) {
+        new StringBuilder("| code | steps | after | what it means |\n| --- | --- | --- | --- |\n");
+    for (var trouble : Trouble.values()) {
+      var rule = Rules.of(trouble);
+      var what =
+          rule.isChecked() ? rule.title().substring(0, rule.title().lastIndexOf(':')) + ". " : "";
       var steps =
           rule.steps().stream()
               .map(step -> step.severity().word() + threshold(rule, step))
@@ -238,7 +242,9 @@ class RulesTest {
           rule.hold().isZero()
               ? "at once"
               : Quantity.SECONDS.text((double) rule.hold().toSeconds());
-      table.append("| `%s` | %s | %s | %s |\n".formatted(rule.name(), steps, hold, rule.meaning()));
+      table.append(
+          "| `%s` | %s | %s | %s |\n"
+              .formatted(trouble.code(), steps, hold, what + rule.meaning()));
     }
     return table.toString();
   }

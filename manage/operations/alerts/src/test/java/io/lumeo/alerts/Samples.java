@@ -4,6 +4,7 @@ import io.lumeo.storage.Advice;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Json;
+import io.lumeo.storage.Trouble;
 import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -35,21 +36,13 @@ final class Samples {
     var labels = new TreeMap<>(Map.of("host", "db1", "vg", "vg0", "pool", "", "lv", lv));
     var alert =
         new Alert(
-            "SnapshotStoreFull",
-            labels,
-            0.95,
-            2,
-            null,
-            null,
-            AT,
-            List.of(AT.minusSeconds(90)),
-            null);
+            "SnapshotFull", labels, 0.95, 2, null, null, AT, List.of(AT.minusSeconds(90)), null);
     var extension =
         new Advice(
             Advice.Kind.CHANGE,
             "lumeo lvm snapshot extend vg0/%s 2G".formatted(lv),
             new Change.ExtendSnapshotStore(lv, 2L << 30));
-    var rule = Rules.defaults().getFirst();
+    var rule = Rules.of(Trouble.SNAPSHOT_FULL);
     return new Notice(
         kind,
         alert,

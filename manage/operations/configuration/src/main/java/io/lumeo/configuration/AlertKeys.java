@@ -3,7 +3,6 @@ package io.lumeo.configuration;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -94,14 +93,22 @@ final class AlertKeys {
 
   private static Map<AlertRule, Key<AlertSettings.Rule>> rules() {
     var keys = new LinkedHashMap<AlertRule, Key<AlertSettings.Rule>>();
-    for (var rule : AlertRule.values()) {
-      keys.put(rule, Key.optional(rule.id(), rule(rule), "when " + rule.about()));
+    Section<AlertSettings.Rule> plain = null;
+    for (var rule : AlertRule.all()) {
+      Section<AlertSettings.Rule> section;
+      if (rule.warning().isPresent() || rule.critical().isPresent()) {
+        section = rule(rule, "rule-" + rule.id(), rule.about());
+      } else {
+        plain = plain == null ? rule(rule, "rule", "A rule without levels") : plain;
+        section = plain;
+      }
+      keys.put(rule, Key.optional(rule.id(), section, rule.about()));
     }
     return keys;
   }
 
   /// The keys that make sense for one rule: a level only where it has one, in its own unit.
-  private static Section<AlertSettings.Rule> rule(AlertRule rule) {
+  private static Section<AlertSettings.Rule> rule(AlertRule rule, String name, String about) {
     var enabled = Key.defaulting("enabled", Scalars.TRUTH, true, "true", "whether it is looked at");
     var warning = level(rule, "warning", rule.warning());
     var critical = level(rule, "critical", rule.critical());
@@ -119,8 +126,8 @@ final class AlertKeys {
     critical.ifPresent(keys::add);
     keys.addAll(List.of(holdsFor, channels));
     return Section.of(
-            "rule-" + rule.id(),
-            "When " + rule.about(),
+            name,
+            about,
             keys,
             values ->
                 new AlertSettings.Rule(
@@ -195,14 +202,14 @@ final class AlertKeys {
   }
 
   private static Map<AlertRule, AlertSettings.Rule> writtenRules(Values values) {
-    var written = new EnumMap<AlertRule, AlertSettings.Rule>(AlertRule.class);
+    var written = new LinkedHashMap<AlertRule, AlertSettings.Rule>();
     RULES.forEach((rule, key) -> values.find(key).ifPresent(said -> written.put(rule, said)));
     return java.util.Collections.unmodifiableMap(written);
   }
 
   private static Scalar<Glob> rulePattern() {
     return Scalars.GLOB.meaning((glob, yaml, path, reading) -> {
-      var ids = java.util.Arrays.stream(AlertRule.values()).map(AlertRule::id).toList();
+      var ids = AlertRule.all().stream().map(AlertRule::id).toList();
       if (ids.stream().noneMatch(glob::matches)) {
         throw new WrongValue("is no rule" + Words.suggestion(glob.text(), ids));
       }

@@ -8,6 +8,7 @@ import io.lumeo.policies.Amount;
 import io.lumeo.policies.MinimumFree;
 import io.lumeo.state.StatePlace.PostgresDatabase;
 import io.lumeo.state.StatePlace.SqliteFile;
+import io.lumeo.storage.Trouble;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -155,7 +156,7 @@ class ConfigurationReaderTest {
 
     assertThat(read.trim().getFirst().timetable().jitter()).isEqualTo(Duration.ofMinutes(30));
     assertThat(read.monitors().limits().getFirst().latency()).contains(Duration.ofMillis(20));
-    assertThat(read.alerts().rules().get(AlertRule.POOL_FULL_SOON))
+    assertThat(read.alerts().rules().get(new AlertRule(Trouble.POOL_FULL_SOON)))
         .isEqualTo(
             new AlertSettings.Rule(
                 true,
@@ -180,14 +181,17 @@ class ConfigurationReaderTest {
 
   @Test
   void everyRuleOfTheFileIsARuleOfTheTableAndTheOtherWayRound() {
-    assertThat(AlertRule.values())
-        .extracting(AlertRule::ruleName)
+    assertThat(AlertRule.all())
+        .extracting(rule -> rule.trouble().ruleName())
         .containsExactlyElementsOf(Rules.defaults().stream().map(Rule::name).toList());
-    assertThat(AlertRule.POOL_METADATA_FULL.critical()).contains(new AlertRule.Level.Percent(85));
-    assertThat(AlertRule.FILE_SYSTEM_FULL.warning().orElseThrow().threshold()).isEqualTo(0.1);
-    assertThat(AlertRule.POOL_FULL_SOON.warning().orElseThrow().threshold()).isEqualTo(604_800);
-    assertThat(AlertRule.POOL_FULL_SOON.critical()).isEmpty();
-    assertThat(AlertRule.LATENCY_HIGH.warning()).isEmpty();
+    assertThat(new AlertRule(Trouble.POOL_METADATA_FULL).critical())
+        .contains(new AlertRule.Level.Percent(85));
+    assertThat(new AlertRule(Trouble.FILE_SYSTEM_FULL).warning().orElseThrow().threshold())
+        .isEqualTo(0.1);
+    assertThat(new AlertRule(Trouble.POOL_FULL_SOON).warning().orElseThrow().threshold())
+        .isEqualTo(604_800);
+    assertThat(new AlertRule(Trouble.POOL_FULL_SOON).critical()).isEmpty();
+    assertThat(new AlertRule(Trouble.LATENCY_HIGH).warning()).isEmpty();
   }
 
   @Test

@@ -1,56 +1,81 @@
 package io.lumeo.doctor;
 
-import io.lumeo.lvm.Checkup;
+import io.lumeo.alerts.Evaluator;
+import io.lumeo.alerts.KnownAlert;
+import io.lumeo.alerts.Observation;
+import io.lumeo.alerts.Observations;
+import io.lumeo.alerts.Rule;
+import io.lumeo.alerts.StatusBoard;
+import io.lumeo.policies.MetadataNeed;
 import io.lumeo.storage.Advisor;
+import io.lumeo.storage.CheckResult;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Symptom;
+import io.lumeo.storage.Symptoms;
+import io.lumeo.storage.Trouble;
 import io.lumeo.storage.Volume;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.stream.Stream;
 
-/// Says what would bite, worst first, and what mends it: a pure function of what was found on a
-/// host. It changes nothing and needs no configuration.
+/// Evaluates the table of rules once for one system, of any kind. A pure function.
 public final class Doctor {
   private Doctor() {}
 
-  /// Examines a host's LVM.
+  /// All that is wrong, worst first.
   ///
-  /// @param advisor of the same look
-  public static Examination examine(Checkup checkup, Advisor advisor) {
-    return examine(Host.of(advisor, Optional.of(checkup)));
-  }
-
-  /// Examines any storage by what all storage says of itself.
-  public static Examination examine(Advisor advisor) {
-    return examine(Host.of(advisor, Optional.empty()));
-  }
-
-  private static Examination examine(Host host) {
-    var findings = new Findings();
-    new PoolChecks(host, findings).run();
-    new SnapshotChecks(host, findings).run();
-    new VolumeChecks(host, findings).run();
-    new GroupChecks(host, findings).run();
-    host.lvm().ifPresent(checkup -> new LvmChecks(host, checkup, findings).run());
-    host.lvm().ifPresent(checkup -> new DeviceChecks(host, checkup, findings).run());
-    return new Examination(host.inventory().system(), host.now(), findings.all(), gauges(host));
-  }
-
-  private static List<Gauge> gauges(Host host) {
-    var gauges = new ArrayList<Gauge>();
-    for (var pool : host.inventory().pools()) {
+  /// @param advisor of the inventory of the diagnosis
+  /// @param rules with the thresholds in force
+  public static Examination examine(CheckResult diagnosis, Advisor advisor, List<Rule> rules) {
+    var inventory = diagnosis.inventory();
+    var now = inventory.takenAt();
+    var seen = new ArrayList<Observation>(Observations.of(inventory, List.of(), now));
+    seen.addAll(Observations.ofSymptoms(inventory, symptoms(diagnosis, advisor)));
+    for (var pool : inventory.pools()) {
       if (pool.isThin()) {
-        var name = host.name(pool);
-        gauges.add(Limits.POOL_DATA.gauge(name + " data", pool.data().ratio()));
+        seen.add(Observations.metadataNeeded(inventory, pool, MetadataNeed.bytes(pool)));
+      }
+    }
+    List<KnownAlert> alerts = Evaluator.once(seen, advisor, rules, now);
+    return new Examination(
+        inventory.system(),
+        now,
+        alerts.stream().map(Finding::of).toList(),
+        gauges(inventory, new StatusBoard(rules, alerts)));
+  }
+
+  /// What the system's own checks and those of every system find.
+  public static List<Symptom> symptoms(CheckResult diagnosis, Advisor advisor) {
+    var common = new Symptoms(diagnosis.inventory());
+    new InventoryChecks(advisor, common).run();
+    return Stream.concat(diagnosis.symptoms().stream(), common.all().stream()).toList();
+  }
+
+  /// Whether a trouble is none where a growth rule of Lumeo's extends its subject.
+  public static boolean isCuredByGrowth(Trouble trouble, boolean isNote) {
+    return switch (trouble) {
+      case POOL_OVER_PROVISIONED -> !isNote;
+      case POOL_METADATA_FILLS_FIRST, SNAPSHOT_NOT_EXTENDED -> true;
+      default -> false;
+    };
+  }
+
+  private static List<Gauge> gauges(Inventory inventory, StatusBoard limits) {
+    var gauges = new ArrayList<Gauge>();
+    for (var pool : inventory.pools()) {
+      if (pool.isThin()) {
+        var name = inventory.nameOf(pool);
+        gauges.add(Gauge.of(name + " data", pool.data(), limits.poolData()));
         var metadata = pool.metadata();
         if (metadata != null) {
-          gauges.add(Limits.POOL_METADATA.gauge(name + " metadata", metadata.ratio()));
+          gauges.add(Gauge.of(name + " metadata", metadata, limits.poolMetadata()));
         }
       }
     }
-    for (var volume : host.inventory().volumes()) {
+    for (var volume : inventory.volumes()) {
       var store = volume.data();
       if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT && store != null) {
-        gauges.add(Limits.SNAPSHOT_STORE.gauge(host.name(volume) + " store", store.ratio()));
+        gauges.add(Gauge.of(inventory.nameOf(volume) + " store", store, limits.snapshotStore()));
       }
     }
     return gauges;

@@ -3,6 +3,7 @@ package io.lumeo.doctor;
 import static io.lumeo.storage.Advice.look;
 import static io.lumeo.storage.Advice.manual;
 
+import io.lumeo.alerts.Severity;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +35,8 @@ public record Examination(
   public Examination whereLumeoExtends(Set<String> extended, boolean watched) {
     var others = new ArrayList<Finding>();
     for (var finding : findings) {
-      if (!isCured(finding) || !extended.contains(finding.subject())) {
+      if (!Doctor.isCuredByGrowth(finding.trouble(), finding.severity() == Severity.INFO)
+          || !extended.contains(finding.subject())) {
         others.add(finding);
       } else if (!watched) {
         others.add(
@@ -50,13 +52,5 @@ public record Examination(
       }
     }
     return new Examination(system, takenAt, others, gauges);
-  }
-
-  private static boolean isCured(Finding finding) {
-    return switch (finding.trouble()) {
-      case POOL_OVER_PROVISIONED -> finding.severity() == Severity.WARNING;
-      case POOL_METADATA_FILLS_FIRST, SNAPSHOT_NOT_EXTENDED -> true;
-      default -> false;
-    };
   }
 }

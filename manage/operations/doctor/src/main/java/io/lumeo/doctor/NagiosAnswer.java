@@ -1,5 +1,6 @@
 package io.lumeo.doctor;
 
+import io.lumeo.alerts.Severity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -23,7 +24,7 @@ public record NagiosAnswer(int exit, List<String> lines) {
   public static NagiosAnswer of(Examination examination) {
     var findings =
         examination.findings().stream()
-            .filter(finding -> finding.severity() != Severity.NOTE)
+            .filter(finding -> finding.severity() != Severity.INFO)
             .toList();
     var lines = new ArrayList<String>();
     lines.add(head(examination, findings) + " | " + performance(examination));
@@ -64,7 +65,7 @@ public record NagiosAnswer(int exit, List<String> lines) {
                 .formatted(
                     examination.count(Severity.CRITICAL),
                     examination.count(Severity.WARNING),
-                    examination.count(Severity.NOTE)))
+                    examination.count(Severity.INFO)))
         .strip();
   }
 
@@ -81,6 +82,6 @@ public record NagiosAnswer(int exit, List<String> lines) {
 
   /// On one line, and without the bar that begins performance data.
   private static String plain(String text) {
-    return Words.printable(text).replace('|', '/');
+    return text.strip().replaceAll("\\p{Cntrl}", "?").replace('|', '/');
   }
 }

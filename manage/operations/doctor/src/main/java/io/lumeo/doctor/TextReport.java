@@ -1,5 +1,6 @@
 package io.lumeo.doctor;
 
+import io.lumeo.alerts.Severity;
 import io.lumeo.storage.Advice;
 import java.util.ArrayList;
 import java.util.List;
@@ -8,7 +9,7 @@ import java.util.stream.Stream;
 /// An examination as people read it: worst first, each with what comes of it and what mends it.
 ///
 /// ```text
-/// CRITICAL  main/pool  the metadata of pool main/pool is 91 % full, 360 KiB free
+/// CRITICAL  main/pool  Metadata of pool main/pool on db1 is 91 % full
 ///     When it is full, the whole pool turns read-only and needs a repair, …
 ///     $ lumeo lvm pool extend main/pool --metadata 8M
 ///
@@ -24,7 +25,7 @@ public final class TextReport {
   public static List<String> lines(Examination examination) {
     var lines = new ArrayList<String>();
     for (var finding : examination.findings()) {
-      lines.add("%-8s  %s  %s".formatted(finding.severity(), finding.subject(), finding.problem()));
+      lines.add("%-8s  %s  %s".formatted(finding.level(), finding.subject(), finding.problem()));
       wrap(finding.consequence()).forEach(line -> lines.add(INDENT + line));
       for (var advice : finding.advice()) {
         if (advice.kind() == Advice.Kind.MANUAL) {
@@ -46,8 +47,12 @@ public final class TextReport {
         : "%d critical, %s, %s"
             .formatted(
                 examination.count(Severity.CRITICAL),
-                Words.count(examination.count(Severity.WARNING), "warning"),
-                Words.count(examination.count(Severity.NOTE), "note"));
+                count(examination.count(Severity.WARNING), "warning"),
+                count(examination.count(Severity.INFO), "note"));
+  }
+
+  private static String count(long count, String what) {
+    return count == 1 ? "1 " + what : count + " " + what + "s";
   }
 
   private static List<String> wrap(String sentence) {

@@ -1,26 +1,30 @@
 package io.lumeo.doctor;
 
+import static io.lumeo.alerts.Severity.CRITICAL;
+import static io.lumeo.alerts.Severity.INFO;
+import static io.lumeo.alerts.Severity.WARNING;
 import static io.lumeo.doctor.SampleHost.GIB;
 import static io.lumeo.doctor.SampleHost.MIB;
 import static io.lumeo.doctor.SampleHost.NOW;
 import static io.lumeo.doctor.SampleHost.fileSystem;
 import static io.lumeo.doctor.SampleHost.made;
 import static io.lumeo.doctor.SampleHost.with;
-import static io.lumeo.doctor.Severity.CRITICAL;
-import static io.lumeo.doctor.Severity.NOTE;
-import static io.lumeo.doctor.Severity.WARNING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.lumeo.alerts.Rule;
+import io.lumeo.alerts.Rules;
+import io.lumeo.alerts.Severity;
 import io.lumeo.lvm.Checkup;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.Trouble;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -79,14 +83,15 @@ class DoctorTest {
     var finding = found.getFirst();
     assertThat(finding.severity()).isEqualTo(row.severity());
     assertThat(finding.subject()).isEqualTo(row.subject());
-    assertThat(finding.problem()).contains(row.problem());
+    assertThat(finding.problem() + finding.consequence()).contains(row.problem());
     assertThat(finding.consequence()).isNotBlank();
     assertThat(SampleHost.changes(finding)).isEqualTo(row.commands());
   }
 
   @Test
   void everyTroubleHasALine() {
-    assertThat(rows().map(Row::trouble)).containsAll(Set.of(Trouble.values()));
+    assertThat(rows().map(Row::trouble))
+        .containsAll(EnumSet.range(Trouble.POOL_FAILED, Trouble.TOOL_WARNING));
   }
 
   static Stream<Row> rows() {
@@ -140,7 +145,7 @@ class DoctorTest {
             "a device is missing"),
         row(
             Trouble.POOL_INACTIVE,
-            NOTE,
+            INFO,
             "vg/pool",
             host -> host.poolHealth(Health.State.UNKNOWN, "inactive; `lvchange -ay vg/pool` shows"),
             "inactive"),
@@ -155,7 +160,7 @@ class DoctorTest {
             WARNING,
             "vg/pool",
             host -> host.poolData(0.80),
-            "80 % full, 8 GiB free",
+            "80 % full",
             "lumeo lvm pool extend vg/pool --data 48G"),
         row(
             Trouble.POOL_DATA_FULL,
@@ -169,21 +174,21 @@ class DoctorTest {
             WARNING,
             "vg/pool",
             host -> host.poolMetadata(0.70),
-            "metadata of pool vg/pool is 70 % full",
+            "Metadata of pool vg/pool on here is 70 % full",
             "lumeo lvm pool extend vg/pool --metadata 256M"),
         row(
             Trouble.POOL_METADATA_FULL,
             CRITICAL,
             "vg/pool",
             host -> host.poolMetadata(0.90),
-            "metadata of pool vg/pool is 90 % full",
+            "Metadata of pool vg/pool on here is 90 % full",
             "lumeo lvm pool extend vg/pool --metadata 256M"),
         row(
             Trouble.POOL_METADATA_FILLS_FIRST,
             WARNING,
             "vg/pool",
             host -> host.poolMetadata(0.50),
-            "and take ",
+            "suffice for only",
             "lumeo lvm pool extend vg/pool --metadata 256M"),
         row(
             Trouble.SNAPSHOTS_REFUSED,
@@ -211,7 +216,7 @@ class DoctorTest {
             WARNING,
             "vg/pool",
             host -> host.poolExtendsItself(new Pool.SelfExtension(70, 20, false, null)),
-            "dmeventd was not told to watch it",
+            "LVM will not do it",
             "lumeo lvm maintain monitor vg/pool"),
         row(
             Trouble.MONITOR_NOT_RUNNING,
@@ -230,7 +235,7 @@ class DoctorTest {
             WARNING,
             "vg",
             host -> host.groupFree(2 * GIB),
-            "2 GiB free, and the next extension of pool vg/pool needs 8 GiB"),
+            "has free only 25 % of what its next extension needs"),
         row(
             Trouble.POOL_OVER_PROVISIONED,
             WARNING,
@@ -242,7 +247,7 @@ class DoctorTest {
             "lumeo lvm pool autoextend vg/pool --threshold 70 --step 20"),
         row(
             Trouble.POOL_OVER_PROVISIONED,
-            NOTE,
+            INFO,
             "vg/pool",
             host -> host.volume(SampleHost.volume("more", Volume.Kind.THIN, "P", 90 * GIB)),
             "has promised 120 GiB to its volumes, and with all of its group it has 80 GiB"),
@@ -260,14 +265,14 @@ class DoctorTest {
             "the spare of group vg has 64 MiB and the metadata of pool vg/pool 128 MiB"),
         row(
             Trouble.DISCARDS_IGNORED,
-            NOTE,
+            INFO,
             "vg/pool",
             host -> host.discards("ignore", false),
             "ignores discards",
             "lumeo lvm pool discard vg/pool passdown"),
         row(
             Trouble.METADATA_SNAPSHOT_HELD,
-            NOTE,
+            INFO,
             "vg/pool",
             host -> host.discards("passdown", true),
             "has reserved a metadata snapshot"));
@@ -288,7 +293,7 @@ class DoctorTest {
             WARNING,
             "vg/old",
             host -> host.classic("old", 0.70),
-            "used 70 % of its store of 1 GiB",
+            "used 70 % of its store",
             "lumeo lvm snapshot extend vg/old 1232M"),
         row(
             Trouble.SNAPSHOT_FULL,
@@ -299,14 +304,14 @@ class DoctorTest {
             "lumeo lvm snapshot extend vg/old 1232M"),
         row(
             Trouble.SNAPSHOT_NOT_EXTENDED,
-            NOTE,
+            INFO,
             "vg/old",
             host -> host.classic("old", 0.20).watching(true, true, 100),
             "snapshot_autoextend_threshold is 100",
             "lumeo lvm snapshot extend vg/old 10272M"),
         row(
             Trouble.SNAPSHOT_NOT_EXTENDED,
-            NOTE,
+            INFO,
             "vg/old",
             host ->
                 host.classic("old", 0.20)
@@ -342,7 +347,7 @@ class DoctorTest {
             "20 days old"),
         row(
             Trouble.SNAPSHOT_OLD,
-            NOTE,
+            INFO,
             "vg/night",
             host ->
                 host.change(
@@ -443,7 +448,7 @@ class DoctorTest {
             "signatures of several"),
         row(
             Trouble.MOUNTED_READ_ONLY,
-            NOTE,
+            INFO,
             "vg/data",
             host ->
                 host.facts(
@@ -463,14 +468,14 @@ class DoctorTest {
             WARNING,
             "vg/root",
             host -> host.change("root", v -> with(v, fileSystem("ext4", "/", 0.91))),
-            "the file system at / is 91 % full, 829.4 MiB free, and its group vg has 40 GiB to give",
+            "File system / on here has only 9 % left",
             "lumeo lvm volume extend vg/root 12G"),
         row(
             Trouble.FILE_SYSTEM_FULL,
             CRITICAL,
             "vg/data",
             host -> host.change("data", v -> with(v, fileSystem("xfs", "/srv/data", 0.99))),
-            "99 % full",
+            "only 1 % left",
             "lumeo lvm volume extend vg/data 36G"),
         row(
             Trouble.EXTENSION_BLOCKED,
@@ -482,7 +487,7 @@ class DoctorTest {
             "75 % full and cannot be extended while it is active and has classic snapshots"),
         row(
             Trouble.TRASH_EXPIRED,
-            NOTE,
+            INFO,
             "vg/night",
             host ->
                 host.change(
@@ -492,13 +497,13 @@ class DoctorTest {
             "lumeo lvm trash purge vg/night"),
         row(
             Trouble.INSPECTION_LEFT,
-            NOTE,
+            INFO,
             "vg/night",
             host -> host.change("night", v -> with(v, "lumeo.verify")),
             "the clone of an inspection"),
         row(
             Trouble.REPAIR_COPY_KEPT,
-            NOTE,
+            INFO,
             "vg/pool_meta0",
             host -> host.volume(SampleHost.volume("pool_meta0", Volume.Kind.THICK, "G", MIB)),
             "before it was repaired"));
@@ -530,10 +535,10 @@ class DoctorTest {
                         g.tags(),
                         new Health(Health.State.DEGRADED, "1 of the devices is missing"),
                         g.capabilities())),
-            "1 of the devices is missing"),
+            "misses 1 of its devices"),
         row(
             Trouble.GROUP_NOT_USABLE,
-            NOTE,
+            INFO,
             "vg",
             host ->
                 host.group(g ->
@@ -606,7 +611,7 @@ class DoctorTest {
             "lumeo lvm maintain backup vg"),
         row(
             Trouble.ARCHIVE_CROWDED,
-            NOTE,
+            INFO,
             "/etc/lvm/archive",
             host -> host.backups(true, 7, 5001),
             "5001 files"),
@@ -628,14 +633,14 @@ class DoctorTest {
             "the same physical volume as another"),
         row(
             Trouble.DEVICE_GROWN,
-            NOTE,
+            INFO,
             "/dev/sdc",
             host -> host.device("/dev/sdc", "vg", GIB, 0, 2 * GIB, true, false),
             "has 2 GiB and LVM uses 1 GiB",
             "lumeo lvm maintain resize vg"),
         row(
             Trouble.DEVICE_NOT_ALLOCATABLE,
-            NOTE,
+            INFO,
             "/dev/sdc",
             host -> host.device("/dev/sdc", "vg", GIB, GIB, GIB, false, false),
             "1 GiB of group vg are free on /dev/sdc"),
@@ -747,6 +752,14 @@ class DoctorTest {
   }
 
   @Test
+  void theConfiguredThresholdsHold() {
+    var early = Rules.of(Trouble.POOL_DATA_FULL).withSteps(List.of(new Rule.Step(CRITICAL, 0.2)));
+    assertThat(new SampleHost().examine(List.of(early)).findings())
+        .extracting(Finding::trouble, Finding::severity)
+        .containsExactly(tuple(Trouble.POOL_DATA_FULL, CRITICAL));
+  }
+
+  @Test
   void theWorstComesFirst() {
     var host =
         new SampleHost()
@@ -826,8 +839,10 @@ class DoctorTest {
             inventory.volumes().stream().filter(v -> v.pool().equals("G")).toList(),
             inventory.devices(),
             List.of());
-    assertThat(SampleHost.examine(withoutPool).findings())
+    var checkup = new SampleHost().checkup(withoutPool);
+    var advisor = SampleHost.accepting(withoutPool);
+    assertThat(Doctor.examine(checkup.diagnose(advisor), advisor, Rules.defaults()).findings())
         .extracting(Finding::trouble, Finding::severity)
-        .containsExactly(tuple(Trouble.GROUP_FULL, NOTE));
+        .containsExactly(tuple(Trouble.GROUP_FULL, INFO));
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.Trouble;
 import io.lumeo.testing.SampleTraits;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -51,8 +52,7 @@ class NagiosAnswerTest {
     var critical = NagiosAnswer.of(new SampleHost().groupFacts(0).poolData(0.95).examine());
     assertThat(critical.exit()).isEqualTo(2);
     assertThat(critical.lines().getFirst())
-        .startsWith(
-            "LUMEO CRITICAL: the data of pool vg/pool is 95 % full, 2 GiB free (1 critical");
+        .startsWith("LUMEO CRITICAL: Data of pool vg/pool on here is 95 % full (1 critical");
     assertThat(critical.lines().subList(1, critical.lines().size()))
         .contains("WARNING: group vg has no spare for the metadata of pool vg/pool");
   }

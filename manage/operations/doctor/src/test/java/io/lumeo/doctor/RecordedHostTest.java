@@ -3,6 +3,8 @@ package io.lumeo.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.lumeo.alerts.Rules;
+import io.lumeo.alerts.Severity;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
@@ -10,6 +12,7 @@ import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.LvmSystem;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Trouble;
 import io.lumeo.testing.ManyVolumes;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.testing.Transcript;
@@ -47,7 +50,7 @@ class RecordedHostTest {
             tuple(Severity.WARNING, Trouble.POOL_OVER_PROVISIONED, "main/pool"),
             tuple(Severity.WARNING, Trouble.FILE_SYSTEM_BEHIND, "main/grown"),
             tuple(Severity.WARNING, Trouble.BACKUP_OUTDATED, "wide"),
-            tuple(Severity.NOTE, Trouble.SNAPSHOT_NOT_EXTENDED, "main/before-upgrade"));
+            tuple(Severity.INFO, Trouble.SNAPSHOT_NOT_EXTENDED, "main/before-upgrade"));
     assertThat(examined.findings())
         .filteredOn(finding -> finding.trouble() == Trouble.FILE_SYSTEM_BEHIND)
         .flatExtracting(SampleHost::changes)
@@ -82,7 +85,8 @@ class RecordedHostTest {
 
   private static Examination examine(LvmSystem system) throws StorageFailure {
     var checkup = system.checkup();
-    return Doctor.examine(checkup, new Advisor(checkup.inventory(), system::preview, List.of()));
+    var advisor = new Advisor(checkup.inventory(), system::preview, List.of());
+    return Doctor.examine(checkup.diagnose(advisor), advisor, Rules.defaults());
   }
 
   private LvmSystem system(Commands commands) {

@@ -1,10 +1,13 @@
 package io.lumeo.doctor;
 
+import io.lumeo.alerts.Rule;
+import io.lumeo.alerts.Rules;
 import io.lumeo.lvm.Checkup;
 import io.lumeo.lvm.LvmTraits;
 import io.lumeo.lvm.LvmWarning;
 import io.lumeo.storage.Advice;
 import io.lumeo.storage.Advisor;
+import io.lumeo.storage.CheckResult;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
@@ -446,9 +449,9 @@ final class SampleHost {
         "here", NOW, pools, List.copyOf(volumes.values()), devices, List.copyOf(warnings));
   }
 
-  Checkup checkup() {
+  Checkup checkup(Inventory inventory) {
     return new Checkup(
-        inventory(),
+        inventory,
         "2.03.16",
         watching,
         backups,
@@ -462,15 +465,21 @@ final class SampleHost {
   }
 
   Examination examine() {
-    return Doctor.examine(checkup(), accepting(inventory()));
+    return examine(Rules.defaults());
+  }
+
+  Examination examine(List<Rule> rules) {
+    var advisor = accepting(inventory());
+    return Doctor.examine(checkup(advisor.inventory()).diagnose(advisor), advisor, rules);
   }
 
   static Examination examine(Inventory inventory) {
-    return Doctor.examine(accepting(inventory));
+    return Doctor.examine(
+        new CheckResult(inventory, List.of()), accepting(inventory), Rules.defaults());
   }
 
   /// Shows which change is asked for. What a real planner makes of it is in `DoctorOnLvmIT`.
-  private static Advisor accepting(Inventory inventory) {
+  static Advisor accepting(Inventory inventory) {
     var steps = List.of(new Plan.Step("do it", List.of(), List.of()));
     return new Advisor(
         inventory,

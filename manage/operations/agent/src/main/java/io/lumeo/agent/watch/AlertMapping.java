@@ -13,7 +13,6 @@ import io.lumeo.storage.Inventory;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,7 +57,7 @@ final class AlertMapping {
 
   private AlertSettings settings() {
     return new AlertSettings(
-        Arrays.stream(AlertRule.values()).filter(this::isEnabled).map(this::rule).toList(),
+        AlertRule.all().stream().filter(this::isEnabled).map(this::rule).toList(),
         silences(),
         configuration.alerts().repeat(),
         GROUPED_FOR);
@@ -129,7 +128,7 @@ final class AlertMapping {
   /// The rules whose limits are set elsewhere: in `monitors`, and in the policies.
   private Rule withLimits(AlertRule which, Rule rule) {
     var monitors = configuration.monitors();
-    return switch (which) {
+    return switch (which.trouble()) {
       case IOPS_DROPPED ->
           rule.withSteps(warning(monitors.iopsDropPercent() / 100.0))
               .withExceptions(ofVolumes(limits -> limits.iopsDropPercent() / 100.0));
@@ -222,7 +221,7 @@ final class AlertMapping {
   /// At least one, since a silence without any silences nothing.
   private static List<LabelMatcher> matchers(io.lumeo.configuration.AlertSettings.Silence silence) {
     var rules =
-        Arrays.stream(AlertRule.values())
+        AlertRule.all().stream()
             .filter(rule -> silence.rule().matches(rule.id()))
             .map(AlertRule::ruleName)
             .collect(Collectors.joining("|"));

@@ -46,6 +46,7 @@ final class AlertRound implements PeriodicJob {
   record Sight(
       Monitors monitors,
       ForecastRound forecasts,
+      DiagnosisRound checks,
       Baselines baselines,
       RunHistory runs,
       Troubles troubles,
@@ -139,6 +140,9 @@ final class AlertRound implements PeriodicJob {
       var inventory = host.inventory();
       if (inventory != null) {
         inventories.put(host.host(), inventory);
+      }
+      if (host.isReachable()) {
+        seen.addAll(sight.checks().observations(host.host()));
       }
       seen.addAll(
           HostObservations.of(

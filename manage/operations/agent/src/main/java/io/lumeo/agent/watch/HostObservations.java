@@ -128,11 +128,7 @@ final class HostObservations {
   private void metadataNeeds(Inventory inventory) {
     for (var pool : inventory.pools()) {
       if (pool.isThin() && pool.metadata() != null && !terms.isExtended(inventory, pool)) {
-        see(
-            pool.uuid(),
-            "thin_pool_metadata_needed_bytes",
-            Names.labels(inventory, pool),
-            (double) MetadataNeed.bytes(pool));
+        seen.add(Observations.metadataNeeded(inventory, pool, MetadataNeed.bytes(pool)));
       }
     }
   }

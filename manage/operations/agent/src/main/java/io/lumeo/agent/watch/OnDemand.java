@@ -8,6 +8,7 @@ import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.Alerting;
 import io.lumeo.alerts.Delivery;
 import io.lumeo.alerts.Notice;
+import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.StoredAlerts;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.commands.Commands;
@@ -44,6 +45,11 @@ public record OnDemand(Configuration configuration, Database database, List<Poll
 
   public OnDemand {
     looks = List.copyOf(looks);
+  }
+
+  /// The table of rules with the thresholds of a configuration.
+  public static List<Rule> rules(Configuration configuration) {
+    return AlertMapping.settings(configuration, List.of()).rules();
   }
 
   /// What is foreseen of a host.

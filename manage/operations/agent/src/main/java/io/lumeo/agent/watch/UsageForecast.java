@@ -116,7 +116,7 @@ public record UsageForecast(
       case DATA_WITH_GROUP -> "";
       case METADATA -> "PoolMetadataFull";
       case FILE_SYSTEM -> "FileSystemFull";
-      case SNAPSHOT_STORE -> "SnapshotStoreFull";
+      case SNAPSHOT_STORE -> "SnapshotFull";
     };
   }
 

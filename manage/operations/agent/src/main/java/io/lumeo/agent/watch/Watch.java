@@ -57,6 +57,7 @@ public final class Watch implements Monitoring {
   private final ForecastRound forecasts;
   private final GrowthForecasts foresight;
   private final Alerting alerting;
+  private final DiagnosisRound checks;
   private final AlertRound alerts;
   private final ReportRuns reports;
   private final MetricsDuty metrics;
@@ -109,11 +110,13 @@ public final class Watch implements Monitoring {
             state.time(),
             deliveries::note);
     var record = new RecordCheck(() -> verifyAndSettle(state.audit()));
+    checks = new DiagnosisRound(monitors, configuration);
     alerts =
         new AlertRound(
             new AlertRound.Sight(
                 monitors,
                 forecasts,
+                checks,
                 baselines,
                 state.runs(),
                 state.troubles(),
@@ -147,6 +150,7 @@ public final class Watch implements Monitoring {
             forecasts,
             baselines,
             record,
+            checks,
             alerts,
             reports,
             metrics);
@@ -214,6 +218,16 @@ public final class Watch implements Monitoring {
     monitors.look(look);
     if (before.isPresent() && look instanceof PollResult.Seen seen) {
       alerting.inform(Extensions.between(before.get(), seen.inventory()));
+    }
+  }
+
+  /// Checks a host again after the remedy of an alert that only a check can end.
+  public void checkAgain(Alert mended) {
+    if (mended.labels().containsKey("code")) {
+      monitors
+          .watched(mended.system())
+          .ifPresent(host -> checks.check(host.look().host(), clock.instant()));
+      recheck(mended.system());
     }
   }
 

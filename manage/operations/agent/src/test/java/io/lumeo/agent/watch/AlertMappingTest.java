@@ -31,14 +31,14 @@ class AlertMappingTest {
             alerts:
               repeat: 1h
               rules:
-                snapshot-store-full: {warning: 75%, critical: 85%}
+                snapshot-full: {warning: 75%, critical: 85%}
                 pool-data-full: {warning: 88%}
                 pool-metadata-full: {critical: 95%}
                 file-system-full: {warning: 20%, critical: 8%}
                 pool-full-soon: {warning: 14d, for: 1m}
             """);
     assertThat(rules.repeatAfter()).hasHours(1);
-    assertThat(steps(rules, "SnapshotStoreFull"))
+    assertThat(steps(rules, "SnapshotFull"))
         .containsExactly(
             new Step(Severity.WARNING, 0.75),
             new Step(Severity.WARNING, 0.80),

@@ -8,7 +8,6 @@ import io.lumeo.agent.Task;
 import io.lumeo.agent.Trouble;
 import io.lumeo.agent.Workplace;
 import io.lumeo.alerts.Observation;
-import io.lumeo.configuration.AlertRule;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
@@ -99,10 +98,7 @@ class CopiesWatchedTest {
   void howOldTheNewestMayBeStandsInThePolicy() {
     var rules = AlertMapping.settings(configuration, List.of()).rules();
     var old =
-        rules.stream()
-            .filter(rule -> rule.name().equals(AlertRule.COPY_OLD.ruleName()))
-            .findFirst()
-            .orElseThrow();
+        rules.stream().filter(rule -> rule.name().equals("CopyOld")).findFirst().orElseThrow();
     assertThat(old.exceptions().get(new TreeMap<>(ROUTE)))
         .singleElement()
         .matches(step -> step.threshold() == 3 * 86_400);

@@ -8,8 +8,10 @@ import io.lumeo.commands.Commands;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
+import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.CheckResult;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inspection;
@@ -22,6 +24,7 @@ import io.lumeo.storage.Progress;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.Symptom;
 import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
@@ -36,6 +39,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Hosts as the agent shows them, with one group, one thin pool and what a test adds.
@@ -47,6 +51,7 @@ final class Fleet {
   final String name;
   long groupGib = 200;
   long groupUsedGib = 120;
+  final List<Symptom> symptoms = new ArrayList<>();
   long poolBytes = 100 * GIB;
   long poolUsedBytes = 50 * GIB;
   long metadataUsedBytes = GIB / 10;
@@ -234,16 +239,16 @@ final class Fleet {
 
   HostSetup setup(Commands commands, Optional<BlockDevices> devices) {
     var settings = new HostSettings(name, new HostSettings.LocalLvm(Duration.ofMinutes(2)));
-    return new HostSetup(settings, new Unasked(name, spaces), commands, false, devices);
+    return new HostSetup(settings, new Unasked(name, spaces, symptoms), commands, false, devices);
   }
 
   static Commands nothing() {
     return ScriptedCommands.answering(command -> ScriptedCommands.success(""));
   }
 
-  /// Storage that whoever watches asks for one thing only: for all others it sees what the agent
+  /// Storage that whoever watches asks for two things only: for all others it sees what the agent
   /// has seen.
-  private record Unasked(String name, @Nullable List<SnapshotSpace> spaces)
+  private record Unasked(String name, @Nullable List<SnapshotSpace> spaces, List<Symptom> symptoms)
       implements StorageSystem {
     @Override
     public List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
@@ -251,6 +256,12 @@ final class Fleet {
         throw new StorageFailure.CommandFailed("thin_ls on %s is not there".formatted(name));
       }
       return spaces;
+    }
+
+    @Override
+    public CheckResult diagnose(Function<Inventory, Advisor> advisors) {
+      return new CheckResult(
+          new Inventory(name, Instant.EPOCH, List.of(), List.of(), List.of(), List.of()), symptoms);
     }
 
     /// Asks nobody.

@@ -22,6 +22,7 @@ import io.lumeo.forecasts.Samples;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
+import io.lumeo.storage.Symptom;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.ServerSocket;
@@ -108,6 +109,36 @@ class WatchTest {
       host.poolBytes += 20 * Fleet.GIB;
       station.watch.look(host.seen(station.now));
       station.watch.recheck("db1");
+      assertThat(station.watch.statuses().of("db1")).isEqualTo(Status.OK);
+    }
+  }
+
+  @Test
+  void whatOnlyACheckFindsIsToldUnlessItIsANote() throws IOException, InterruptedException {
+    try (var station = station(TOLD)) {
+      var host = Fleet.host("db1");
+      for (var trouble :
+          List.of(io.lumeo.storage.Trouble.ARRAY_DEGRADED, io.lumeo.storage.Trouble.DEVICE_GROWN)) {
+        host.symptoms.add(
+            new Symptom(trouble, Symptom.Degree.FULL, "", "/dev/md0", "so", List.of()));
+      }
+      station.hosts.add(host);
+      station.poll();
+      station.now = station.now.plus(Duration.ofMinutes(15));
+      station.polls(10);
+      assertThat(station.told())
+          .singleElement()
+          .asString()
+          .contains("ArrayDegraded", "/dev/md0 on db1")
+          .doesNotContain("DeviceGrown");
+
+      station.restart();
+      station.polls(24);
+      assertThat(station.told()).as("until the next check it stands").isEmpty();
+      assertThat(station.watch.alerts()).hasSize(2);
+
+      host.symptoms.clear();
+      station.watch.checkAgain(station.watch.alerts().getFirst().alert());
       assertThat(station.watch.statuses().of("db1")).isEqualTo(Status.OK);
     }
   }

@@ -1,9 +1,9 @@
-package io.lumeo.doctor;
+package io.lumeo.storage;
 
 import java.util.Locale;
 
-/// What the doctor knows to look for, in the order in which findings of one severity are told.
-/// `docs/doctor.md` lists them.
+/// The codes of all that can be wrong, in the order in which troubles of one severity are listed.
+/// Severity, thresholds and meaning of each are in the table of rules, module `alerts`.
 public enum Trouble {
   POOL_FAILED,
   POOL_READ_ONLY,
@@ -70,10 +70,47 @@ public enum Trouble {
   TRASH_EXPIRED,
   INSPECTION_LEFT,
   REPAIR_COPY_KEPT,
-  TOOL_WARNING;
+  TOOL_WARNING,
 
-  /// Its name for scripts and documents: `pool-metadata-full`.
+  // Only an agent sees these: they need a history or a configuration.
+  SNAPSHOT_STORE_FULL_SOON,
+  SNAPSHOT_STORE_FILLING_FAST,
+  SNAPSHOT_CLEAN_UP_FAILED,
+  EXTENSION_FAILED,
+  SELF_EXTENSION_BEYOND_LIMIT,
+  POOL_FULL_SOON,
+  POOL_FILLING_FAST,
+  FILE_SYSTEM_FULL_SOON,
+  FILE_SYSTEM_FILLING_FAST,
+  POLICY_MATCHES_NOTHING,
+  GROWTH_RULE_MATCHES_NOTHING,
+  SNAPSHOTS_LEFT_BEHIND,
+  SNAPSHOT_RUN_FAILED,
+  POLICY_OVERDUE,
+  VERIFICATION_FAILED,
+  VERIFICATION_OLD,
+  COPY_FAILED,
+  COPY_OLD,
+  HOST_DOWN,
+  INVENTORY_OLD,
+  METRIC_ABSENT,
+  IOPS_DROPPED,
+  LATENCY_HIGH,
+  PLAN_UNFINISHED,
+  RECORD_BROKEN,
+  CHANNEL_FAILING;
+
+  /// Its name for scripts, documents and the configuration: `pool-metadata-full`.
   public String code() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  /// The same as alerts and Prometheus write it: `PoolMetadataFull`.
+  public String ruleName() {
+    var joined = new StringBuilder();
+    for (var word : name().split("_", -1)) {
+      joined.append(word.charAt(0)).append(word.substring(1).toLowerCase(Locale.ROOT));
+    }
+    return joined.toString();
   }
 }

@@ -1,6 +1,5 @@
-package io.lumeo.doctor;
+package io.lumeo.lvm;
 
-import io.lumeo.lvm.Checkup;
 import io.lumeo.storage.Advice;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Change;
@@ -8,46 +7,34 @@ import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
-/// What is examined, with the questions that every check asks of it.
-///
-/// @param lvm what LVM says besides; empty for other storage
-record Host(
+/// A [Checkup] with indexes, and the questions that its checks ask.
+record CheckedHost(
     Advisor advisor,
-    Optional<Checkup> lvm,
+    Checkup lvm,
     Map<String, Pool> poolsByUuid,
     Map<String, Volume> volumesByUuid,
-    Map<String, List<Volume>> volumesByPool,
-    Map<String, List<Volume>> snapshotsByOrigin) {
+    Map<String, List<Volume>> volumesByPool) {
 
-  static Host of(Advisor advisor, Optional<Checkup> lvm) {
+  static CheckedHost of(Advisor advisor, Checkup lvm) {
     var inventory = advisor.inventory();
-    return new Host(
+    return new CheckedHost(
         advisor,
         lvm,
         inventory.pools().stream()
             .collect(Collectors.toMap(Pool::uuid, Function.identity(), (one, _) -> one)),
         inventory.volumes().stream()
             .collect(Collectors.toMap(Volume::uuid, Function.identity(), (one, _) -> one)),
-        inventory.volumes().stream().collect(Collectors.groupingBy(Volume::pool)),
-        inventory.volumes().stream()
-            .filter(volume -> volume.isSnapshot() && volume.origin() != null)
-            .collect(Collectors.groupingBy(volume -> String.valueOf(volume.origin()))));
+        inventory.volumes().stream().collect(Collectors.groupingBy(Volume::pool)));
   }
 
   Inventory inventory() {
     return advisor.inventory();
-  }
-
-  Instant now() {
-    return inventory().takenAt();
   }
 
   /// The group that a thin pool lies in, or the pool itself when it lies in none.
@@ -71,18 +58,12 @@ record Host(
     return Optional.ofNullable(volumesByUuid.get(String.valueOf(snapshot.origin())));
   }
 
-  List<Volume> classicSnapshotsOf(Volume volume) {
-    return snapshotsByOrigin.getOrDefault(volume.uuid(), List.of()).stream()
-        .filter(snapshot -> snapshot.kind() == Volume.Kind.CLASSIC_SNAPSHOT)
-        .toList();
-  }
-
   Optional<Checkup.ThinPool> thinPool(Pool pool) {
-    return lvm.flatMap(checkup -> checkup.thinPool(pool.uuid()));
+    return lvm.thinPool(pool.uuid());
   }
 
   Optional<Checkup.LogicalVolume> facts(Volume volume) {
-    return lvm.flatMap(checkup -> checkup.volume(volume.uuid()));
+    return lvm.volume(volume.uuid());
   }
 
   /// `group/pool`, as LVM's commands take it; a group's own name.
@@ -96,14 +77,6 @@ record Host(
     return groupOf(volume).map(group -> group.name() + "/").orElse("") + volume.name();
   }
 
-  /// Whether a pool takes new data: not one that has failed or is read-only.
-  static boolean isWritten(Pool pool) {
-    return switch (pool.health().state()) {
-      case OK, DEGRADED -> true;
-      case UNKNOWN, OUT_OF_SPACE, READ_ONLY, INVALID, FAILED -> false;
-    };
-  }
-
   /// Whether something that cannot be mended by space is wrong with a volume.
   static boolean isLost(Volume volume) {
     return volume.health().state() == Health.State.INVALID
@@ -113,10 +86,5 @@ record Host(
   /// The advice to do a task for the group, pool or volume of that uuid.
   List<Advice> maintain(String uuid, Change.Maintenance task) {
     return advisor.propose(new Change.Maintain(uuid, task));
-  }
-
-  /// The advice to remove each of these.
-  List<Advice> remove(Stream<Volume> volumes) {
-    return volumes.flatMap(volume -> advisor.remove(volume).stream()).toList();
   }
 }

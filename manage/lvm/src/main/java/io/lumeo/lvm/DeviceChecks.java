@@ -1,24 +1,27 @@
-package io.lumeo.doctor;
+package io.lumeo.lvm;
 
 import static io.lumeo.storage.Advice.look;
 import static io.lumeo.storage.Advice.manual;
 import static io.lumeo.storage.Words.quoted;
 import static io.lumeo.storage.Words.roughBytes;
 
-import io.lumeo.lvm.Checkup;
 import io.lumeo.lvm.Checkup.PhysicalVolume;
-import io.lumeo.lvm.LvmWarning;
 import io.lumeo.storage.Advice;
 import io.lumeo.storage.Change.Maintenance;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.Symptoms;
+import io.lumeo.storage.Trouble;
 import java.util.List;
 import java.util.Optional;
 
 /// What can be wrong with physical volumes and below them, and what LVM warns of.
-record DeviceChecks(Host host, Checkup checkup, Findings findings) {
+record DeviceChecks(CheckedHost host, Checkup checkup, Symptoms symptoms) {
   /// Of messages that are not known here: the tools repeat themselves.
   private static final int MOST_MESSAGES = 10;
+
+  /// How much larger than its physical volume a device may be: room for its label and alignment.
+  private static final long DEVICE_SLACK_BYTES = 64 << 20;
 
   private static final Advice LIST_DEVICES = look("pvs -o+pv_uuid,dev_size");
 
@@ -28,8 +31,7 @@ record DeviceChecks(Host host, Checkup checkup, Findings findings) {
     int messages = 0;
     for (var warning : checkup.warnings()) {
       if (warning.kind() != LvmWarning.Kind.OTHER || ++messages <= MOST_MESSAGES) {
-        warning(
-            warning.kind(), Words.printable(warning.subject()), Words.printable(warning.detail()));
+        warning(warning.kind(), printable(warning.subject()), printable(warning.detail()));
       }
     }
   }
@@ -41,22 +43,19 @@ record DeviceChecks(Host host, Checkup checkup, Findings findings) {
       return;
     }
     long grown = device.deviceBytes() - device.sizeBytes();
-    if (grown > Limits.DEVICE_SLACK_BYTES + group.get().unitBytes()
-        && grown > device.sizeBytes() / 100) {
-      findings.note(
+    if (grown > DEVICE_SLACK_BYTES + group.get().unitBytes() && grown > device.sizeBytes() / 100) {
+      symptoms.add(
           Trouble.DEVICE_GROWN,
           path,
           sizes(device),
-          "The device was made larger, and its group does not know.",
           host.maintain(group.get().uuid(), Maintenance.RESIZE));
     }
     if (!device.allocatable() && device.freeBytes() > 0) {
-      findings.note(
+      symptoms.add(
           Trouble.DEVICE_NOT_ALLOCATABLE,
           path,
           "%s of group %s are free on %s, and nothing may be put there"
               .formatted(roughBytes(device.freeBytes()), device.group(), path),
-          "The group has less to give than it says.",
           List.of(
               manual(
                   "Unless the device is to be retired, allow it again; see --allocatable in pvchange(8).")));
@@ -77,46 +76,41 @@ record DeviceChecks(Host host, Checkup checkup, Findings findings) {
             : "%s below physical volume %s".formatted(path, fault.physicalVolume());
     switch (fault.kind()) {
       case READ_ONLY ->
-          findings.critical(
+          symptoms.add(
               Trouble.DEVICE_READ_ONLY,
               path,
               what + " is read-only",
-              "Its volumes cannot be started for writing, and its group cannot be changed.",
               List.of(
                   look("dmesg"),
                   manual(
                       "Find out who protects it: the disk itself, a storage array, or a hypervisor.")));
       case OFFLINE ->
-          findings.critical(
+          symptoms.add(
               Trouble.DEVICE_OFFLINE,
               path,
               what + " takes no I/O",
-              "What has no other copy or path waits or fails.",
               List.of(look("lsblk -s -o+STATE " + quoted(fault.physicalVolume())), look("dmesg")));
       case FILE_DELETED ->
-          findings.critical(
+          symptoms.add(
               Trouble.DEVICE_FILE_DELETED,
               path,
               "the file of %s was deleted".formatted(what),
-              "All that is on it is lost when the loop device is detached or the host stops.",
               List.of(
                   look("losetup --list " + quoted(path)),
                   manual("Move its data to another device now; see pvmove(8).")));
       case ARRAY_DEGRADED ->
-          findings.warning(
+          symptoms.add(
               Trouble.ARRAY_DEGRADED,
               path,
               what + " is a RAID that lacks a disk",
-              "The next failure may take all that is on it, and LVM sees nothing until then.",
               List.of(
                   look("cat /proc/mdstat"),
                   manual("Replace the disk, unless the array is being rebuilt already.")));
       case PATH_FAILED ->
-          findings.warning(
+          symptoms.add(
               Trouble.PATH_FAILED,
               path,
               what + " has lost a path",
-              "When the last one fails, all I/O to it waits or fails.",
               List.of(
                   look("dmsetup status --target multipath"),
                   manual("Check the cable, the switch and the target of that path.")));
@@ -127,106 +121,93 @@ record DeviceChecks(Host host, Checkup checkup, Findings findings) {
   private void warning(LvmWarning.Kind kind, String subject, String detail) {
     switch (kind) {
       case DUPLICATE ->
-          findings.critical(
+          symptoms.add(
               Trouble.DEVICE_DUPLICATE,
               subject,
               "%s is the same physical volume as %s, which LVM uses"
                   .formatted(subject, pathOf(detail)),
-              "LVM changes nothing in their group, and may choose the other one at the next start.",
               List.of(
                   look("pvs --duplicates -o+pv_uuid"),
                   manual(
                       "If they are paths to one disk, let multipath own them. If one is a copy, detach it or give it an identity of its own; see vgimportclone(8).")));
       case SHRUNK ->
-          findings.critical(
+          symptoms.add(
               Trouble.DEVICE_SHRUNK,
               subject,
               shrunk(subject),
-              "What lies beyond its end cannot be read, and volumes that reach there do not start.",
               List.of(
                   look("pvs --segments -o+lv_name,dev_size " + quoted(subject)),
                   manual(
                       "Give the device its size back. Let LVM accept the new one only if no volume lies beyond it; see pvresize(8).")));
       case MISMATCH ->
-          findings.critical(
+          symptoms.add(
               Trouble.DEVICE_MISMATCH,
               subject,
               "%s runs on %s, and LVM finds its physical volume elsewhere"
                   .formatted(subject, detail),
-              "After its next activation it shows what is on the other device, which may be old.",
               List.of(
                   look("lvs -o+devices " + quoted(subject)),
                   manual("Hide the wrong device from LVM, by its filter or its devices file.")));
       case ORPHANED ->
-          findings.critical(
+          symptoms.add(
               Trouble.DEVICE_ORPHANED,
               subject,
               subject + " belongs to a group whose metadata are not found",
-              "It looks free and is not: its volumes cannot be reached.",
               List.of(
                   LIST_DEVICES,
                   manual(
                       "Bring back the group's other devices, or see \"A group's metadata is lost\" in the handbook.")));
       case DAMAGED ->
-          findings.critical(
+          symptoms.add(
               Trouble.GROUP_METADATA_DAMAGED,
               subject,
               "LVM's metadata on %s are damaged".formatted(subject),
-              "The disk fails, or something else writes to it. With the last good copy its group is lost.",
               rewrite(subject));
       case STALE ->
-          findings.warning(
+          symptoms.add(
               Trouble.GROUP_METADATA_STALE,
               subject,
               "LVM's metadata on %s are not up to date".formatted(subject),
-              "If the device was put back to an earlier state, its data are as old.",
               rewrite(subject));
       case RETURNED ->
-          findings.warning(
+          symptoms.add(
               Trouble.DEVICE_RETURNED,
               subject,
               subject + " is back, and its group was changed without it",
-              "LVM goes on treating it as missing.",
               List.of(
                   LIST_DEVICES,
                   manual(
                       "If its data are whole, take it in again; see --restoremissing in vgextend(8).")));
       case OUTDATED ->
-          findings.warning(
+          symptoms.add(
               Trouble.DEVICE_RETURNED,
               subject,
               subject + " is back, and was taken out of its group meanwhile",
-              "It holds old metadata, and perhaps the only copy of volumes that were removed with it.",
               List.of(LIST_DEVICES, manual("Copy off what is needed of it, and detach it.")));
       case NAME_TWICE ->
-          findings.warning(
+          symptoms.add(
               Trouble.GROUP_NAME_DUPLICATE,
               subject,
               "several groups are called " + subject,
-              "Neither is changed by that name, and the wrong one may be activated at the next start.",
               List.of(
                   look("pvs -o+vg_uuid"),
                   manual(
                       "Hide the one that is not this host's from LVM, or rename it by its uuid; see vgrename(8).")));
       case NOT_FOUND ->
-          findings.warning(
+          symptoms.add(
               Trouble.DEVICES_FILE_STALE,
               subject,
               "LVM's devices file lists a device that was %s and is not found".formatted(subject),
-              "If the disk has only got another id, as in a cloned machine, LVM no longer sees its group.",
               List.of(
                   look("lvm lvmdevices"),
                   manual(
                       "Add the disk under its new id, or delete the entry if it is gone; see lvmdevices(8).")));
       case OTHER ->
-          findings.add(
-              subject.contains("WARNING") || subject.contains("Error")
-                  ? Severity.WARNING
-                  : Severity.NOTE,
+          symptoms.add(
               Trouble.TOOL_WARNING,
               host.inventory().system(),
+              !(subject.contains("WARNING") || subject.contains("Error")),
               subject,
-              "One of the host's own tools says so.",
               List.of());
     }
   }
@@ -267,5 +248,10 @@ record DeviceChecks(Host host, Checkup checkup, Findings findings) {
         .map(Inventory.Device::path)
         .findFirst()
         .orElse("another device");
+  }
+
+  /// Whole, on one line, and without characters that a terminal would obey.
+  private static String printable(String text) {
+    return text.strip().replaceAll("\\p{Cntrl}", "?");
   }
 }

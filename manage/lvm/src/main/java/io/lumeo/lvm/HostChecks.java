@@ -1,16 +1,20 @@
-package io.lumeo.doctor;
+package io.lumeo.lvm;
 
 import static io.lumeo.storage.Advice.look;
 import static io.lumeo.storage.Advice.manual;
 import static io.lumeo.storage.Words.quoted;
 
-import io.lumeo.lvm.Checkup;
 import io.lumeo.storage.Change.Maintenance;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.Symptoms;
+import io.lumeo.storage.Trouble;
 import java.util.List;
 
 /// What can be wrong with LVM on a host: its daemon, its backups, and moves that have not ended.
-record LvmChecks(Host host, Checkup checkup, Findings findings) {
+record HostChecks(CheckedHost host, Checkup checkup, Symptoms symptoms) {
+
+  /// Each change of a group adds files to the archive, and LVM reads all their names.
+  private static final int ARCHIVED_FILES = 5_000;
 
   void run() {
     daemon();
@@ -33,15 +37,12 @@ record LvmChecks(Host host, Checkup checkup, Findings findings) {
     if (!wanted || (watching.monitoring() && watching.daemonRuns())) {
       return;
     }
-    findings.warning(
+    symptoms.add(
         Trouble.MONITOR_NOT_RUNNING,
         host.inventory().system(),
         watching.daemonRuns()
             ? "LVM is to extend things by itself, and activation/monitoring is 0"
             : "LVM is to extend things by itself, and dmeventd does not run",
-        watching.daemonRuns()
-            ? "What is activated from now on is watched by nobody."
-            : "Nothing is extended, whatever the thresholds say.",
         watching.daemonRuns()
             ? List.of(manual("Set activation/monitoring to 1 in lvm.conf."))
             : List.of(
@@ -57,21 +58,17 @@ record LvmChecks(Host host, Checkup checkup, Findings findings) {
     }
     var backups = checkup.backups();
     if (!backups.enabled()) {
-      findings.warning(
+      symptoms.add(
           Trouble.BACKUPS_OFF,
           host.inventory().system(),
           "LVM keeps no backups of its metadata: backup/backup is 0",
-          "When the labels of a group's devices are overwritten, nothing says where its volumes"
-              + " were.",
           List.of(manual("Set backup/backup to 1 in lvm.conf.")));
     }
-    if (backups.archivedFiles() > Limits.ARCHIVED_FILES) {
-      findings.note(
+    if (backups.archivedFiles() > ARCHIVED_FILES) {
+      symptoms.add(
           Trouble.ARCHIVE_CROWDED,
           backups.archiveFolder(),
           "%d files lie in %s".formatted(backups.archivedFiles(), backups.archiveFolder()),
-          "LVM adds two with each change and reads all their names; its retain_min and retain_days"
-              + " keep at least so many, never at most.",
           List.of(manual("Lower backup/retain_days in lvm.conf, or delete the older files.")));
     }
   }
@@ -86,26 +83,23 @@ record LvmChecks(Host host, Checkup checkup, Findings findings) {
     if (sequence.isPresent() && sequence.getAsLong() >= group.sequence()) {
       return;
     }
-    findings.warning(
+    symptoms.add(
         Trouble.BACKUP_OUTDATED,
-        group.name(),
+        group,
         sequence.isEmpty()
             ? "there is no backup of the metadata of group %s in %s"
                 .formatted(group.name(), backups.folder())
             : "the backup of the metadata of group %s is at sequence %d and the group at %d"
                 .formatted(group.name(), sequence.getAsLong(), group.sequence()),
-        "What was made since cannot be found again if the labels of its devices are overwritten."
-            + " LVM renews it by itself, unless that folder is full or cannot be written.",
         host.maintain(group.uuid(), Maintenance.BACKUP));
   }
 
   private void moves(Pool group) {
     for (var move : checkup.group(group.uuid()).map(Checkup.Group::moves).orElse(List.of())) {
-      findings.warning(
+      symptoms.add(
           Trouble.MOVE_UNFINISHED,
-          group.name(),
+          group,
           "data are being moved in group %s (%s)".formatted(group.name(), move),
-          "If no pvmove runs now, one was cut short, and the volumes that it moves are locked.",
           List.of(
               look("lvs -a -o+copy_percent " + quoted(group.name())),
               manual("A move that was cut short is resumed or aborted; see pvmove(8).")));

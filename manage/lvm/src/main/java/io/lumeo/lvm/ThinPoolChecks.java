@@ -1,0 +1,195 @@
+package io.lumeo.lvm;
+
+import static io.lumeo.storage.Advice.look;
+import static io.lumeo.storage.Advice.manual;
+import static io.lumeo.storage.Words.percent;
+import static io.lumeo.storage.Words.quoted;
+import static io.lumeo.storage.Words.roughBytes;
+
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Health;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.Symptoms;
+import io.lumeo.storage.Trouble;
+import io.lumeo.storage.Volume;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// The checks of thin pools that need what only LVM knows.
+record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
+
+  void run() {
+    for (var pool : host.inventory().pools()) {
+      if (pool.isThin() && isOurs(pool)) {
+        health(pool);
+        growth(pool);
+        host.thinPool(pool).ifPresent(facts -> thinPool(pool, facts));
+      } else if (pool.isThin()) {
+        symptoms.ruleOut(Trouble.POOL_NOT_WATCHED, pool.uuid());
+        symptoms.ruleOut(Trouble.POOL_METADATA_FILLS_FIRST, pool.uuid());
+      }
+    }
+  }
+
+  /// What is exported or another host's is inactive here as it should be.
+  private boolean isOurs(Pool pool) {
+    var group = host.groupOf(pool);
+    return group.uuid().equals(pool.uuid()) || group.health().state() != Health.State.UNKNOWN;
+  }
+
+  /// A pool's health does not tell a mark for a check from a lost mirror or from full metadata.
+  private void health(Pool pool) {
+    var reason = pool.health().problem();
+    var state = pool.health().state();
+    boolean isMarked = host.thinPool(pool).map(Checkup.ThinPool::needsCheck).orElse(false);
+    if (state == Health.State.UNKNOWN) {
+      symptoms.add(
+          Trouble.POOL_INACTIVE,
+          pool,
+          reason,
+          List.of(
+              manual(
+                  "It starts when one of its volumes is activated. If that fails, see \"A pool's metadata is damaged\" in the handbook.")));
+    } else if (isMarked && (state == Health.State.DEGRADED || state == Health.State.READ_ONLY)) {
+      symptoms.add(Trouble.POOL_NEEDS_CHECK, pool, reason, List.of());
+      symptoms.ruleOut(Trouble.POOL_READ_ONLY, pool.uuid());
+    } else if (state == Health.State.DEGRADED) {
+      symptoms.add(Trouble.VOLUME_DEGRADED, pool, reason, VolumeChecks.redundancy(host.name(pool)));
+      symptoms.ruleOut(Trouble.POOL_NEEDS_CHECK, pool.uuid());
+    }
+  }
+
+  // --- who makes it larger
+
+  private void growth(Pool pool) {
+    long promised = promisedBytes(pool);
+    var self = pool.selfExtension();
+    if (self == null) {
+      nobodyExtends(pool, promised);
+      return;
+    }
+    if (!host.lvm().watching().daemonRuns()) {
+      symptoms.ruleOut(Trouble.POOL_NOT_WATCHED, pool.uuid()); // that is told once, of the host
+    }
+    if (self.watched() && pool.data().ratio() * 100 > self.thresholdPercent() + 2) {
+      overdue(pool, self);
+    }
+
+    overPromised(pool, promised);
+  }
+
+  private long promisedBytes(Pool pool) {
+    return host.volumesIn(pool).stream()
+        .filter(volume -> volume.kind() == Volume.Kind.THIN)
+        .mapToLong(Volume::sizeBytes)
+        .sum();
+  }
+
+  private void nobodyExtends(Pool pool, long promised) {
+    if (promised <= pool.data().sizeBytes()) {
+      return;
+    }
+    symptoms.add(
+        Trouble.POOL_OVER_PROVISIONED,
+        pool,
+        "pool %s has %s and has promised %s to its volumes, and LVM does not extend it"
+            .formatted(host.name(pool), roughBytes(pool.data().sizeBytes()), roughBytes(promised)),
+        host.advisor()
+            .propose(
+                new Change.SetSelfExtension(
+                    pool.uuid(), new Pool.SelfExtension(70, 20, true, null))));
+  }
+
+  private void overdue(Pool pool, Pool.SelfExtension self) {
+    symptoms.add(
+        Trouble.POOL_NOT_EXTENDED,
+        pool,
+        "pool %s is %s full and LVM should have extended it at %d %%"
+            .formatted(host.name(pool), percent(pool.data().ratio()), self.thresholdPercent()),
+        Stream.concat(
+                host.advisor().extendData(pool).stream(), Stream.of(look("journalctl -u dm-event")))
+            .toList());
+  }
+
+  private void overPromised(Pool pool, long promised) {
+    long reachable = pool.data().sizeBytes() + host.groupOf(pool).data().freeBytes();
+    if (promised > reachable) {
+      symptoms.add(
+          Trouble.POOL_OVER_PROVISIONED,
+          pool,
+          true,
+          "pool %s has promised %s to its volumes, and with all of its group it has %s"
+              .formatted(host.name(pool), roughBytes(promised), roughBytes(reachable)),
+          host.advisor().addDevice(host.groupOf(pool)));
+    }
+  }
+
+  // --- settings and metadata
+
+  private void thinPool(Pool pool, Checkup.ThinPool facts) {
+    transactionId(pool, facts);
+    spare(pool);
+
+    var name = host.name(pool);
+    if (facts.discards().equals("ignore")) {
+      symptoms.add(
+          Trouble.DISCARDS_IGNORED,
+          pool,
+          "pool %s ignores discards".formatted(name),
+          host.advisor().propose(new Change.SetDiscards(pool.uuid(), "passdown")));
+    }
+    if (facts.metadataSnapshotHeld()) {
+      symptoms.add(
+          Trouble.METADATA_SNAPSHOT_HELD,
+          pool,
+          "somebody has reserved a metadata snapshot of pool %s".formatted(name),
+          List.of(
+              look("pgrep -a thin_"),
+              manual(
+                  "If nothing reads it, send the pool the message release_metadata_snap; see dmsetup(8).")));
+    }
+  }
+
+  private void transactionId(Pool pool, Checkup.ThinPool facts) {
+    var reported = facts.reportedTransaction();
+    var kernel = facts.kernelTransaction();
+    if (reported.isEmpty() || kernel.isEmpty() || reported.getAsLong() == kernel.getAsLong()) {
+      return;
+    }
+    var name = host.name(pool);
+    symptoms.add(
+        Trouble.TRANSACTION_ID_MISMATCH,
+        pool,
+        "pool %s is at transaction %d and LVM's metadata at %d"
+            .formatted(name, kernel.getAsLong(), reported.getAsLong()),
+        List.of(
+            look("dmsetup status --target thin-pool"),
+            look("lvs -o+transaction_id " + quoted(name))));
+  }
+
+  private void spare(Pool pool) {
+    var metadata = pool.metadata();
+    var group = host.lvm().group(host.groupOf(pool).uuid());
+    if (metadata == null || group.isEmpty() || group.get().spareBytes() >= metadata.sizeBytes()) {
+      return;
+    }
+    long spare = group.get().spareBytes();
+    var name = host.name(pool);
+    symptoms.add(
+        Trouble.NO_METADATA_SPARE,
+        pool,
+        spare == 0
+            ? "group %s has no spare for the metadata of pool %s"
+                .formatted(host.groupOf(pool).name(), name)
+            : "the spare of group %s has %s and the metadata of pool %s %s"
+                .formatted(
+                    host.groupOf(pool).name(),
+                    roughBytes(spare),
+                    name,
+                    roughBytes(metadata.sizeBytes())),
+        List.of(
+            manual(
+                "Keep %s free in the group. LVM makes a spare with the next pool or repair."
+                    .formatted(roughBytes(metadata.sizeBytes() - spare)))));
+  }
+}

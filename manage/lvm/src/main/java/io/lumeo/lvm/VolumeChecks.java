@@ -1,0 +1,146 @@
+package io.lumeo.lvm;
+
+import static io.lumeo.storage.Advice.look;
+import static io.lumeo.storage.Advice.manual;
+import static io.lumeo.storage.Words.quoted;
+import static io.lumeo.storage.Words.roughBytes;
+
+import io.lumeo.storage.Advice;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Change.Maintenance;
+import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.Health;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.Symptoms;
+import io.lumeo.storage.Trouble;
+import io.lumeo.storage.Volume;
+import java.util.List;
+import java.util.Optional;
+
+/// The checks of volumes that need what only LVM knows.
+record VolumeChecks(CheckedHost host, Symptoms symptoms) {
+  void run() {
+    for (var volume : host.inventory().volumes()) {
+      repairCopy(volume);
+      host.facts(volume).ifPresent(facts -> lvm(volume, facts));
+    }
+  }
+
+  /// Only a person can tell whether a device is gone for good.
+  static List<Advice> redundancy(String name) {
+    return List.of(
+        look("lvs -o+lv_health_status,raid_mismatch_count " + quoted(name)),
+        manual(
+            "Refresh it when its device is back, repair it when that is gone, or scrub it when its copies differ; see lvmraid(7)."));
+  }
+
+  private void repairCopy(Volume volume) {
+    var name = host.name(volume);
+    if (volume.tags().contains(OwnTags.REPAIRED) || volume.name().matches(".*_meta[0-9]+")) {
+      symptoms.add(
+          Trouble.REPAIR_COPY_KEPT,
+          volume,
+          "%s is the metadata that a pool had before it was repaired".formatted(name),
+          List.of(manual("Then remove it; see lvremove(8).")));
+    }
+  }
+
+  private void lvm(Volume volume, Checkup.LogicalVolume facts) {
+    var name = host.name(volume);
+    if (facts.suspended()) {
+      symptoms.ruleOut(Trouble.VOLUME_DEGRADED, volume.uuid());
+      symptoms.ruleOut(Trouble.VOLUME_FAILED, volume.uuid());
+      symptoms.add(
+          Trouble.VOLUME_SUSPENDED,
+          volume,
+          volume.health().state() == Health.State.DEGRADED
+              ? volume.health().problem()
+              : "%s is suspended".formatted(name),
+          List.of(
+              look("dmsetup info " + quoted(name.replace("-", "--").replace('/', '-'))),
+              manual("If what suspended it no longer runs, resume it; see dmsetup(8).")));
+    } else if (volume.health().state() == Health.State.DEGRADED && !volume.isSnapshot()) {
+      symptoms.add(Trouble.VOLUME_DEGRADED, volume, volume.health().problem(), redundancy(name));
+    }
+    if (facts.skipsActivation() && !volume.isSnapshot() && !mayPassForAnother(volume)) {
+      symptoms.add(
+          Trouble.ACTIVATION_SKIPPED,
+          volume,
+          "%s is marked to be skipped when volumes are activated".formatted(name),
+          host.maintain(volume.uuid(), Maintenance.AUTOACTIVATE));
+    }
+    if (facts.ambivalent()) {
+      symptoms.add(
+          Trouble.SIGNATURES_AMBIGUOUS,
+          volume,
+          "%s bears the signatures of several file systems".formatted(name),
+          List.of(look("wipefs --no-act " + quoted("/dev/" + name))));
+    }
+    readOnlyMount(volume, facts);
+    behind(volume, facts);
+  }
+
+  /// A clone is rightly skipped at boot until its file system is known to have a UUID of its own.
+  private boolean mayPassForAnother(Volume volume) {
+    if (volume.origin() == null) {
+      return false;
+    }
+    var uuid = fileSystemUuid(volume);
+    return uuid.isEmpty()
+        || host.originOf(volume)
+            .filter(origin -> !origin.isSnapshot() && !origin.active())
+            .isPresent()
+        || host.inventory().volumes().stream()
+            .filter(other -> !other.isSnapshot() && !other.uuid().equals(volume.uuid()))
+            .anyMatch(other -> fileSystemUuid(other).equals(uuid));
+  }
+
+  private static Optional<String> fileSystemUuid(Volume volume) {
+    return Optional.ofNullable(volume.fileSystem()).map(FileSystem::uuid);
+  }
+
+  private void readOnlyMount(Volume volume, Checkup.LogicalVolume facts) {
+    var fileSystem = volume.fileSystem();
+    if (fileSystem == null
+        || !facts.mountedReadOnly()
+        || volume.readOnly()
+        || volume.isSnapshot()) {
+      return;
+    }
+    symptoms.add(
+        Trouble.MOUNTED_READ_ONLY,
+        volume,
+        "%s could be written and is mounted read-only at %s"
+            .formatted(host.name(volume), fileSystem.mountPoint()),
+        List.of(look("dmesg"), look("findmnt " + quoted(String.valueOf(fileSystem.mountPoint())))));
+  }
+
+  /// An extension that ended before its file system had grown.
+  private void behind(Volume volume, Checkup.LogicalVolume facts) {
+    var fileSystem = volume.fileSystem();
+    var spanned = facts.fileSystemBytes();
+    long unit = host.groupOf(volume).map(Pool::unitBytes).orElse(0L);
+    if (fileSystem == null
+        || spanned == null
+        || volume.isSnapshot()
+        || volume.sizeBytes() - spanned < Math.max(1, unit)) {
+      return;
+    }
+    var advice = host.advisor().propose(new Change.GrowFileSystem(volume.uuid()));
+    if (advice.isEmpty()) {
+      // The rest is too small for the file system to use.
+      return;
+    }
+    symptoms.add(
+        Trouble.FILE_SYSTEM_BEHIND,
+        volume,
+        "%s has %s and its %s file system only %s"
+            .formatted(
+                host.name(volume),
+                roughBytes(volume.sizeBytes()),
+                fileSystem.type(),
+                roughBytes(spanned)),
+        advice);
+  }
+}

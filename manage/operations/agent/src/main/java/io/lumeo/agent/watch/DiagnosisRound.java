@@ -1,0 +1,117 @@
+package io.lumeo.agent.watch;
+
+import io.lumeo.agent.ForecastSource;
+import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.PeriodicJob;
+import io.lumeo.agent.runs.GrowthItem;
+import io.lumeo.alerts.Observation;
+import io.lumeo.alerts.Observations;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.doctor.Doctor;
+import io.lumeo.policies.GrowthRule;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Symptom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/// Runs the doctor's checks on each host every quarter of an hour, for the alerts. Safe for use by
+/// several threads.
+final class DiagnosisRound implements PeriodicJob {
+  private static final System.Logger LOG = System.getLogger(DiagnosisRound.class.getName());
+  private static final Duration EVERY = Duration.ofMinutes(15);
+
+  /// Shorter than the hold time of checked rules: what is new is seen twice before it is announced.
+  private static final Duration AGAIN = Duration.ofMinutes(1);
+
+  private final Monitors monitors;
+  private final Supplier<Configuration> configuration;
+  private final Map<String, Instant> due = new ConcurrentHashMap<>();
+  private final Map<String, List<Observation>> found = new ConcurrentHashMap<>();
+
+  DiagnosisRound(Monitors monitors, Supplier<Configuration> configuration) {
+    this.monitors = monitors;
+    this.configuration = configuration;
+  }
+
+  @Override
+  public String name() {
+    return "checks";
+  }
+
+  /// The first check waits too: an agent that starts has more urgent work.
+  @Override
+  public Instant perform(Instant now) {
+    var hosts = monitors.watched();
+    due.keySet().retainAll(hosts.stream().map(HostStatus::host).toList());
+    found.keySet().retainAll(due.keySet());
+    for (var host : hosts) {
+      var at = due.computeIfAbsent(host.host(), _ -> now.plus(EVERY));
+      boolean wasClockSetBack = at.isAfter(now.plus(EVERY));
+      if (host.isReachable() && (!at.isAfter(now) || wasClockSetBack)) {
+        check(host.look().host(), now);
+      }
+    }
+    return now.plus(AGAIN);
+  }
+
+  /// What the last check of a host found.
+  List<Observation> observations(String host) {
+    var last = found.get(host);
+    return last == null ? Observations.unchecked(host) : last;
+  }
+
+  /// Checks a host now.
+  void check(HostSetup host, Instant now) {
+    due.put(host.name(), now.plus(EVERY));
+    try {
+      var seen = diagnose(host);
+      var before = found.put(host.name(), seen);
+      if (!troubles(before == null ? List.of() : before).containsAll(troubles(seen))) {
+        due.put(host.name(), now.plus(AGAIN));
+      }
+    } catch (StorageFailure failure) {
+      // What was found before stands; that the host does not answer, its polls tell.
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "{0} could not be checked: {1}",
+          host.name(),
+          failure.getMessage());
+    }
+  }
+
+  private List<Observation> diagnose(HostSetup host) throws StorageFailure {
+    var options = List.of("--host", host.name());
+    var diagnosis = host.system().diagnose(inventory -> host.advisor(inventory, options));
+    var inventory = diagnosis.inventory();
+    var extended = extended(inventory);
+    return Observations.ofSymptoms(
+        inventory,
+        Doctor.symptoms(diagnosis, host.advisor(inventory, options)).stream()
+            .filter(symptom ->
+                !extended.contains(symptom.subject())
+                    || !Doctor.isCuredByGrowth(
+                        symptom.trouble(), symptom.degree() == Symptom.Degree.MILD))
+            .toList());
+  }
+
+  /// The uuids of what this agent extends.
+  private Set<String> extended(Inventory inventory) {
+    return GrowthItem.of(
+            inventory.system(), inventory, configuration.get().growth(), ForecastSource.none())
+        .stream()
+        .filter(item -> item.rule().mode() == GrowthRule.Mode.MANAGED)
+        .map(GrowthItem::uuid)
+        .collect(Collectors.toSet());
+  }
+
+  private static Set<Map<String, String>> troubles(List<Observation> seen) {
+    return seen.stream().map(Observation::labels).collect(Collectors.toSet());
+  }
+}

@@ -1,0 +1,165 @@
+package io.lumeo.doctor;
+
+import static io.lumeo.storage.Advice.look;
+import static io.lumeo.storage.Advice.manual;
+
+import io.lumeo.policies.Admission;
+import io.lumeo.policies.SnapshotAdmission;
+import io.lumeo.storage.Advice;
+import io.lumeo.storage.Advisor;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Health;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.Symptoms;
+import io.lumeo.storage.Trouble;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.Words;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// The checks that need only an inventory, and so hold for every system.
+record InventoryChecks(Advisor advisor, Symptoms symptoms) {
+  /// From this fill of a file system on it will soon want to grow.
+  private static final double WANTS_TO_GROW = 0.70;
+
+  /// What a classic snapshot costs each write, it costs as long as it is there.
+  private static final Duration CLASSIC_SNAPSHOT_AGE = Duration.ofDays(14);
+
+  /// Longer than the twelve months that are kept by default, with a month to spare.
+  private static final Duration THIN_SNAPSHOT_AGE = Duration.ofDays(400);
+
+  /// Clocks of machines differ by less.
+  private static final Duration CLOCK_DIFFERENCE = Duration.ofHours(1);
+
+  void run() {
+    var inventory = advisor.inventory();
+    var classic =
+        inventory.volumes().stream()
+            .filter(volume -> volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT)
+            .collect(Collectors.groupingBy(volume -> String.valueOf(volume.origin())));
+    inventory.pools().forEach(this::snapshotsRefused);
+    for (var volume : inventory.volumes()) {
+      if (volume.kind() != Volume.Kind.CLASSIC_SNAPSHOT) {
+        health(volume);
+      }
+      leftOver(volume);
+      if (volume.isSnapshot()) {
+        age(volume);
+      } else {
+        classicSnapshots(volume, classic.getOrDefault(volume.uuid(), List.of()));
+      }
+    }
+  }
+
+  /// Only a pool that is extended from another one refuses snapshots above its threshold.
+  private void snapshotsRefused(Pool pool) {
+    var state = pool.health().state();
+    if (pool.parent() != null
+        && (state == Health.State.OK || state == Health.State.DEGRADED)
+        && SnapshotAdmission.thin(pool) instanceof Admission.Refused refused
+        && advisor.inventory().volumes().stream().anyMatch(any -> any.pool().equals(pool.uuid()))) {
+      symptoms.add(
+          Trouble.SNAPSHOTS_REFUSED,
+          pool,
+          refused.reason(),
+          refused.reason().contains("metadata")
+              ? advisor.extendMetadata(pool)
+              : advisor.extendData(pool));
+    }
+  }
+
+  private void health(Volume volume) {
+    var reason = volume.health().problem();
+    switch (volume.health().state()) {
+      case OK, UNKNOWN -> {}
+      case DEGRADED -> symptoms.add(Trouble.VOLUME_DEGRADED, volume, reason, List.of());
+      case OUT_OF_SPACE, READ_ONLY, INVALID, FAILED ->
+          symptoms.add(Trouble.VOLUME_FAILED, volume, reason, List.of(look("dmesg")));
+    }
+  }
+
+  private void leftOver(Volume volume) {
+    OwnTags.trashedUntilIn(volume.tags())
+        .filter(until -> until.isBefore(advisor.inventory().takenAt()))
+        .ifPresent(until ->
+            symptoms.add(
+                Trouble.TRASH_EXPIRED,
+                volume,
+                "%s has been in the trash past its time, which was %s"
+                    .formatted(name(volume), until),
+                advisor.propose(new Change.Purge(volume.uuid()))));
+    if (volume.tags().contains(OwnTags.VERIFY)) {
+      symptoms.add(
+          Trouble.INSPECTION_LEFT,
+          volume,
+          "%s is the clone of an inspection".formatted(name(volume)),
+          List.of(
+              advisor.look("lumeo plan list"),
+              manual("Finish the plan that is listed for it; an agent does so by itself.")));
+    }
+  }
+
+  private void age(Volume snapshot) {
+    var created = snapshot.createdAt();
+    if (created == null
+        || snapshot.tags().stream().anyMatch(tag -> tag.startsWith(OwnTags.hold("")))) {
+      return;
+    }
+    var age = Duration.between(created, advisor.inventory().takenAt());
+    boolean classic = snapshot.kind() == Volume.Kind.CLASSIC_SNAPSHOT;
+    var state = snapshot.health().state();
+    if (age.compareTo(CLOCK_DIFFERENCE.negated()) < 0) {
+      symptoms.add(
+          Trouble.SNAPSHOT_FROM_THE_FUTURE,
+          snapshot,
+          "snapshot %s was made at %s, which is to come".formatted(name(snapshot), created),
+          List.of(look("timedatectl")));
+    } else if (age.compareTo(classic ? CLASSIC_SNAPSHOT_AGE : THIN_SNAPSHOT_AGE) > 0
+        && state != Health.State.INVALID
+        && state != Health.State.FAILED) {
+      symptoms.add(
+          Trouble.SNAPSHOT_OLD,
+          snapshot,
+          !classic,
+          "snapshot %s is %d days old".formatted(name(snapshot), age.toDays()),
+          advisor.remove(snapshot));
+    }
+  }
+
+  private void classicSnapshots(Volume origin, List<Volume> snapshots) {
+    if (snapshots.size() > SnapshotAdmission.CLASSIC_PER_ORIGIN) {
+      symptoms.add(
+          Trouble.TOO_MANY_CLASSIC_SNAPSHOTS,
+          origin,
+          "%s has %d classic snapshots".formatted(name(origin), snapshots.size()),
+          remove(
+              snapshots.stream()
+                  .sorted(Comparator.comparing(Volume::name))
+                  .skip(SnapshotAdmission.CLASSIC_PER_ORIGIN)));
+    }
+    var usage = origin.fileSystem() == null ? null : origin.fileSystem().usage();
+    if (usage != null
+        && usage.ratio() >= WANTS_TO_GROW
+        && origin.active()
+        && !snapshots.isEmpty()) {
+      symptoms.add(
+          Trouble.EXTENSION_BLOCKED,
+          origin,
+          "%s is %s full and cannot be extended while it is active and has classic snapshots"
+              .formatted(name(origin), Words.percent(usage.ratio())),
+          remove(snapshots.stream()));
+    }
+  }
+
+  private List<Advice> remove(Stream<Volume> volumes) {
+    return volumes.flatMap(volume -> advisor.remove(volume).stream()).toList();
+  }
+
+  private String name(Volume volume) {
+    return advisor.inventory().nameOf(volume);
+  }
+}
