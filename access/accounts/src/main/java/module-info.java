@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// Who may do what: users, roles, sessions and tokens. Knows nothing of HTTP.
+/// Authentication and authorization: users, roles, sessions, tokens. Knows nothing of HTTP.
 @NullMarked
 module io.lumeo.accounts {
   requires transitive io.lumeo.block;

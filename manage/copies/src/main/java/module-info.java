@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// Carries snapshots from one storage system to another.
+/// Copies snapshots from one storage system to another.
 @NullMarked
 module io.lumeo.copies {
   requires transitive io.lumeo.storage;

@@ -133,7 +133,7 @@ final class AccountStore {
     return add(user, password, null);
   }
 
-  /// The same for somebody whom its provider calls by this subject.
+  /// The same for an OIDC user with this subject.
   boolean addExternal(User user, String subject) {
     return add(user, NO_PASSWORD, subject);
   }

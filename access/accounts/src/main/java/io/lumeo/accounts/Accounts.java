@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// Passwords, sessions, tokens and links are stored only as hashes, so reading the state file
 /// grants no access. Thread-safe.
 public final class Accounts {
-  /// Who comes by a one-time link: whoever started the server, and can read its folder.
+  /// The user of a one-time link: the one who started the server and can read its folder.
   public static final String OWNER = "owner";
 
   /// How long a session lasts, and how long when nothing is done with it.
@@ -214,7 +214,7 @@ public final class Accounts {
   ///
   /// @param lookup not called if the address is rate-limited
   /// @param address where the attempt comes from
-  /// @throws IOException if the provider does not vouch
+  /// @throws IOException if the provider rejects the log-in
   public LogIn logIn(IdentityLookup lookup, String address) throws IOException {
     var wait = rateLimit.begin(address, now());
     if (wait.isPositive()) {

@@ -11,7 +11,7 @@ import java.util.Optional;
 /// Maps an OpenID provider's groups to roles.
 public record GroupRoles(Map<Role, List<String>> groups) {
 
-  /// The highest role of somebody who is in these groups, if there is any.
+  /// The highest role that any of these groups has.
   public Optional<Role> of(Collection<String> memberships) {
     return Arrays.stream(Role.values())
         .sorted(Comparator.reverseOrder())

@@ -16,7 +16,7 @@ final class Passwords {
   private static final int SHORTEST = 10;
   private static final int DEFAULT_COST = 11;
 
-  /// Bcrypt looks at no more than that.
+  /// Bcrypt ignores the bytes beyond this.
   private static final int LONGEST_BYTES = 72;
 
   /// How many characters a hash has after its cost: the salt and what came of it.
@@ -45,7 +45,7 @@ final class Passwords {
     return Integer.parseInt(setting);
   }
 
-  /// Refuses what is too easy, or longer than what is looked at.
+  /// Refuses a password that is too short, or too long for bcrypt.
   static void check(String password) throws StorageException {
     var length = password.codePointCount(0, password.length());
     if (length < SHORTEST || password.getBytes(StandardCharsets.UTF_8).length > LONGEST_BYTES) {

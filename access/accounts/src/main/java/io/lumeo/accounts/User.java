@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /// A user account, authenticated by password or by an OpenID provider.
 ///
 /// @param disabled whether it is not let in for now
-/// @param provider the address of the provider that vouches for it, or null for who has a password
+/// @param provider the URL of its OpenID provider, or null for a user with a password
 /// @param lastSeenAt when it last did something, or null
 public record User(
     String name,

@@ -116,7 +116,7 @@ public final class Provider {
   /// Finishes a log-in.
   ///
   /// @param back the same address as before
-  /// @throws Refused if the reply is none to this attempt, or the provider does not vouch
+  /// @throws Refused if the reply does not match this attempt, or the provider rejects the user
   public Identity identify(Attempt attempt, ProviderReply reply, URI back)
       throws ProviderException {
     if (!attempt.isAnsweredBy(reply.state())) {

@@ -91,7 +91,7 @@ final class ProviderHttpClient {
         : String.valueOf(cause);
   }
 
-  /// Made when somebody first logs in: it costs as much as half the start of a server.
+  /// Created at the first log-in, as it would add half to the server's start-up time.
   private synchronized HttpClient client() throws Unavailable {
     if (http == null) {
       var builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);

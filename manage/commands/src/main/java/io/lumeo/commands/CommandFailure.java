@@ -34,9 +34,8 @@ public abstract sealed class CommandFailure extends Exception {
     }
   }
 
-  /// It did not end in time and cannot be killed: it waits inside the kernel, as for a device that
-  /// is suspended or gone. It may go on at any time; the host should get no more changes until
-  /// somebody has looked.
+  /// It timed out and cannot be killed: it is blocked in the kernel, as on a suspended or missing
+  /// device. It may resume at any time, so the host should get no changes until it is checked.
   public static final class Stuck extends CommandFailure {
     private static final long serialVersionUID = 1;
 

@@ -275,10 +275,10 @@ class LocalCommandsTest {
             LocalCommands.direct(),
             true,
             questions,
-            (inShort, arguments) -> {
+            (summary, arguments) -> {
               asked.add(arguments);
               return new ProcessRun(
-                      inShort.command(), "h", inShort.outerDeadline(), Terminator.BY_SIGNALS)
+                      summary.command(), "h", summary.outerDeadline(), Terminator.BY_SIGNALS)
                   .run(new ProcessBuilder(arguments.subList(3, arguments.size())));
             });
     assertThat(answers.run(questions.getFirst()).stdout()).isEqualTo("it's\n");

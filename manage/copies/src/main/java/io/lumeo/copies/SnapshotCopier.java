@@ -133,7 +133,7 @@ public final class SnapshotCopier {
     return OwnTags.copiedIn(copy.tags()).filter(snapshot::equals).isPresent();
   }
 
-  /// A snapshot whose origin nobody knows any more is its own family.
+  /// A snapshot with an unknown origin is its own lineage.
   private static String originOf(Volume snapshot) {
     var origin = snapshot.origin();
     return origin == null ? snapshot.uuid() : origin;
@@ -192,7 +192,7 @@ public final class SnapshotCopier {
     }
     var copy =
         proposal.begun().isPresent() ? proposal.begun().get().uuid() : begin(request, proposal);
-    // Only now, or a refusal would leak it.
+    // Not earlier: a refused copy would leave the hold.
     hold(proposal.snapshot(), request.holder());
     makeLargeEnough(copy, proposal);
     long carried =

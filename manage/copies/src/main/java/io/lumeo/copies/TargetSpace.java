@@ -18,12 +18,12 @@ import java.util.Objects;
 /// @param pool as it was when the copy was planned
 record TargetSpace(StorageSystem system, Pool pool) {
 
-  /// Guards that the pool had room for parts of a copy when it was looked at.
+  /// Checks the extents against the free space at planning time.
   void check(List<Extent> parts) throws OutOfSpace {
     check(parts, pool.data());
   }
 
-  /// Guards that it has room for them now.
+  /// Checks them against the free space now.
   void checkNow(List<Extent> parts) throws StorageFailure {
     var now =
         system.usage().stream()

@@ -129,7 +129,7 @@ public record Checkup(
   /// @param reportedTransaction the transaction id in LVM's metadata; empty where LVM keeps none,
   ///   as another program makes the pool's thin devices
   /// @param kernelTransaction the one in the pool's own metadata, known while it is active
-  /// @param metadataSnapshotHeld whether somebody has reserved a metadata snapshot
+  /// @param metadataSnapshotHeld whether a metadata snapshot is reserved
   /// @param needsCheck whether its metadata must be checked before they are written again
   /// @param active whether the kernel has it
   public record ThinPool(

@@ -193,7 +193,7 @@ final class ContentReader {
 
   /// Probe result for a device, possibly still without its file system size.
   ///
-  /// @param unlocked set when it is what lies on an encrypted volume
+  /// @param unlocked the dm-crypt mapping, for an encrypted volume
   private record Seen(
       String device, BlockProbe probe, List<Mount> mounts, @Nullable CryptMapping unlocked) {
     Seen behind(@Nullable CryptMapping newUnlocked) {

@@ -18,7 +18,7 @@ public record DeviceInspection(HostCommands host, Path folder) {
   interface KeyFile {
     /// Its path on the host.
     ///
-    /// @throws StorageFailure if nobody has said so
+    /// @throws StorageFailure if it is not known
     String path() throws StorageFailure;
   }
 

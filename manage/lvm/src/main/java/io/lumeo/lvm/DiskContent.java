@@ -47,7 +47,7 @@ record DiskContent(String device, @Nullable Partition partition, String type, bo
     return type.equals("xfs");
   }
 
-  /// Whether Lumeo can look into it.
+  /// Whether Lumeo can inspect it.
   boolean isSupported() {
     return isExt() || isXfs();
   }

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /// @param takenAt before the first query
 /// @param report what LVM says
 /// @param status what the kernel says, by the uuid of the volume; of active volumes only
-/// @param contents what lies on the volumes, by the uuid of the volume; of those looked at only
-/// @param warnings what the tools complained of, one line each
+/// @param contents the content of the volumes that were probed, by volume uuid
+/// @param warnings the tools' warnings, one line each
 record HostState(
     Instant takenAt,
     LvmSettings settings,

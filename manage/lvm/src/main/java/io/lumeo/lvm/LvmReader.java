@@ -36,8 +36,8 @@ final class LvmReader {
     this.contents = new ContentReader(host);
   }
 
-  /// Everything: LVM's report, the kernel's status, mounts and what lies on each volume. Settings
-  /// may be those of a minute ago.
+  /// Reads LVM's report, kernel status, mounts and each volume's content. Settings may come from
+  /// the cache.
   HostState read() throws StorageFailure {
     return read(false);
   }

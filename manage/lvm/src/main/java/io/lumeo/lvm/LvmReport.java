@@ -7,7 +7,7 @@ import java.util.Optional;
 ///
 /// @param groups the volume groups
 /// @param freeDevices physical volumes that belong to no group
-/// @param messages what LVM complained of, one line each
+/// @param messages LVM's warnings and errors, one line each
 record LvmReport(List<Group> groups, List<DeviceRow> freeDevices, List<String> messages) {
 
   LvmReport {

@@ -189,7 +189,7 @@ public final class LvmSystem implements StorageSystem {
         .exclusiveBytes(reader.read(Set.of()), volumes, progress);
   }
 
-  // --- what is carried elsewhere
+  // --- copies
 
   @Override
   public Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
@@ -218,7 +218,7 @@ public final class LvmSystem implements StorageSystem {
     return openParts.open(id, context.device(volume.name()), inactive, parts, writable);
   }
 
-  /// Leaves it active when somebody uses it by now.
+  /// Leaves it active if it is now in use.
   private void activate(OpenParts.Inactive volume, boolean active) throws StorageFailure {
     try (var _ = locks.take(volume.group(), "group " + volume.group())) {
       execute(reader.read(Set.of()), new Change.Activate(volume.uuid(), active), Progress.none());
@@ -455,7 +455,7 @@ public final class LvmSystem implements StorageSystem {
         .group();
   }
 
-  // --- what was begun and not ended
+  // --- unfinished plans
 
   @Override
   public List<UnfinishedPlan> unfinished() throws StorageFailure {
@@ -671,7 +671,7 @@ public final class LvmSystem implements StorageSystem {
     }
   }
 
-  /// A classic snapshot is looked at as it is, and nothing is written to it.
+  /// A classic snapshot is inspected directly, read-only.
   private Inspection inspectReadOnly(
       PlanContext context, VolumeRow snapshot, InspectionRequest request, Progress progress)
       throws StorageFailure {
@@ -682,7 +682,7 @@ public final class LvmSystem implements StorageSystem {
     return look(context, snapshot, snapshot.name(), false, request, progress);
   }
 
-  /// @param name of the volume to look into, which is the snapshot or a clone of it
+  /// @param name the volume to inspect: the snapshot or a clone of it
   private Inspection look(
       PlanContext context,
       VolumeRow snapshot,

@@ -44,7 +44,7 @@ final class Names {
     }
   }
 
-  /// Guards the name of a volume that is to be in a group of that name.
+  /// Checks the name of a new volume in that group.
   ///
   /// @param longest what its device's name may take: one of the limits of [LvmNameRules]
   static void checkVolume(String group, String name, int longest) throws Refused {
@@ -78,7 +78,7 @@ final class Names {
     }
   }
 
-  /// Guards the path of a device.
+  /// Checks the path of a device.
   static void checkDevice(String path) throws Refused {
     if (!DEVICE.matcher(path).matches() || path.contains("/../") || path.contains("//")) {
       throw new Refused(
@@ -86,7 +86,7 @@ final class Names {
     }
   }
 
-  /// Guards the path of a key, which is remembered as a tag.
+  /// Checks the path of a key file, which is stored in a tag.
   static void checkKeyFile(String path) throws Refused {
     if (!path.startsWith("/")
         || !TAG.matcher(path).matches()
@@ -98,7 +98,7 @@ final class Names {
     }
   }
 
-  /// Guards the name of a file of ours, such as a backup's or a profile's.
+  /// Checks the file name of a backup or profile.
   static void checkFile(String name) throws Refused {
     if (!FORM.matcher(name).matches() || name.startsWith(".")) {
       throw new Refused(

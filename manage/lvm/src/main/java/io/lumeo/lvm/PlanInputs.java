@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Extra inputs of a plan besides LVM's state, looked up for one change.
 ///
-/// @param devices what lies on the devices that the change names, by path
+/// @param devices the content of the devices that the change names, by path
 /// @param missingTools those of the programs it would run that the host does not have
 /// @param backups the text of the backups that the change names, by name
 /// @param version of the host's LVM; null where the change does not depend on it

@@ -14,7 +14,7 @@ import java.util.Optional;
 ///   nothing takes it back
 /// @param requires its preconditions
 /// @param done its postcondition. This decides success, not the exit status
-/// @param harmless whether nothing need be taken back of it: a backup, a check
+/// @param harmless whether it needs no undo: a backup, a check
 /// @param goodExits which exit statuses are a success
 /// @param deadline how long the command may take
 record Step(

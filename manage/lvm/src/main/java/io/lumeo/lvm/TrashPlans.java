@@ -158,7 +158,7 @@ final class TrashPlans {
     if (OwnTags.trashedNameIn(volume.tags()).isEmpty()) {
       throw new Refused("%s is not in the trash; put it there first".formatted(volume.fullName()));
     }
-    // LVM's own commands know of no trash: whoever renamed it has taken it out.
+    // LVM knows no trash, so a manual rename counts as a restore.
     if (!volume.name().startsWith(TRASH_NAME)) {
       throw new Refused(
           "%s was given a name since it went to the trash, so somebody wants it; take it out: lumeo lvm trash restore %s"

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 final class UsageMapping {
   private UsageMapping() {}
 
-  /// Of a pool its data, of a thin volume what it has mapped, of a classic snapshot its store; null
-  /// for what has no such thing, or when nobody says.
+  /// A pool's data, a thin volume's mapped bytes or a classic snapshot's store; null for other
+  /// volumes, or if unknown.
   static @Nullable Usage data(VolumeRow volume, @Nullable TargetStatus status) {
     return switch (status) {
       case TargetStatus.ThinPool pool when chunkBytes(volume) > 0 ->
@@ -22,7 +22,7 @@ final class UsageMapping {
     };
   }
 
-  /// Of a pool its metadata; null for what has none, or when nobody says.
+  /// A pool's metadata; null for other volumes, or if unknown.
   static @Nullable Usage metadata(VolumeRow volume, @Nullable TargetStatus status) {
     if (status instanceof TargetStatus.ThinPool pool) {
       return usage(

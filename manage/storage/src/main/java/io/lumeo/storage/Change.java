@@ -138,7 +138,7 @@ public sealed interface Change {
   /// Makes a volume larger.
   ///
   /// @param sizeBytes what it is to be afterwards
-  /// @param fileSystem what is to happen to what lies on it
+  /// @param fileSystem whether to grow its file system too
   record ExtendVolume(String volume, long sizeBytes, WithFileSystem fileSystem) implements Change {}
 
   enum WithFileSystem {

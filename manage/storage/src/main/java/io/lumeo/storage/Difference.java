@@ -8,7 +8,7 @@ import java.util.TreeMap;
 /// size in bytes, `UUID metadata` for a thin pool's metadata size. A new object has no value
 /// before, a removed one none after.
 public record Difference(SortedMap<String, Long> before, SortedMap<String, Long> after) {
-  /// Of what nobody has measured.
+  /// For a change that was not measured.
   public static final Difference NONE = new Difference(new TreeMap<>(), new TreeMap<>());
 
   /// The pool's sequence, among sizes.

@@ -2,8 +2,8 @@ package io.lumeo.storage;
 
 import org.jspecify.annotations.Nullable;
 
-/// A file system, or whatever else a probe recognises on a volume. What lies on an encrypted volume
-/// is known while that is unlocked.
+/// A file system or other signature found on a volume. An encrypted volume's content is known while
+/// it is unlocked.
 ///
 /// @param type as `blkid` names it: `ext4`, `xfs`, `swap`, `LVM2_member`; [#ENCRYPTED] of a volume
 ///   that is locked, or on which nothing is yet

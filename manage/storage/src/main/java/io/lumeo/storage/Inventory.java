@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// A system's pools, volumes and devices.
 ///
 /// @param system the name of the system
-/// @param warnings what the system's own tools complained of, one line each
+/// @param warnings warnings of the system's own tools, one line each
 public record Inventory(
     String system,
     Instant takenAt,

@@ -44,7 +44,7 @@ public record Outcome(
     UNCHANGED,
     /// Done as far as can be: the rest waits for something in `pending`.
     DELAYED,
-    /// Begun, could not be finished, and taken back.
+    /// Begun, could not be finished, and undone.
     UNDONE
   }
 }

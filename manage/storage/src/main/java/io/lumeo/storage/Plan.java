@@ -7,8 +7,7 @@ import java.util.List;
 /// @param id unique, and sorts by time
 /// @param pool the uuid of the pool (a volume group for LVM) whose sequence the plan holds for
 /// @param sequence the pool's sequence when the plan was made
-/// @param preconditions what was found to be true and is looked at again before the first step, in
-///   words
+/// @param preconditions the facts that are rechecked before the first step, in words
 /// @param expected what will be different afterwards, in words with figures
 /// @param notes what a person should know: rounding, what cannot be undone, when it takes effect
 public record Plan(
@@ -29,7 +28,7 @@ public record Plan(
   /// @param undo the argument vector that takes it back; empty when nothing does
   public record Step(String title, List<String> arguments, List<String> undo) {}
 
-  /// True when there is nothing to do: what is wanted is so already.
+  /// True if there is nothing to do.
   public boolean isEmpty() {
     return steps.isEmpty();
   }

@@ -30,7 +30,7 @@ public final class PlanJournal<E extends PlanJournal.Entry> {
   private final Function<E, byte[]> encode;
   private final Decoder<E> decoder;
 
-  /// What is remembered of one plan that was begun.
+  /// The record of one plan.
   public interface Entry {
     /// The plan's name, which becomes a file's.
     String id();

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A thin pool or volume group.
 ///
-/// @param uuid its identity, for life; names may change
+/// @param uuid its permanent identity; names may change
 /// @param traits its fixed properties, as its driver declares them
 /// @param parent the uuid of the pool that it draws from itself (a thin pool's volume group), or
 ///   null

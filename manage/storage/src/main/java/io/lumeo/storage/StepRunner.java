@@ -21,7 +21,7 @@ public interface StepRunner<S> {
   /// Whether it can be undone.
   boolean canBeTakenBack(S step);
 
-  /// Whether nothing need be taken back of it: a backup, a check.
+  /// Whether it needs no undo: a backup, a check.
   default boolean isHarmless(S step) {
     return false;
   }

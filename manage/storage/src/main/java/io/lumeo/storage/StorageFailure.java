@@ -150,7 +150,7 @@ public abstract sealed class StorageFailure extends Exception {
     }
   }
 
-  /// Some of it was done and could be neither finished nor taken back; the message says what.
+  /// It is partly done and could be neither finished nor undone; the message says what.
   public static final class Partial extends StorageFailure {
     private static final long serialVersionUID = 1;
 
@@ -168,7 +168,7 @@ public abstract sealed class StorageFailure extends Exception {
     }
   }
 
-  /// It was stopped because somebody asked.
+  /// It was cancelled on request.
   public static final class Cancelled extends StorageFailure {
     private static final long serialVersionUID = 1;
 

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A volume or a snapshot.
 ///
-/// @param uuid its identity, for life; names and origins may change
+/// @param uuid its permanent identity; names and origins may change
 /// @param name unique in its pool
 /// @param pool the uuid of the pool it draws from: a thin volume's thin pool, else the volume group
 /// @param path where its device is, or null when it has none now
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// @param origin the uuid of what it is a snapshot or clone of, as far as the system still knows;
 ///   **not** an identity: a merge can empty it
 /// @param createdAt when it was made, or null when the system does not say
-/// @param fileSystem what was found on it, or null when nothing was or nobody looked
+/// @param fileSystem what was found on it; null if nothing was, or it was not probed
 /// @param layout how it lies in its group
 /// @param attributes what only some volumes have
 public record Volume(

@@ -25,7 +25,7 @@ public final class Allowlist {
   /// their place.
   public static final String BACKUPS = "/var/lib/lumeo-helper/vgcfg";
 
-  /// Where snapshots are mounted to be looked into.
+  /// Where snapshots are mounted for inspection.
   public static final String INSPECTIONS = "/run/lumeo-helper/inspect";
 
   /// The settings that every call of LVM carries, and the only ones.
