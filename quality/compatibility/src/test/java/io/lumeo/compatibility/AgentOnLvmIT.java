@@ -334,7 +334,7 @@ class AgentOnLvmIT {
           i=$((i + 1))
         done
         """);
-    alerts.await("SnapshotStore(Full|FillingFast)", "vg/lost on");
+    alerts.await("Snapshot(Full|StoreFillingFast)", "vg/lost on");
     await("! dmsetup status vg-kept | grep '/32768 '");
     assertThat(guest.output("dmsetup status vg-kept")).as("extended").doesNotContain("Invalid");
     run(
