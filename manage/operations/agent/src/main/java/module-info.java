@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// The process that does what the policies decide.
+/// The daemon that executes policy decisions.
 @NullMarked
 module io.lumeo.agent {
   requires transitive io.lumeo.alerts;

@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// What was decided and done, so that nobody can change it unseen.
+/// The tamper-evident audit log.
 @NullMarked
 module io.lumeo.audit {
   requires transitive io.lumeo.state;

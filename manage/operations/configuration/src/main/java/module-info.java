@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// What operations are told.
+/// The configuration: parsing, validation, editing and history.
 @NullMarked
 module io.lumeo.configuration {
   requires transitive io.lumeo.alerts;

@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// What was measured, what it will become, and what is usual.
+/// Time series, capacity forecasts and performance baselines.
 @NullMarked
 module io.lumeo.forecasts {
   requires transitive io.lumeo.state;

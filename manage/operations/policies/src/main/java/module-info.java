@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// What is to be done and when: schedules, retention, growth and admission as pure functions.
+/// Schedules, retention, growth and admission as pure functions.
 @NullMarked
 module io.lumeo.policies {
   requires transitive io.lumeo.storage;

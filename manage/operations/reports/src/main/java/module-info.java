@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// Everything of every host on one page for people.
+/// Storage reports of all hosts, as HTML and Markdown.
 @NullMarked
 module io.lumeo.reports {
   requires transitive io.lumeo.storage;

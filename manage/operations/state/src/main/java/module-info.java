@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// What operations remember: one SQLite file, or a database of PostgreSQL.
+/// The state database: one SQLite file, or PostgreSQL.
 @NullMarked
 @SuppressWarnings("requires-transitive-automatic") // Jdbi names its module in its manifest only
 module io.lumeo.state {

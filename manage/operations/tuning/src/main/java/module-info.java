@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// Measures what storage on a machine is good for, on scratch volumes, and says what to choose.
+/// Benchmarks storage on scratch volumes and recommends settings.
 @NullMarked
 module io.lumeo.tuning {
   requires transitive io.lumeo.commands;

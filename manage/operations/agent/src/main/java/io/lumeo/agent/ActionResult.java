@@ -10,19 +10,19 @@ import java.util.OptionalLong;
 /// The result of one action of a run: a change, a hook, a verification.
 public sealed interface ActionResult {
 
-  /// In one sentence.
+  /// The result in one sentence.
   String words();
 
-  /// It is as was wanted, or will be without further doing.
+  /// The action succeeded, or will complete by itself.
   ///
-  /// @param reclaimedBytes what a trim gave back; empty for what is none, and when nobody can say
+  /// @param reclaimedBytes what a trim freed; empty for other actions, or if unknown
   record Done(Outcome outcome, OptionalLong reclaimedBytes) implements ActionResult {
-    /// What is no trim.
+    /// The result of anything but a trim.
     public Done(Outcome outcome) {
       this(outcome, OptionalLong.empty());
     }
 
-    /// What needed no plan.
+    /// The result of an action that needed no plan.
     static Done unchanged(String reason) {
       return new Done(
           new Outcome("", Outcome.Result.UNCHANGED, List.of(), List.of(reason), List.of()));
@@ -43,7 +43,7 @@ public sealed interface ActionResult {
     }
   }
 
-  /// It was only asked what would be done.
+  /// The result of a dry run.
   record Would(Plan plan) implements ActionResult {
     @Override
     public String words() {
@@ -53,7 +53,7 @@ public sealed interface ActionResult {
     }
   }
 
-  /// It was not done: a rule of ours or a guard of the system's forbids it.
+  /// Not done: a Lumeo rule or a guard of the system forbids it.
   record Refused(String reason) implements ActionResult {
     @Override
     public String words() {
@@ -61,7 +61,7 @@ public sealed interface ActionResult {
     }
   }
 
-  /// It was not done, and nothing is known to be wrong: it is not possible with such an object.
+  /// Not done because the object does not support it; not an error.
   record Unsupported(String reason) implements ActionResult {
     @Override
     public String words() {
@@ -79,7 +79,7 @@ public sealed interface ActionResult {
     }
   }
 
-  /// Whether what was wanted is so now, or would be.
+  /// Whether it succeeded, or would in a dry run.
   default boolean isGood() {
     return switch (this) {
       case Done(var outcome, _) -> outcome.result() != Outcome.Result.UNDONE;
@@ -88,7 +88,7 @@ public sealed interface ActionResult {
     };
   }
 
-  /// As it is recorded.
+  /// The result for the audit log.
   default AuditResult auditResult() {
     return switch (this) {
       case Done(var outcome, _) ->
@@ -103,14 +103,14 @@ public sealed interface ActionResult {
     };
   }
 
-  /// Of a failure before anything was changed.
+  /// The result of a failure before anything was changed.
   static ActionResult notBegun(StorageFailure failure) {
     return of(failure) instanceof Refused refused
         ? refused
         : new Failed(failure.getMessage(), false);
   }
 
-  /// Of a failure to apply a plan.
+  /// The result of a failure to apply a plan.
   static ActionResult of(StorageFailure failure) {
     var reason = failure.getMessage();
     return switch (failure) {
@@ -130,7 +130,7 @@ public sealed interface ActionResult {
     };
   }
 
-  /// Of a programming mistake in a driver: the next look shows what it did.
+  /// The result of a bug in a driver: the next poll shows what it did.
   static ActionResult unexpected(String system, RuntimeException bug) {
     return new Failed("%s ended unexpectedly: %s".formatted(system, bug), true);
   }

@@ -38,30 +38,30 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The agent: one process that looks after all hosts of a configuration until it is told to stop.
+/// The agent: a daemon that manages all hosts of a configuration until it is stopped.
 ///
-/// [#run] belongs to one thread; [#reload] and [#stop] may be called from any, as from a signal.
-/// There is one agent for a state folder: a second one is refused when it opens the state file.
+/// One thread calls [#run]; any thread or signal handler may call [#reload] and [#stop]. There is
+/// one agent per state folder: a second one is refused when it opens the state file.
 public final class Agent implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(Agent.class.getName());
 
-  /// What trouble with the record is about.
+  /// The object name of audit log troubles.
   private static final String RECORD = "record";
 
-  /// How long the rounds that are under way have to end when the agent stops.
+  /// How long running rounds get to finish when the agent stops.
   private static final Duration GRACE = Duration.ofSeconds(60);
 
-  /// How long runs are remembered.
-  private static final Duration RUNS_FOR = Duration.ofDays(400);
+  /// How long run history is kept.
+  private static final Duration RUN_RETENTION = Duration.ofDays(400);
 
-  /// How many records the state file knows at most: half a gigabyte.
-  private static final long MOST_INDEXED = 500_000;
+  /// The most audit records indexed in the state file: half a gigabyte.
+  private static final long MAX_INDEXED = 500_000;
 
-  /// How long a loop may give no sign of life: it may read a long record, or wait for another.
-  private static final Duration PATIENCE = Duration.ofHours(1);
+  /// A loop's heartbeat timeout: it may read a long audit log, or wait for another loop.
+  private static final Duration HEARTBEAT_TIMEOUT = Duration.ofHours(1);
 
-  /// The same where all of a volume may be read by this process itself.
-  private static final Duration MORE_PATIENCE = Duration.ofDays(1);
+  /// The heartbeat timeout where this process may read a whole volume itself.
+  private static final Duration LONG_HEARTBEAT_TIMEOUT = Duration.ofDays(1);
 
   private static final Duration HOUSEKEEPING_EVERY = Duration.ofHours(6);
 
@@ -78,21 +78,21 @@ public final class Agent implements AutoCloseable {
   private final TimeSource.Bell bell;
   private final AtomicBoolean reloading = new AtomicBoolean();
   private final AtomicBoolean stopping = new AtomicBoolean();
-  private final Queue<Wish> wishes = new ConcurrentLinkedQueue<>();
+  private final Queue<ReloadRequest> reloadRequests = new ConcurrentLinkedQueue<>();
 
   /// Changed by the thread that runs; others may look one up.
-  private final Map<String, Crew> crews = Collections.synchronizedMap(new LinkedHashMap<>());
+  private final Map<String, LoopGroup> groups = Collections.synchronizedMap(new LinkedHashMap<>());
 
   /// Each host is opened once, by the agent or by whoever needs it before the agent runs.
   private final Map<HostSettings, HostSetup> opened = new ConcurrentHashMap<>();
 
-  /// A reload that somebody waits for.
-  private record Wish(
+  /// A reload request with a waiting caller.
+  private record ReloadRequest(
       String author, String reason, CompletableFuture<ConfigurationSource.Change> answer) {}
 
   private volatile Duration grace = GRACE;
 
-  /// What an agent is made of, so that each can be played in a test.
+  /// The agent's dependencies, so that tests can replace each.
   ///
   /// @param hosts makes hosts; given the state folder of the configuration
   public record Parts(
@@ -102,7 +102,7 @@ public final class Agent implements AutoCloseable {
       Monitoring.Factory monitoring,
       Secrets secrets) {}
 
-  /// Makes hosts of settings.
+  /// Creates hosts from their settings.
   @FunctionalInterface
   public interface HostFactory {
     HostSetup open(HostSettings settings, Path state);
@@ -183,8 +183,8 @@ public final class Agent implements AutoCloseable {
     }
   }
 
-  /// The room that is set aside for the record and the state of a configuration. On a full disk
-  /// some of it must be released before the state can be opened.
+  /// The disk reserve for a configuration's audit log and state. On a full disk some of it must be
+  /// released before the state can be opened.
   public static Reserve reserveOf(Configuration configuration) {
     return new Reserve(configuration.audit().file(), configuration.state());
   }
@@ -197,66 +197,68 @@ public final class Agent implements AutoCloseable {
     return new AuditPlace(settings.file(), settings.anchor(), settings.rotateAtBytes());
   }
 
-  /// Gives rounds that are under way another time to end.
+  /// Sets how long running rounds get to finish.
   void grace(Duration other) {
     grace = other;
   }
 
-  /// What the agent's parts have in common.
+  /// The state shared by the agent's parts.
   public AgentState state() {
     return state;
   }
 
-  /// Looks after the hosts until it is told to stop, or interrupted. When it returns, no thread of
-  /// its own is left.
+  /// Manages the hosts until stopped or interrupted. All its threads have ended when it returns.
   ///
   /// @throws IOException if its beginning or end cannot be recorded
   public void run() throws IOException, InterruptedException {
     run(Supervisor.none());
   }
 
-  /// The same, telling the supervisor that it is ready, well, and about to end. It is well as long
-  /// as this thread goes on, nobody keeps the state file from it, and every loop comes round.
+  /// The same, notifying the supervisor of readiness, liveness and shutdown. The agent is alive
+  /// while this thread runs, the state file is not blocked, and no loop hangs.
   void run(Supervisor supervisor) throws IOException, InterruptedException {
     note("agent.start", AuditResult.DONE, "%d hosts".formatted(configuration().hosts().size()));
-    var duties = new Crew(monitoring.duties().stream().map(this::loop).toList());
+    var jobs = new LoopGroup(monitoring.duties().stream().map(this::loop).toList());
     try {
       openHosts(configuration());
-      duties.start("duties");
-      supervisor.ready("looking after %d hosts".formatted(crews.size()));
+      jobs.start("duties");
+      supervisor.ready("looking after %d hosts".formatted(groups.size()));
       while (!stopping.get()) {
-        keepHouse();
-        tellWhetherWell(supervisor, duties);
+        housekeep();
+        feedWatchdog(supervisor, jobs);
         bell.await(supervisor.within(HOUSEKEEPING_EVERY));
         if (reloading.getAndSet(false) && !stopping.get()) {
-          reloadNow("agent", "it was told to reload", supervisor, duties);
-          duties.ring();
+          reloadNow("agent", "it was told to reload", supervisor, jobs);
+          jobs.ring();
         }
-        for (var wish = wishes.poll(); wish != null; wish = wishes.poll()) {
-          wish.answer().complete(reloadNow(wish.author(), wish.reason(), supervisor, duties));
-          duties.ring();
+        for (var request = reloadRequests.poll();
+            request != null;
+            request = reloadRequests.poll()) {
+          request
+              .answer()
+              .complete(reloadNow(request.author(), request.reason(), supervisor, jobs));
+          jobs.ring();
         }
       }
       supervisor.stopping();
     } finally {
       stopping.set(true);
-      for (var wish = wishes.poll(); wish != null; wish = wishes.poll()) {
-        wish.answer().completeExceptionally(new IOException("the agent is stopping"));
+      for (var request = reloadRequests.poll(); request != null; request = reloadRequests.poll()) {
+        request.answer().completeExceptionally(new IOException("the agent is stopping"));
       }
-      var all = new ArrayList<>(crews.values());
-      all.add(duties);
+      var all = new ArrayList<>(groups.values());
+      all.add(jobs);
       stop(all);
-      crews.clear();
+      groups.clear();
       note("agent.stop", AuditResult.DONE, "all rounds have ended");
     }
   }
 
-  /// A loop that hangs is a host that nobody looks after, or alerts that nobody sends: only a new
-  /// start helps.
-  private void tellWhetherWell(Supervisor supervisor, Crew duties) throws InterruptedException {
+  /// A hung loop means an unmanaged host or unsent alerts, and only a restart helps.
+  private void feedWatchdog(Supervisor supervisor, LoopGroup jobs) throws InterruptedException {
     var hanging =
-        Stream.concat(crews.entrySet().stream(), Stream.of(Map.entry("duties", duties)))
-            .filter(crew -> !crew.getValue().isWell())
+        Stream.concat(groups.entrySet().stream(), Stream.of(Map.entry("duties", jobs)))
+            .filter(group -> !group.getValue().isAlive())
             .map(Map.Entry::getKey)
             .toList();
     if (hanging.isEmpty()) {
@@ -268,15 +270,15 @@ public final class Agent implements AutoCloseable {
     }
   }
 
-  /// That the state file takes no changes now is no reason to leave the hosts alone.
-  private void keepHouse() {
+  /// A state file that refuses writes must not stop the work on the hosts.
+  private void housekeep() {
     audit.reserve().refill();
     try {
       var now = parts.time().instant();
-      state.runs().forget(now.minus(RUNS_FOR));
-      audit.forget(now.minus(configuration().audit().indexed()), MOST_INDEXED);
+      state.runs().forget(now.minus(RUN_RETENTION));
+      audit.forget(now.minus(configuration().audit().indexed()), MAX_INDEXED);
     } catch (RuntimeException stateIsFull) {
-      tell("agent", RECORD, stateIsFull);
+      reportFailure("agent", RECORD, stateIsFull);
     }
   }
 
@@ -295,20 +297,20 @@ public final class Agent implements AutoCloseable {
 
   // --- hosts
 
-  /// The threads that work for one host, or for all.
-  private static final class Crew {
+  /// The loops of one host, or the periodic jobs of all.
+  private static final class LoopGroup {
     private final List<WorkLoop> loops;
     private final List<Thread> threads = new ArrayList<>();
-    private final AtomicBoolean dismissed;
+    private final AtomicBoolean stopRequested;
     private final Optional<HostWork> work;
 
-    Crew(List<WorkLoop> loops) {
+    LoopGroup(List<WorkLoop> loops) {
       this(loops, new AtomicBoolean(), Optional.empty());
     }
 
-    Crew(List<WorkLoop> loops, AtomicBoolean dismissed, Optional<HostWork> work) {
+    LoopGroup(List<WorkLoop> loops, AtomicBoolean stopRequested, Optional<HostWork> work) {
       this.loops = loops;
-      this.dismissed = dismissed;
+      this.stopRequested = stopRequested;
       this.work = work;
     }
 
@@ -322,25 +324,24 @@ public final class Agent implements AutoCloseable {
       loops.forEach(WorkLoop::ring);
     }
 
-    /// Loops of one host may wait for one another: while one runs a long command, the others may
-    /// have nothing to say.
-    boolean isWell() {
-      return loops.stream().allMatch(WorkLoop::isWell)
+    /// Loops of one host may wait for each other: while one runs a long command, the others may
+    /// miss heartbeats.
+    boolean isAlive() {
+      return loops.stream().allMatch(WorkLoop::isAlive)
           || loops.stream().anyMatch(WorkLoop::isRunningCommand);
     }
 
-    void dismiss() {
-      dismissed.set(true);
+    void requestStop() {
+      stopRequested.set(true);
       ring();
     }
   }
 
-  /// Lets the rounds that are under way end, and interrupts those that do not in time: all at once,
-  /// as a hundred hosts that do not answer would else take a hundred times as long, and whoever
-  /// stops the agent kills it in the middle of something.
-  private void stop(Collection<Crew> crews) {
-    crews.forEach(Crew::dismiss);
-    var threads = crews.stream().flatMap(crew -> crew.threads.stream()).toList();
+  /// Lets running rounds finish and interrupts the late ones. All at once: else a hundred
+  /// unreachable hosts take a hundred times as long, and the agent is killed mid-change.
+  private void stop(Collection<LoopGroup> groups) {
+    groups.forEach(LoopGroup::requestStop);
+    var threads = groups.stream().flatMap(group -> group.threads.stream()).toList();
     var end = System.nanoTime() + grace.toNanos();
     var interrupted = false;
     for (var thread : threads) {
@@ -367,10 +368,10 @@ public final class Agent implements AutoCloseable {
 
   private void openHosts(Configuration configuration) {
     for (var settings : configuration.hosts()) {
-      if (!crews.containsKey(settings.name())) {
-        var crew = crew(setup(settings));
-        crews.put(settings.name(), crew);
-        crew.start(settings.name());
+      if (!groups.containsKey(settings.name())) {
+        var group = group(setup(settings));
+        groups.put(settings.name(), group);
+        group.start(settings.name());
       }
     }
   }
@@ -381,12 +382,17 @@ public final class Agent implements AutoCloseable {
         settings, _ -> installation.own(parts.hosts().open(settings, configuration().state())));
   }
 
-  private Crew crew(HostSetup host) {
-    var dismissed = new AtomicBoolean();
+  private LoopGroup group(HostSetup host) {
+    var stopRequested = new AtomicBoolean();
     var work =
         new HostWork(
-            host, state, monitoring, clock, this::host, () -> dismissed.get() || stopping.get());
-    var poll = loop(host.name(), RECORD, dismissed, work::watch, PATIENCE);
+            host,
+            state,
+            monitoring,
+            clock,
+            this::host,
+            () -> stopRequested.get() || stopping.get());
+    var poll = loop(host.name(), RECORD, stopRequested, work::watch, HEARTBEAT_TIMEOUT);
     // After a round, not after each change: one round may make a thousand snapshots.
     UnaryOperator<WorkLoop.Round> thenPoll =
         round ->
@@ -398,66 +404,65 @@ public final class Agent implements AutoCloseable {
               }
               return next;
             };
-    return new Crew(
+    return new LoopGroup(
         List.of(
             poll,
             loop(
                 host.name(),
                 RECORD + " of snapshots",
-                dismissed,
-                thenPoll.apply(work::protect),
-                PATIENCE),
+                stopRequested,
+                thenPoll.apply(work::snapshot),
+                HEARTBEAT_TIMEOUT),
             loop(
                 host.name(),
                 RECORD + " of upkeep",
-                dismissed,
-                thenPoll.apply(work::upkeep),
-                MORE_PATIENCE),
+                stopRequested,
+                thenPoll.apply(work::maintain),
+                LONG_HEARTBEAT_TIMEOUT),
             loop(
                 host.name(),
                 RECORD + " of copies",
-                dismissed,
+                stopRequested,
                 thenPoll.apply(work::copy),
-                MORE_PATIENCE)),
-        dismissed,
+                LONG_HEARTBEAT_TIMEOUT)),
+        stopRequested,
         Optional.of(work));
   }
 
-  /// A host that is looked after now.
+  /// A currently managed host, by name.
   private Optional<HostSetup> host(String name) {
     return work(name).map(HostWork::host);
   }
 
   private Optional<HostWork> work(String host) {
-    return Optional.ofNullable(crews.get(host)).flatMap(crew -> crew.work);
+    return Optional.ofNullable(groups.get(host)).flatMap(group -> group.work);
   }
 
-  /// Each duty has its own: alerts wait neither for a forecast that breaks nor for a check of the
-  /// whole record.
-  private WorkLoop loop(PeriodicJob duty) {
+  /// One loop per job, so that alerts wait neither for a broken forecast nor for an audit check.
+  private WorkLoop loop(PeriodicJob job) {
     return loop(
-        duty.name(),
+        job.name(),
         RECORD,
         new AtomicBoolean(),
-        () -> duty.perform(parts.time().instant()),
-        PATIENCE);
+        () -> job.perform(parts.time().instant()),
+        HEARTBEAT_TIMEOUT);
   }
 
-  /// @param record what its trouble with the record is about: that of another loop it cannot mend
+  /// @param record the object name of its audit log trouble; it must not clear another loop's
   private WorkLoop loop(
       String name,
       String record,
-      AtomicBoolean dismissed,
+      AtomicBoolean stopRequested,
       WorkLoop.Round round,
-      Duration patience) {
+      Duration heartbeatTimeout) {
     return new WorkLoop(
         parts.time(),
         round,
-        () -> dismissed.get() || stopping.get(),
+        () -> stopRequested.get() || stopping.get(),
         new WorkLoop.Listener() {
           @Override
           public void failed(Throwable problem) {
-            tell(name, record, problem);
+            reportFailure(name, record, problem);
           }
 
           @Override
@@ -465,11 +470,11 @@ public final class Agent implements AutoCloseable {
             state.troubles().clear(name, Trouble.Kind.RECORD_FAILED, record);
           }
         },
-        patience);
+        heartbeatTimeout);
   }
 
-  /// A round has failed: the log says so always, and the state if it can still be written.
-  private void tell(String name, String record, Throwable problem) {
+  /// Reports a failed round: always to the log, and to the state if that is writable.
+  private void reportFailure(String name, String record, Throwable problem) {
     LOG.log(
         System.Logger.Level.WARNING, () -> "%s: %s".formatted(name, problem.getMessage()), problem);
     if (problem instanceof IOException) {
@@ -490,35 +495,34 @@ public final class Agent implements AutoCloseable {
 
   // --- reload and stop
 
-  /// Reads the configuration again soon, as SIGHUP wants it. A bad file is refused, and the old
-  /// configuration goes on.
+  /// Requests a reload, as on SIGHUP. A bad file is refused and the old configuration stays.
   public void reload() {
     reloading.set(true);
     bell.ring();
   }
 
-  /// The same for somebody who waits for what comes of it, and whose change it is.
+  /// The same for a caller who made the change and waits for the result.
   ///
   /// @param author who has changed the files
   /// @param reason why
   public CompletableFuture<ConfigurationSource.Change> reload(String author, String reason) {
-    var wish = new Wish(author, reason, new CompletableFuture<>());
-    wishes.add(wish);
+    var request = new ReloadRequest(author, reason, new CompletableFuture<>());
+    reloadRequests.add(request);
     bell.ring();
-    return wish.answer();
+    return request.answer();
   }
 
   /// Polls a host on the caller's thread if it was changed since its last poll, so that whoever
   /// made the change sees it in the next list.
   public void refresh(String host) {
-    var crew = crews.get(host);
-    if (crew != null && crew.work.filter(HostWork::refresh).isPresent()) {
-      crew.ring();
+    var group = groups.get(host);
+    if (group != null && group.work.filter(HostWork::refresh).isPresent()) {
+      group.ring();
     }
   }
 
   private ConfigurationSource.Change reloadNow(
-      String author, String reason, Supervisor supervisor, Crew duties)
+      String author, String reason, Supervisor supervisor, LoopGroup jobs)
       throws InterruptedException {
     var change = source.reload(author, reason);
     switch (change) {
@@ -529,17 +533,18 @@ public final class Agent implements AutoCloseable {
       case ConfigurationSource.Change.Applied(var version, var configuration) -> {
         known.learn(configuration);
         noteReload(
-            AuditResult.DONE, "version %d%s".formatted(version.number(), stale(configuration)));
+            AuditResult.DONE,
+            "version %d%s".formatted(version.number(), restartNote(configuration)));
         closeHosts(configuration);
-        tellWhetherWell(supervisor, duties); // that may take its time
+        feedWatchdog(supervisor, jobs); // that may take its time
         openHosts(configuration);
-        crews.values().forEach(Crew::ring);
+        groups.values().forEach(LoopGroup::ring);
       }
     }
     return change;
   }
 
-  /// A full disk is a reason to hear of a new configuration, not to end.
+  /// A full disk must neither block a new configuration nor end the agent.
   private void noteReload(AuditResult result, String reason) {
     try {
       note("config.reload", result, reason);
@@ -548,8 +553,8 @@ public final class Agent implements AutoCloseable {
     }
   }
 
-  /// What of a new configuration only the next start can bring.
-  private String stale(Configuration configuration) {
+  /// The settings of a new configuration that need a restart.
+  private String restartNote(Configuration configuration) {
     return configuration.state().equals(first.state())
             && configuration.audit().equals(first.audit())
         ? ""
@@ -557,18 +562,18 @@ public final class Agent implements AutoCloseable {
   }
 
   private void closeHosts(Configuration configuration) {
-    var gone = new LinkedHashMap<>(crews);
+    var gone = new LinkedHashMap<>(groups);
     gone.values()
-        .removeIf(crew ->
+        .removeIf(group ->
             configuration.hosts().stream()
                 .anyMatch(settings ->
-                    Optional.of(settings).equals(crew.work.map(work -> work.host().settings()))));
+                    Optional.of(settings).equals(group.work.map(work -> work.host().settings()))));
     stop(gone.values());
-    crews.keySet().removeAll(gone.keySet());
+    groups.keySet().removeAll(gone.keySet());
     opened.keySet().retainAll(configuration.hosts());
   }
 
-  /// Lets the agent end soon, as SIGTERM wants it: what is under way is ended first.
+  /// Requests shutdown, as on SIGTERM; running work finishes first.
   public void stop() {
     stopping.set(true);
     bell.ring();

@@ -7,21 +7,20 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 
-/// An agent as a process of its own: obeys SIGHUP (reload), SIGTERM and SIGINT (stop).
+/// Runs an agent as its own process: SIGHUP reloads, SIGTERM and SIGINT stop.
 public final class AgentProcess {
-  /// How often the heap is looked at.
+  /// How often the heap is checked.
   private static final Duration HEAP_WATCHED_EVERY = Duration.ofSeconds(15);
 
   private AgentProcess() {}
 
-  /// Where signals are heard.
+  /// Registers signal handlers.
   @FunctionalInterface
-  interface Hearing {
+  interface SignalSource {
     void on(String signal, Runnable action);
   }
 
-  /// Runs an agent until it is told to stop. When the process is told to end, that waits until the
-  /// agent has ended what was under way.
+  /// Runs an agent until it is stopped. Process shutdown waits for running work to finish.
   ///
   /// @param file the configuration's main file
   /// @throws IOException if it does not start, with the reason
@@ -31,13 +30,13 @@ public final class AgentProcess {
     run(file, parts, Signals::on, supervisor);
   }
 
-  static void run(Path file, Agent.Parts parts, Hearing hearing, Supervisor supervisor)
+  static void run(Path file, Agent.Parts parts, SignalSource signals, Supervisor supervisor)
       throws IOException, InterruptedException {
     var ended = new CountDownLatch(1);
-    // Before the state has the number of this process, from which others know whom to tell: a
-    // signal that nobody hears ends it.
-    var reloads = new Reloads();
-    hearing.on("HUP", reloads::ask);
+    // Before the state shows our pid, which others send signals to: an unhandled signal would kill
+    // the process.
+    var reloads = new PendingReload();
+    signals.on("HUP", reloads::ask);
     try (var agent = Agent.open(file, parts);
         var _ = HeapWatch.begin(HEAP_WATCHED_EVERY)) {
       reloads.to(agent::reload);

@@ -2,7 +2,7 @@ package io.lumeo.agent;
 
 import java.io.IOException;
 
-/// The agent does not start: what is wrong, and what to do, one thing per line.
+/// Thrown when the agent cannot start; lists each problem and its fix on one line.
 public final class AgentRefused extends IOException {
   private static final long serialVersionUID = 1;
 

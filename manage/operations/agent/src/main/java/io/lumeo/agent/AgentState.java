@@ -6,11 +6,11 @@ import io.lumeo.configuration.Secrets;
 import io.lumeo.state.Database;
 import java.util.function.Supplier;
 
-/// What the parts of an agent have in common. All of it is safe for use by several threads.
+/// The state shared by an agent's parts. All of it is safe for use by several threads.
 ///
 /// @param database the state file, open for writing
-/// @param changes records in `ledger`; the agent hears of all that it applies
-/// @param configuration what is in force now
+/// @param changes records in `ledger` and notifies the agent of each applied change
+/// @param configuration the current one
 public record AgentState(
     Database database,
     AuditLog audit,

@@ -1,6 +1,6 @@
 package io.lumeo.agent;
 
-/// Who wants a change, and why.
+/// The actor, source and reason of a change.
 ///
 /// @param actor as the audit record calls people and policies: `uid:0`, `policy:databases`
 /// @param source where the request came from: `schedule`, `local`, an address

@@ -5,8 +5,7 @@ import io.lumeo.commands.Commands;
 import io.lumeo.storage.StorageFailure;
 import java.util.Map;
 
-/// How to find out which block devices of a host's kernel are which volumes. The driver supplies
-/// it.
+/// Maps a host's kernel block devices to volumes. The driver supplies it.
 ///
 /// @param command what `reader` runs, so that it can be sent ahead together with others
 public record BlockDevices(Command command, Reader reader) {

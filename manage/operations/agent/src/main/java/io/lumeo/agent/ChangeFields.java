@@ -20,14 +20,14 @@ final class ChangeFields {
   private ChangeFields() {}
 
   /// @param targets uuids, of which the first is what is changed or copied
-  static Ledger.Traces addedTo(
-      Ledger.Traces traces, Change change, List<String> targets, Inventory seen) {
+  static Ledger.Delta addedTo(
+      Ledger.Delta delta, Change change, List<String> targets, Inventory seen) {
     var before = text(target(targets.getFirst(), seen));
-    before.putAll(traces.before());
+    before.putAll(delta.before());
     var after = text(Records.fields((Record) change));
     after.remove(Records.TYPE);
-    after.putAll(traces.after());
-    return new Ledger.Traces(before, after, traces.backup());
+    after.putAll(delta.after());
+    return new Ledger.Delta(before, after, delta.backup());
   }
 
   private static Map<String, @Nullable Object> target(String uuid, Inventory seen) {

@@ -20,7 +20,7 @@ public final class ChangeRequest {
   @Nullable Long sequence;
   @Nullable Confirmation confirmation;
 
-  /// Builds the change from the system's [outline][StorageSystem#outline], as by resolving names.
+  /// Builds the change from the system's [outline][StorageSystem#outline], e.g. by resolving names.
   @FunctionalInterface
   public interface Wish {
     Change of(Inventory inventory) throws StorageFailure, IOException;

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// A new service has no audit record, guards or listeners. Services derived from it share its
 /// listeners. Safe for use by several threads.
 public final class ChangeService {
-  /// How often a change is planned when somebody else changes the pool in between.
+  /// How often a change is planned when the pool changes concurrently.
   private static final int ATTEMPTS = 3;
 
   private static final String WARNING = "warning: ";
@@ -42,7 +42,7 @@ public final class ChangeService {
   private final Gate gate;
   private final boolean isDry;
 
-  /// Hears of every plan that was applied, also in vain, on the thread that applied it.
+  /// Notified of every applied plan, also a failed one, on the thread that applied it.
   @FunctionalInterface
   public interface Listener {
     /// Must neither block nor throw.
@@ -111,8 +111,8 @@ public final class ChangeService {
     listeners.add(listener);
   }
 
-  /// Makes a change for a caller who hears what goes wrong. So only applied plans and refusals by
-  /// the owner's rules are recorded, under a verb derived from the change.
+  /// Makes a change and throws on failure. Since the caller sees errors, only applied plans and
+  /// refusals by the owner's rules are recorded, under a verb derived from the change.
   ///
   /// @throws StorageFailure also if it cannot be recorded: `Refused` before, `Partial` afterwards
   /// @throws IOException from the request's wish or confirmation only
@@ -133,8 +133,8 @@ public final class ChangeService {
     }
   }
 
-  /// Makes a change for a run that goes on whatever comes of it. Nobody may be watching, so every
-  /// end is recorded: also a dry run, a failure to plan, and that there was nothing to do.
+  /// Makes a change for an unattended run that continues after failures. Every result is recorded:
+  /// also a dry run, a failure to plan, and nothing to do.
   ///
   /// @throws IOException if it cannot be recorded; if before the change, nothing was done
   public ActionResult attempt(
@@ -178,13 +178,13 @@ public final class ChangeService {
     return noted(intent, ActionResult.Done.unchanged(reason), reason);
   }
 
-  /// Does what is left of a plan that was cut. Not for a dry run.
+  /// Finishes an interrupted plan. Not for a dry run.
   public Outcome finish(StorageSystem system, Author author, UnfinishedPlan half, Progress progress)
       throws StorageFailure {
     return settle(system, author, "plan.finish", half.plan(), () -> system.finish(half, progress));
   }
 
-  /// Takes back what was done of a plan that was cut. Not for a dry run.
+  /// Undoes an interrupted plan. Not for a dry run.
   public Outcome undo(StorageSystem system, Author author, UnfinishedPlan half, Progress progress)
       throws StorageFailure {
     return settle(system, author, "plan.undo", half.plan(), () -> system.undo(half, progress));
@@ -225,7 +225,7 @@ public final class ChangeService {
     Outcome run() throws StorageFailure;
   }
 
-  /// One request on its way.
+  /// The execution of one request.
   private final class Execution {
     private final ChangeRequest request;
     private final StorageSystem system;
@@ -341,7 +341,7 @@ public final class ChangeService {
     /// Whatever a driver throws, the end of the change is recorded before it is thrown on.
     private Outcome applied(Plan plan, Work work, @Nullable Entry entry)
         throws StorageFailure, IOException {
-      var page = CommandRecorder.Page.of(plan);
+      var transcript = CommandRecorder.Transcript.of(plan);
       var gain =
           entry != null && plan.change() instanceof Change.Trim(var volume)
               ? new TrimGain(system, volume)
@@ -349,16 +349,16 @@ public final class ChangeService {
       var began = time.nanos();
       ActionResult.Done done;
       try {
-        var outcome = CommandRecorder.<Outcome, StorageFailure>during(page, work::run);
+        var outcome = CommandRecorder.<Outcome, StorageFailure>during(transcript, work::run);
         done = gain == null ? new ActionResult.Done(outcome) : gain.of(outcome);
       } catch (StorageFailure failure) {
-        end(entry, plan, ActionResult.of(failure), page, began);
+        end(entry, plan, ActionResult.of(failure), transcript, began);
         throw failure;
       } catch (RuntimeException bug) {
-        end(entry, plan, ActionResult.unexpected(system.name(), bug), page, began);
+        end(entry, plan, ActionResult.unexpected(system.name(), bug), transcript, began);
         throw bug;
       }
-      end(entry, plan, done, page, began);
+      end(entry, plan, done, transcript, began);
       var outcome = done.outcome();
       for (var warning : warnings(plan)) {
         outcome = outcome.alsoWith(warning);
@@ -371,7 +371,7 @@ public final class ChangeService {
         @Nullable Entry entry,
         Plan plan,
         ActionResult result,
-        CommandRecorder.Page page,
+        CommandRecorder.Transcript transcript,
         long began)
         throws IOException {
       if (entry != null) {
@@ -385,18 +385,18 @@ public final class ChangeService {
                 line,
                 result.auditResult(),
                 "%s; %s".formatted(reason(plan), result.words()),
-                page.lines(),
+                transcript.lines(),
                 Duration.ofNanos(time.nanos() - began),
-                traces(plan, line.intent(), result));
+                delta(plan, line.intent(), result));
       }
       recorded = result;
     }
 
-    private Ledger.Traces traces(Plan plan, Intent intent, ActionResult result) {
-      var traces = Ledger.Traces.of(result);
+    private Ledger.Delta delta(Plan plan, Intent intent, ActionResult result) {
+      var delta = Ledger.Delta.of(result);
       return result instanceof ActionResult.Done && seen.isPresent()
-          ? ChangeFields.addedTo(traces, plan.change(), intent.targets(), seen.get())
-          : traces;
+          ? ChangeFields.addedTo(delta, plan.change(), intent.targets(), seen.get())
+          : delta;
     }
 
     /// A run has said what it does and why; of a person's change the plan's steps say it.
@@ -432,7 +432,7 @@ public final class ChangeService {
     return plan.notes().stream().filter(note -> note.startsWith(WARNING)).toList();
   }
 
-  /// The audit record cannot be written. That ends a run; to a caller it is a failure like others.
+  /// The audit log cannot be written. This ends a run; other callers get an ordinary failure.
   private static final class RecordFailure extends Exception {
     private static final long serialVersionUID = 1;
 

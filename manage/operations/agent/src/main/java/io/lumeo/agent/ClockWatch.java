@@ -6,26 +6,25 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
-/// Compares the time of day with a clock that nobody changes, and says by how much it was set
-/// lately. It remembers the time over restarts: a machine may begin with a wrong one.
+/// Detects jumps of the wall clock by comparing it with a monotonic clock. It remembers the time
+/// over restarts: a machine may begin with a wrong one.
 ///
 /// Safe for use by several threads.
 public final class ClockWatch {
   private static final System.Logger LOG = System.getLogger(ClockWatch.class.getName());
 
-  /// How long a clock must go on evenly before it is believed again.
-  private static final Duration BELIEVED_AFTER = Duration.ofDays(1);
+  /// How long the clock must run steadily before it is trusted again.
+  private static final Duration TRUSTED_AFTER = Duration.ofDays(1);
 
-  /// The same where it may only have gone on while nobody watched. A machine that begins with a
-  /// wrong clock has been told the right one by then; one that is off every night must have time
-  /// left to delete something.
-  private static final Duration BELIEVED_AFTER_START = Duration.ofMinutes(15);
+  /// The same if the jump may just be downtime. A machine that boots with a wrong clock has synced
+  /// by then, and one that is off every night still gets time to delete.
+  private static final Duration TRUSTED_AFTER_START = Duration.ofMinutes(15);
 
-  /// Nobody leaves a machine off for longer, so that a clock which says so is wrong.
+  /// The longest plausible downtime; a longer gap means a wrong clock.
   private static final Duration LONGEST_PAUSE = Duration.ofDays(30);
 
   /// Less than this is drift, or the correction of it.
-  private static final Duration NOTICED = Duration.ofSeconds(5);
+  private static final Duration MIN_JUMP = Duration.ofSeconds(5);
 
   private static final Duration KEPT_EVERY = Duration.ofMinutes(5);
 
@@ -45,22 +44,22 @@ public final class ClockWatch {
   private long lastNanos;
   private long keptNanos;
 
-  /// By how much it was set since it was last believed, and how long it is still doubted.
+  /// How far the clock jumped since it was last trusted, and how long it stays untrusted.
   private Duration moved = Duration.ZERO;
 
   private Duration doubt = Duration.ZERO;
 
-  /// Whether some of that may be time that passed while nobody watched.
+  /// Whether part of the jump may be downtime.
   private boolean isOfPause;
 
-  /// What is remembered over a restart.
+  /// The state kept across restarts.
   private record Known(Instant at, Duration moved, Duration doubt) {}
 
   private interface Memory {
     void keep(Known known);
   }
 
-  /// One that remembers nothing.
+  /// A watch without persistent state.
   public ClockWatch(TimeSource time) {
     this(time, _ -> {});
   }
@@ -73,7 +72,7 @@ public final class ClockWatch {
     this.keptNanos = lastNanos - KEPT_EVERY.toNanos();
   }
 
-  /// One that knows what time it was when the last one ended.
+  /// A watch that knows the time at which the previous one ended.
   ///
   /// @throws StateException if a newer program wrote the state file
   public static ClockWatch open(TimeSource time, Database database) throws StateException {
@@ -89,7 +88,7 @@ public final class ClockWatch {
                         Duration.ofMillis(row.getLong("moved")),
                         Duration.ofMillis(row.getLong("doubt"))))
                 .findOne())
-        .ifPresent(watch::goOn);
+        .ifPresent(watch::advance);
     return watch;
   }
 
@@ -108,7 +107,7 @@ public final class ClockWatch {
     }
   }
 
-  private synchronized void goOn(Known known) {
+  private synchronized void advance(Known known) {
     moved = known.moved();
     doubt = known.doubt();
     var gap = Duration.between(known.at(), lastInstant);
@@ -122,8 +121,8 @@ public final class ClockWatch {
     return !gap.isNegative() && gap.compareTo(LONGEST_PAUSE) <= 0;
   }
 
-  /// By how much the clock was set within the last day, forwards as a positive duration: zero when
-  /// it was not, or was set back to what it had been.
+  /// How far the clock jumped within the last day, forwards positive; zero if it did not, or was
+  /// set back again.
   public synchronized Duration moved() {
     var now = time.instant();
     var nanos = time.nanos();
@@ -137,22 +136,22 @@ public final class ClockWatch {
       isOfPause = false;
     }
     step(step);
-    if (nanos - keptNanos >= KEPT_EVERY.toNanos() || !isEven(step)) {
+    if (nanos - keptNanos >= KEPT_EVERY.toNanos() || !isSteady(step)) {
       keptNanos = nanos;
       memory.keep(new Known(now, moved, doubt));
     }
-    return isEven(moved) ? Duration.ZERO : moved;
+    return isSteady(moved) ? Duration.ZERO : moved;
   }
 
   private void step(Duration step) {
-    if (isEven(step)) {
+    if (isSteady(step)) {
       return;
     }
     moved = moved.plus(step);
-    doubt = isOfPause && isPause(moved) ? BELIEVED_AFTER_START : BELIEVED_AFTER;
+    doubt = isOfPause && isPause(moved) ? TRUSTED_AFTER_START : TRUSTED_AFTER;
   }
 
-  private static boolean isEven(Duration step) {
-    return step.abs().compareTo(NOTICED) <= 0;
+  private static boolean isSteady(Duration step) {
+    return step.abs().compareTo(MIN_JUMP) <= 0;
   }
 }

@@ -11,23 +11,23 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 
-/// Takes down which commands are run while something is done, so that the record holds what was
-/// really executed and not what was planned.
+/// Captures the commands run during a change, so that the audit log holds what was executed and not
+/// what was planned.
 ///
-/// Safe for use by several threads: each hears what is done on its own behalf only.
+/// Safe for use by several threads: each captures only its own commands.
 public final class CommandRecorder implements Commands {
-  private static final ScopedValue<Page> PAGE = ScopedValue.newInstance();
+  private static final ScopedValue<Transcript> TRANSCRIPT = ScopedValue.newInstance();
 
   private final Commands commands;
   private final TimeSource time;
 
-  /// Where commands are written down.
+  /// A list of captured commands.
   ///
-  /// @param wanted which are worth it, by their arguments
-  record Page(Predicate<List<String>> wanted, List<Executed> lines) {
-    /// For the commands of a plan, and those that take its steps back.
-    static Page of(Plan plan) {
-      return new Page(
+  /// @param wanted selects commands by their arguments
+  record Transcript(Predicate<List<String>> wanted, List<Executed> lines) {
+    /// Captures the commands of a plan and of its undo steps.
+    static Transcript of(Plan plan) {
+      return new Transcript(
           arguments ->
               plan.steps().stream()
                   .anyMatch(
@@ -36,15 +36,16 @@ public final class CommandRecorder implements Commands {
     }
   }
 
-  /// The same commands, taken down.
+  /// Wraps the commands of a host.
   public CommandRecorder(Commands commands, TimeSource time) {
     this.commands = commands;
     this.time = time;
   }
 
-  /// Does something whose commands are to be taken down on `page`.
-  static <T, X extends Throwable> T during(Page page, ScopedValue.CallableOp<T, X> work) throws X {
-    return ScopedValue.where(PAGE, page).call(work);
+  /// Runs an action and captures its commands in `transcript`.
+  static <T, X extends Throwable> T during(Transcript transcript, ScopedValue.CallableOp<T, X> work)
+      throws X {
+    return ScopedValue.where(TRANSCRIPT, transcript).call(work);
   }
 
   @Override
@@ -59,7 +60,7 @@ public final class CommandRecorder implements Commands {
 
   @Override
   public CommandResult run(Command command) throws CommandFailure, InterruptedException {
-    if (!PAGE.isBound() || !PAGE.get().wanted().test(command.arguments())) {
+    if (!TRANSCRIPT.isBound() || !TRANSCRIPT.get().wanted().test(command.arguments())) {
       return commands.run(command);
     }
     var began = time.nanos();
@@ -69,7 +70,8 @@ public final class CommandRecorder implements Commands {
       exit = result.exit();
       return result;
     } finally {
-      PAGE.get()
+      TRANSCRIPT
+          .get()
           .lines()
           .add(new Executed(command.arguments(), exit, Duration.ofNanos(time.nanos() - began)));
     }

@@ -7,8 +7,8 @@ import io.lumeo.commands.Commands;
 import java.time.Duration;
 import java.util.List;
 
-/// Gives every command that asks for nothing else as long as the host's settings say, and lets it
-/// be known that somebody waits for it.
+/// Applies the host's default timeout to commands that have none, and reports each command to the
+/// thread's heartbeat.
 record DefaultDeadline(Commands commands, Duration deadline) implements Commands {
   @Override
   public String host() {
@@ -17,10 +17,10 @@ record DefaultDeadline(Commands commands, Duration deadline) implements Commands
 
   @Override
   public CommandResult run(Command command) throws CommandFailure, InterruptedException {
-    var patient = patient(command);
-    Heartbeat.beginCommand(patient.deadline());
+    var timed = withDeadline(command);
+    Heartbeat.beginCommand(timed.deadline());
     try {
-      return commands.run(patient);
+      return commands.run(timed);
     } finally {
       Heartbeat.endCommand();
     }
@@ -28,17 +28,17 @@ record DefaultDeadline(Commands commands, Duration deadline) implements Commands
 
   @Override
   public Commands ahead(List<Command> questions) throws CommandFailure, InterruptedException {
-    var patient = questions.stream().map(this::patient).toList();
+    var timed = questions.stream().map(this::withDeadline).toList();
     Heartbeat.beginCommand(
-        patient.stream().map(Command::deadline).reduce(Duration.ZERO, Duration::plus));
+        timed.stream().map(Command::deadline).reduce(Duration.ZERO, Duration::plus));
     try {
-      return new DefaultDeadline(commands.ahead(patient), deadline);
+      return new DefaultDeadline(commands.ahead(timed), deadline);
     } finally {
       Heartbeat.endCommand();
     }
   }
 
-  private Command patient(Command command) {
+  private Command withDeadline(Command command) {
     return command.deadline().equals(Command.DEFAULT_DEADLINE) ? command.within(deadline) : command;
   }
 }

@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// An agent in a process that does other things too, on a thread of its own. SIGHUP has it read its
-/// configuration again; when to stop is for the process to say.
+/// Runs an agent on its own thread inside another process. SIGHUP reloads the configuration; the
+/// process decides when to stop.
 ///
 /// Safe for use by several threads.
 public final class EmbeddedAgent implements AutoCloseable {
@@ -30,14 +30,14 @@ public final class EmbeddedAgent implements AutoCloseable {
   /// Opens it. Nothing is asked of any host before [#begin].
   ///
   /// @param file the configuration's main file
-  /// @param isMeant whether a SIGHUP asks for a reload; the process has its own way with others
+  /// @param isMeant whether a SIGHUP asks for a reload; the process handles the others
   /// @throws AgentRefused if the configuration is not right, with all its mistakes
   /// @throws IOException if it cannot be opened, with the reason
   public static EmbeddedAgent open(Path file, Agent.Parts parts, BooleanSupplier isMeant)
       throws IOException {
-    // Before the state has the number of this process, from which others know whom to tell: a
-    // signal that nobody hears ends it.
-    var reloads = new Reloads();
+    // Before the state shows our pid, which others send signals to: an unhandled signal would kill
+    // the process.
+    var reloads = new PendingReload();
     Signals.on(
         "HUP",
         () -> {
@@ -52,12 +52,12 @@ public final class EmbeddedAgent implements AutoCloseable {
         Supervisor.of(name -> Optional.ofNullable(System.getenv(name)), LocalCommands.direct()));
   }
 
-  /// What its parts have in common, for those who ask and do by hand what it does.
+  /// The agent's shared state, for queries and manual runs.
   public AgentState state() {
     return agent.state();
   }
 
-  /// Looks after its hosts from now on, and tells the supervisor of the process that it is ready.
+  /// Starts managing the hosts, and tells the supervisor that the process is ready.
   public synchronized void begin() {
     thread = Thread.ofPlatform().name("agent").start(this::run);
   }
@@ -68,20 +68,20 @@ public final class EmbeddedAgent implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (IOException | RuntimeException e) {
-      // The supervisor, if there is one, hears no more of it, and starts the process anew.
+      // The supervisor, if any, misses the heartbeat and restarts the process.
       problem = String.valueOf(e.getMessage());
       LOG.log(System.Logger.Level.ERROR, "nobody looks after the hosts any more", e);
     }
   }
 
-  /// Why it has ended although nobody stopped it.
+  /// Why the agent ended without being stopped.
   public Optional<String> problem() {
     return Optional.ofNullable(problem);
   }
 
-  /// Has it read its configuration again, for somebody who has changed the files.
+  /// Reloads the configuration for a caller who has changed the files.
   ///
-  /// @return what came of it, once it has
+  /// @return the result of the reload
   public CompletableFuture<ConfigurationSource.Change> reload(String author, String reason) {
     return agent.reload(author, reason);
   }
@@ -96,7 +96,7 @@ public final class EmbeddedAgent implements AutoCloseable {
     agent.refresh(host);
   }
 
-  /// Lets what is under way end. What it remembers can still be asked for.
+  /// Stops after running work has finished. The state stays readable.
   public synchronized void end() {
     agent.stop();
     var running = thread;

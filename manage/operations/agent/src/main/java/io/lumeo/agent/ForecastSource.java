@@ -5,24 +5,24 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// What is foreseen of things that fill, from what was measured so far.
+/// Fill rates and time-to-full forecasts for pools and volumes.
 public interface ForecastSource {
 
-  /// How fast it has been filling lately, in bytes an hour and at least 0; empty when nobody knows.
+  /// The recent fill rate in bytes per hour, at least 0; empty if unknown.
   ///
   /// @param system the name of the host
   /// @param uuid of the pool or volume
   OptionalLong fillBytesPerHour(String system, String uuid, GrowthTarget target);
 
-  /// When it is full at the earliest, as the forecast's P10; empty when there is no forecast, or it
-  /// does not fill.
+  /// The earliest time to full (the forecast's P10); empty without a forecast, or if it does not
+  /// fill.
   Optional<Duration> timeToFull(String system, String uuid, GrowthTarget target);
 
-  /// How much of a volume is overwritten for the first time in an hour, in bytes, as the stores of
-  /// its classic snapshots have shown; empty when nobody knows.
+  /// Bytes of a volume first overwritten per hour, as seen in its classic snapshots' stores; empty
+  /// if unknown.
   OptionalLong changedBytesPerHour(String system, String uuid);
 
-  /// Nothing is foreseen.
+  /// A source without forecasts.
   static ForecastSource none() {
     return new ForecastSource() {
       @Override

@@ -4,22 +4,22 @@ import io.lumeo.storage.Change;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 
-/// What stands against a change by rules that are the owner's and not the system's.
+/// Admission check of a change by the owner's rules, as opposed to the system's own.
 @FunctionalInterface
 public interface Gate {
 
-  /// Looks at a change before it is planned.
+  /// Checks a change before it is planned.
   Verdict judge(StorageSystem system, Change change) throws StorageFailure;
 
   /// Whether it may be made.
   sealed interface Verdict {}
 
-  /// Nothing stands against it.
+  /// The change is allowed.
   record Open() implements Verdict {}
 
-  /// It may be made, and whoever makes it is to know this.
+  /// The change is allowed with a warning.
   record Warned(String reason) implements Verdict {}
 
-  /// It may not.
+  /// The change is refused.
   record Closed(String reason) implements Verdict {}
 }

@@ -5,12 +5,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/// Holds the heap of a process that runs for weeks to what is in use, until it is closed.
+/// Triggers garbage collection to keep the heap of a long-running process small, until closed.
 ///
-/// Of what a look at a host takes, or blocks of metadata that had to make room for others, little
-/// is still of use after a while; but the JVM would rather take more memory from the machine than
-/// look for what it can use again. Where much is in use, the heap must grow by more before it is
-/// worth the work.
+/// Polls and evicted metadata blocks leave mostly garbage, but the JVM prefers growing the heap to
+/// collecting. The more is live, the more the heap must grow before a collection pays off.
 public final class HeapWatch implements AutoCloseable {
   private final LongSupplier heapBytes;
   private final Runnable collector;
@@ -18,7 +16,7 @@ public final class HeapWatch implements AutoCloseable {
   private long heldBytes;
 
   /// @param heapBytes what the heap takes of the machine's memory now
-  /// @param collector finds what is no longer in use
+  /// @param collector runs a garbage collection
   HeapWatch(LongSupplier heapBytes, Runnable collector) {
     this.heapBytes = heapBytes;
     this.collector = collector;

@@ -2,23 +2,22 @@ package io.lumeo.agent;
 
 import java.time.Duration;
 
-/// When a thread that goes on for ever has last shown that it does. What it waits for longest are
-/// commands: as long as one of them is within its deadline, nothing is wrong.
+/// Liveness tracking for a long-running thread. Its longest waits are for commands, so it counts as
+/// alive while a command is within its deadline.
 ///
 /// Safe for use by several threads.
 final class Heartbeat {
   private static final ScopedValue<Heartbeat> OWN = ScopedValue.newInstance();
 
   private final TimeSource time;
-  private final Duration patience;
+  private final Duration timeout;
   private volatile long lastNanos;
   private volatile long commandEndNanos;
 
-  /// @param patience how long the thread may do something else than wait for a command: nobody is
-  ///   to be ended for being slow
-  Heartbeat(TimeSource time, Duration patience) {
+  /// @param timeout how long the thread may work outside a command: slowness must not kill it
+  Heartbeat(TimeSource time, Duration timeout) {
     this.time = time;
-    this.patience = patience;
+    this.timeout = timeout;
     this.lastNanos = time.nanos();
     this.commandEndNanos = lastNanos;
   }
@@ -33,7 +32,7 @@ final class Heartbeat {
     commandEndNanos = lastNanos;
   }
 
-  /// The thread that calls begins a command that ends by itself or is ended by then.
+  /// Notes that the calling thread starts a command with a deadline.
   static void beginCommand(Duration deadline) {
     if (OWN.isBound()) {
       var own = OWN.get();
@@ -43,11 +42,11 @@ final class Heartbeat {
   }
 
   static void endCommand() {
-    goesOn();
+    progress();
   }
 
-  /// The thread that calls has come a bit further with something long.
-  static void goesOn() {
+  /// Notes that the calling thread made progress on a long task.
+  static void progress() {
     if (OWN.isBound()) {
       OWN.get().beat();
     }
@@ -57,7 +56,7 @@ final class Heartbeat {
     return commandEndNanos - time.nanos() > 0;
   }
 
-  boolean isWell() {
-    return isRunningCommand() || time.nanos() - lastNanos < patience.toNanos();
+  boolean isAlive() {
+    return isRunningCommand() || time.nanos() - lastNanos < timeout.toNanos();
   }
 }

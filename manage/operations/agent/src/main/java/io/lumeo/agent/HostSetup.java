@@ -9,12 +9,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// Storage that is looked after, and the means to do so.
+/// A managed storage system and the means to access its host.
 ///
 /// @param commands runs programs on the host that has the storage: hooks, and what only a driver
 ///   would know otherwise
-/// @param throughHelper whether root's helper stands between: it hands out nothing that volumes
-///   hold
+/// @param throughHelper whether access goes through the root helper, which hides volume contents
 /// @param blockDevices empty if its volumes are not block devices of the kernel
 public record HostSetup(
     HostSettings settings,
@@ -40,7 +39,7 @@ public record HostSetup(
     return new HostSetup(settings, wrapper, commands, throughHelper, blockDevices);
   }
 
-  /// What the configuration calls it.
+  /// The host's configured name.
   public String name() {
     return settings.name();
   }

@@ -1,10 +1,10 @@
 package io.lumeo.agent;
 
-import io.lumeo.agent.runs.Copying;
 import io.lumeo.agent.runs.GrowthRun;
 import io.lumeo.agent.runs.PolicyTerms;
-import io.lumeo.agent.runs.Protection;
+import io.lumeo.agent.runs.Replicator;
 import io.lumeo.agent.runs.ScheduledMaintenance;
+import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.alerts.Quantity;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.configuration.GrowthSettings;
@@ -29,25 +29,24 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Everything that is done for one host, as four kinds of rounds. Each kind is for one thread of
-/// its own, so that a verification of an hour keeps no pool from growing: [#watch] looks and lets
-/// grow, [#protect] makes and deletes snapshots, [#upkeep] verifies and trims, [#copy] carries
-/// snapshots to other hosts.
+/// The agent's work for one host, as four kinds of rounds. Each has its own thread, so that a long
+/// verification never delays pool growth: [#watch] polls and extends, [#snapshot] creates and
+/// deletes snapshots, [#maintain] verifies and trims, [#copy] replicates snapshots.
 final class HostWork {
   private static final System.Logger LOG = System.getLogger(HostWork.class.getName());
 
-  /// How old the whole inventory may be; how full things are is asked at every poll.
-  private static final Duration INVENTORY_FOR = Duration.ofMinutes(5);
+  /// Maximum age of the inventory; usage is read at every poll.
+  private static final Duration INVENTORY_MAX_AGE = Duration.ofMinutes(5);
 
-  /// The same where file systems grow, which only the inventory tells of, or something waits for
-  /// room that somebody may be making.
-  private static final Duration INVENTORY_FOR_GROWTH = Duration.ofMinutes(1);
+  /// The same where file systems grow (only the inventory shows their usage), or growth waits for
+  /// free space.
+  private static final Duration GROWTH_INVENTORY_MAX_AGE = Duration.ofMinutes(1);
 
   private static final Duration SHORTEST_POLL = Duration.ofSeconds(2);
 
-  /// How old a look may be by which another thread sees what is due. Whatever it then does, it
-  /// looks again before it.
-  private static final Duration LATELY = Duration.ofSeconds(10);
+  /// Maximum age of the inventory by which other threads see what is due. They read a fresh one
+  /// before acting.
+  private static final Duration RECENT = Duration.ofSeconds(10);
 
   private static final Duration SETTLE_AGAIN_AFTER = Duration.ofMinutes(1);
 
@@ -58,28 +57,28 @@ final class HostWork {
 
   private final PlanRecovery recovery;
   private final GrowthRun growth;
-  private final Protection protection;
-  private final ScheduledMaintenance upkeep;
-  private final Copying copying;
+  private final SnapshotScheduler scheduler;
+  private final ScheduledMaintenance maintenance;
+  private final Replicator replicator;
 
-  /// Whether what an agent before this one left was looked at.
+  /// Whether the previous agent's leftovers have been checked.
   private volatile boolean isReady;
 
   private long settledNanos;
   private @Nullable Inventory inventory;
 
   /// The same, for other threads.
-  private volatile @Nullable Inventory lately;
+  private volatile @Nullable Inventory recent;
 
   private List<UsageSample> usage = List.of();
 
-  /// What was asked with the last look for those who are shown it.
+  /// The prefetch sent with the last poll, for the poll's listeners.
   private Prefetch prefetch = Prefetch.none();
 
   /// How many plans were applied to the host, and how many of them the inventory shows.
   private final AtomicLong applied = new AtomicLong();
 
-  private long appliedAtLook;
+  private long appliedAtInventory;
 
   /// Whether a plan may be half done: one of an earlier agent, or one that ended in doubt.
   private volatile boolean isInDoubt = true;
@@ -87,10 +86,10 @@ final class HostWork {
   /// Held during a poll: it guards the inventory, and keeps the polls of one host in order.
   private final ReentrantLock polling = new ReentrantLock();
 
-  /// Why the host is polled as often as it is.
+  /// The reason for the current poll interval.
   private String pollReason = PollInterval.CALM;
 
-  /// Whether something was to grow when it was last looked at, and could not for want of room.
+  /// Whether growth was blocked by lack of space at the last poll.
   private volatile boolean isBlocked;
 
   HostWork(
@@ -98,7 +97,7 @@ final class HostWork {
       AgentState state,
       Monitoring monitoring,
       ClockWatch clock,
-      Copying.Hosts hosts,
+      Replicator.Hosts hosts,
       BooleanSupplier stopping) {
     this.host = host;
     this.state = state;
@@ -110,8 +109,8 @@ final class HostWork {
         new GrowthRun(
             host, changes, AuditIndex.view(state.database()), state.troubles(), monitoring);
     Set<String> inspected = ConcurrentHashMap.newKeySet();
-    this.protection =
-        new Protection(
+    this.scheduler =
+        new SnapshotScheduler(
             host,
             changes,
             state.ledger(),
@@ -123,11 +122,11 @@ final class HostWork {
             inspected,
             () -> state.configuration().get().trash(),
             stopping);
-    this.upkeep =
+    this.maintenance =
         new ScheduledMaintenance(
             host, changes, state.ledger(), state.runs(), time, inspected, stopping);
-    this.copying =
-        new Copying(
+    this.replicator =
+        new Replicator(
             host,
             hosts,
             changes,
@@ -137,7 +136,7 @@ final class HostWork {
             time,
             state.configuration(),
             stopping,
-            Heartbeat::goesOn);
+            Heartbeat::progress);
   }
 
   HostSetup host() {
@@ -150,7 +149,7 @@ final class HostWork {
       isInDoubt = true;
     }
     applied.incrementAndGet();
-    lately = null;
+    recent = null;
   }
 
   long changeCount() {
@@ -163,10 +162,10 @@ final class HostWork {
   boolean refresh() {
     polling.lock();
     try {
-      var isStale = applied.get() != appliedAtLook;
+      var isStale = applied.get() != appliedAtInventory;
       if (isStale) {
         var began = time.nanos();
-        show(look(true), began);
+        publish(look(true), began);
       }
       return isStale;
     } catch (StorageFailure failure) {
@@ -181,7 +180,7 @@ final class HostWork {
     }
   }
 
-  /// Polls the host, shows what it saw, and lets grow what has to.
+  /// Polls the host, notifies the listeners, and extends what needs it.
   ///
   /// @return when to poll again
   /// @throws IOException if something cannot be recorded
@@ -204,25 +203,25 @@ final class HostWork {
       try {
         // One new look serves both.
         seen = look(isTimeToSettle() && (isInDoubt || recovery.isNeeded()));
-        var isWholeLook = usage.isEmpty();
-        if (isTimeToSettle() && isWholeLook && settle(seen)) {
+        var isFullInventory = usage.isEmpty();
+        if (isTimeToSettle() && isFullInventory && settle(seen)) {
           seen = look(true);
         }
       } catch (StorageFailure failure) {
         missed(failure.getMessage());
         return Optional.empty();
       } catch (RuntimeException | Error bug) {
-        // The log will say where; people must hear that nobody looks after this host.
+        // The log has the stack trace; people must learn that this host is unmanaged.
         missed("%s cannot be looked at: %s".formatted(host.name(), bug));
         throw bug;
       }
-      return Optional.of(show(seen, began));
+      return Optional.of(publish(seen, began));
     } finally {
       polling.unlock();
     }
   }
 
-  private PollResult.Seen show(Inventory seen, long beganNanos) {
+  private PollResult.Seen publish(Inventory seen, long beganNanos) {
     var cost = Duration.ofNanos(time.nanos() - beganNanos);
     var result = new PollResult.Seen(host, time.instant(), seen, usage, cost);
     prefetch.then(() -> monitoring.look(result));
@@ -237,11 +236,10 @@ final class HostWork {
     return !isReady || time.nanos() - settledNanos >= SETTLE_AGAIN_AFTER.toNanos();
   }
 
-  /// Brings to an end what was begun before anything new is. Whoever looks into a snapshot has no
-  /// plan for it that could be in doubt: what that one left is seen on the host only, so each new
-  /// look at it is searched for that.
+  /// Recovers unfinished changes before new ones start. A snapshot inspection has no plan, so its
+  /// leftovers show only on the host: each new inventory is searched for them.
   ///
-  /// @return whether there was anything, so that the host is no longer as it was seen
+  /// @return whether anything was recovered, which makes the inventory stale
   private boolean settle(Inventory seen) throws StorageFailure, IOException {
     settledNanos = time.nanos();
     isInDoubt = false;
@@ -257,15 +255,15 @@ final class HostWork {
     return settled != PlanRecovery.Settled.NOTHING;
   }
 
-  private Inventory look(boolean closely) throws StorageFailure {
+  private Inventory look(boolean force) throws StorageFailure {
     var known = inventory;
     var count = applied.get(); // before the look: what changes meanwhile is looked for again
-    if (closely || count != appliedAtLook || known == null || isOld(known)) {
+    if (force || count != appliedAtInventory || known == null || isOld(known)) {
       prefetch = monitoring.prefetch(host, true);
       known = prefetch.during(host.system()::inventory);
-      appliedAtLook = count;
+      appliedAtInventory = count;
       inventory = known;
-      lately = known;
+      recent = known;
       usage = List.of();
     } else {
       prefetch = monitoring.prefetch(host, false);
@@ -280,8 +278,8 @@ final class HostWork {
         isBlocked
                 || growing.stream()
                     .anyMatch(rule -> rule.target() instanceof GrowthSettings.Volumes)
-            ? INVENTORY_FOR_GROWTH
-            : INVENTORY_FOR;
+            ? GROWTH_INVENTORY_MAX_AGE
+            : INVENTORY_MAX_AGE;
     return !isWithin(longest, known);
   }
 
@@ -322,7 +320,7 @@ final class HostWork {
     return time.instant().plus(interval.interval());
   }
 
-  /// When the first thing on the host is full as fast as it fills now, or null when nothing does.
+  /// The shortest time to full on the host at current rates, or null if nothing fills.
   private @Nullable Duration timeToFull(Inventory fresh) {
     return Stream.concat(
             fresh.pools().stream().flatMap(this::filling),
@@ -356,25 +354,25 @@ final class HostWork {
   /// Makes the snapshots that are due, and deletes what is no longer kept.
   ///
   /// @return when the next is due
-  Instant protect() throws StorageFailure, IOException, InterruptedException {
+  Instant snapshot() throws StorageFailure, IOException, InterruptedException {
     if (!isReady) {
       return time.instant().plus(SHORTEST_POLL);
     }
     var terms = terms();
-    var seen = lately;
-    return seen != null && isWithin(LATELY, seen)
-        ? protection.round(terms, seen)
-        : protection.round(terms);
+    var seen = recent;
+    return seen != null && isWithin(RECENT, seen)
+        ? scheduler.round(terms, seen)
+        : scheduler.round(terms);
   }
 
   /// Verifies and trims what is due.
   ///
   /// @return when the next is due
-  Instant upkeep() throws StorageFailure, IOException, InterruptedException {
+  Instant maintain() throws StorageFailure, IOException, InterruptedException {
     if (!isReady) {
       return time.instant().plus(SHORTEST_POLL);
     }
-    return upkeep.round(terms(), state.configuration().get().trim());
+    return maintenance.round(terms(), state.configuration().get().trim());
   }
 
   private List<PolicyTerms> terms() {
@@ -383,20 +381,20 @@ final class HostWork {
         .toList();
   }
 
-  /// Carries to other hosts what is missing there.
+  /// Copies missing snapshots to other hosts.
   ///
-  /// @return when there is more to carry
+  /// @return when there is more to copy
   Instant copy() throws StorageFailure, IOException {
-    var seen = lately;
+    var seen = recent;
     if (!isReady || (seen == null && !isCopied())) {
       return time.instant().plus(SHORTEST_POLL);
     }
-    return seen != null && (isWithin(LATELY, seen) || !isCopied())
-        ? copying.round(seen)
-        : copying.round();
+    return seen != null && (isWithin(RECENT, seen) || !isCopied())
+        ? replicator.round(seen)
+        : replicator.round();
   }
 
-  /// Whether any snapshots of this host are to be elsewhere too.
+  /// Whether any policy copies this host's snapshots.
   private boolean isCopied() {
     return state.configuration().get().policies().stream()
         .anyMatch(policy ->

@@ -8,12 +8,12 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 import org.jdbi.v3.core.Handle;
 
-/// One installation of Lumeo, among several that may look after the same host. Its state keeps its
-/// id: whoever goes on with a state, or with a backup of it, is the same installation.
+/// The identity of one Lumeo installation; several may manage the same host. The id lives in the
+/// state, so a restored backup is the same installation.
 ///
 /// @param id sixteen hexadecimal digits
 public record Installation(String id) {
-  /// As the state calls it.
+  /// The component name in the state database.
   public static final String COMPONENT = "installation";
 
   private static final List<String> SCRIPTS =
@@ -24,7 +24,7 @@ public record Installation(String id) {
           ) WITHOUT ROWID;
           """);
 
-  /// That of a state, which gets an id when it has none.
+  /// Reads the id from a state, creating one if there is none.
   ///
   /// @throws StateException if a newer program wrote the state
   static Installation open(Database database, RandomGenerator random) throws StateException {
@@ -39,7 +39,7 @@ public record Installation(String id) {
             }));
   }
 
-  /// That of a state in which an agent has begun; empty before.
+  /// Reads the id from a state; empty if no agent has run on it yet.
   public static Optional<Installation> in(Database database) {
     return database.read(Installation::idIn).map(Installation::new);
   }

@@ -13,15 +13,14 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Function;
 
-/// A system as one installation sees and changes it. What is made through it names the
-/// installation. What another one has made is seen as that one's: its policy `web` is `web@` and
-/// the other's id here, so no policy of ours counts or deletes it, and what it has in the trash is
-/// for it to remove. Only what names no installation is anybody's who has the policy.
+/// A storage system scoped to one installation. New objects are tagged with its id. Another
+/// installation's policy `web` appears as `web@` plus that id, so our policies neither count nor
+/// delete its snapshots, nor purge its trash. Untagged objects belong to anyone with the policy.
 final class InstalledSystem extends ForwardingSystem {
   private final Installation installation;
 
-  /// Whether another installation has made something here. Both may have a policy that is called
-  /// the same and due at the same time, and so name its snapshots alike.
+  /// Whether another installation has objects here. Both may run a policy of the same name at the
+  /// same time, so snapshot names could collide.
   private volatile boolean isShared;
 
   /// @param system the same for everybody

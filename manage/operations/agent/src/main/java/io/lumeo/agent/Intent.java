@@ -3,7 +3,7 @@ package io.lumeo.agent;
 import java.util.List;
 import java.util.Set;
 
-/// Who wants what.
+/// The actor, verb and targets of an action, for the audit log.
 ///
 /// @param actor `policy:databases`, `growth:thin-pools`, `uid:0`
 /// @param source where that came from: `schedule`, `poll`, `local`, an address; or who wanted it
@@ -19,12 +19,12 @@ public record Intent(
     targets = List.copyOf(targets);
   }
 
-  /// What a schedule wants.
+  /// The intent of a scheduled run.
   public static Intent scheduled(String actor, String verb, String system, String target) {
     return new Intent(actor, "schedule", verb, system, List.of(target));
   }
 
-  /// The same, wanted now by a person where else its time would have come.
+  /// The same intent, requested by a person instead of the schedule.
   Intent by(String person) {
     return TIMERS.contains(source) ? new Intent(actor, person, verb, system, targets) : this;
   }

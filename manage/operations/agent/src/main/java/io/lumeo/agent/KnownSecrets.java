@@ -13,30 +13,29 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// The secrets that a configuration names, as texts that the record must not hold: those of a
-/// configuration that comes into force, and each as it is when it is used. One that was changed
-/// stays known, as an answer to it may come late. Safe for use by several threads.
+/// The secret values to redact from the audit log, collected when a configuration is applied and
+/// whenever one is read. Old values stay, since a late response may contain them. Safe for use by
+/// several threads.
 public final class KnownSecrets {
   private final Secrets secrets;
   private final Set<String> texts = ConcurrentHashMap.newKeySet();
 
-  /// Knows none yet.
+  /// Starts with no secrets.
   public KnownSecrets(Secrets secrets) {
     this.secrets = secrets.toldTo(secret -> texts.add(secret.reveal()));
   }
 
-  /// What must not be written down.
+  /// The values to redact.
   public Set<String> texts() {
     return Set.copyOf(texts);
   }
 
-  /// The same secrets, each of which is known here from when it is read.
+  /// A secret reader that adds each value it reads to this set.
   public Secrets secrets() {
     return secrets;
   }
 
-  /// Reads those that a configuration names. One that cannot be read now is none that anybody could
-  /// write down.
+  /// Reads the secrets that a configuration names. An unreadable one cannot leak, and is skipped.
   public void learn(Configuration configuration) {
     sources(configuration).forEach(this::read);
   }
@@ -45,7 +44,7 @@ public final class KnownSecrets {
     try {
       secrets.read(source);
     } catch (IOException notThere) {
-      // Whoever needs it will say so, with the name of its file.
+      // The code that needs it reports the error, with the file name.
     }
   }
 

@@ -32,13 +32,12 @@ import java.util.stream.Stream;
 import org.jdbi.v3.core.Handle;
 import org.jspecify.annotations.Nullable;
 
-/// The record of what the agent does: a line before each change and one after it, and a line for
-/// whatever was refused or only asked.
+/// Writes changes to the audit log: an intent line before each, an outcome line after it, and one
+/// line for each refusal or dry run.
 ///
-/// A change whose second line is missing is *open*. It is noted in the state file before its first
-/// line is written and forgotten after its second, so that whoever comes after a crash knows of it
-/// and closes it. Beside it stands which process makes it: what another one that lives has open is
-/// not for this one to close.
+/// A change without its outcome line is *open*. For crash recovery it is noted in the state file
+/// before the intent and removed after the outcome. The note names the process, since a live
+/// process closes its own changes.
 ///
 /// Safe for use by several threads.
 public final class Ledger {
@@ -73,11 +72,11 @@ public final class Ledger {
           ) WITHOUT ROWID;
           """);
 
-  /// Of so many plans it is known which line tells of their end.
+  /// For how many plans the outcome line is indexed.
   private static final int ENDS_KEPT = 1000;
 
-  /// To find the oldest of them takes longer than to write one: it is done once in so many lines,
-  /// an odd number, since every other line tells of an end.
+  /// Pruning costs more than a write, so it runs once in so many lines. The number is odd because
+  /// every other line is an outcome.
   private static final int ENDS_FORGOTTEN_EVERY = 99;
 
   private final AuditLog audit;
@@ -86,7 +85,7 @@ public final class Ledger {
   /// The plans that this process is applying.
   private final Set<String> underWay;
 
-  /// Who wants now what schedules want at other times, or null.
+  /// The person who triggered scheduled work by hand, or null.
   private final @Nullable String person;
 
   /// A change whose end is not recorded.
@@ -95,7 +94,7 @@ public final class Ledger {
   /// @param hash what its lines have in common
   /// @param pool whose sequence was `sequence` before
   public record Open(Intent intent, String plan, String hash, String pool, long sequence) {
-    /// Whether it changes nothing for good.
+    /// Whether it is a read-only inspection.
     boolean isLook() {
       return pool.isEmpty();
     }
@@ -109,16 +108,16 @@ public final class Ledger {
     }
   }
 
-  /// What a change has left to be seen.
+  /// The values before and after a change.
   ///
   /// @param before sizes in bytes of what has another size now, beside the pool's sequence
   /// @param after the same now, and what else was measured
   /// @param backup where the pool's metadata was kept first, if it was
-  record Traces(
+  record Delta(
       SortedMap<String, String> before, SortedMap<String, String> after, Optional<String> backup) {
-    static final Traces NONE = new Traces(new TreeMap<>(), new TreeMap<>(), Optional.empty());
+    static final Delta NONE = new Delta(new TreeMap<>(), new TreeMap<>(), Optional.empty());
 
-    static Traces of(ActionResult result) {
+    static Delta of(ActionResult result) {
       if (!(result instanceof ActionResult.Done(var outcome, var reclaimedBytes))) {
         return NONE;
       }
@@ -126,7 +125,7 @@ public final class Ledger {
       after.put("volumes", String.join(" ", outcome.volumes()));
       after.put("result", outcome.result().name());
       TrimGain.record(reclaimedBytes, after);
-      return new Traces(
+      return new Delta(
           words(outcome.difference().before()), after, Optional.ofNullable(outcome.backup()));
     }
 
@@ -144,7 +143,7 @@ public final class Ledger {
     this.person = person;
   }
 
-  /// The record of an agent.
+  /// Opens an agent's ledger.
   ///
   /// @throws StateException if a newer program wrote the state file
   public static Ledger open(AuditLog audit, Database database) throws StateException {
@@ -152,8 +151,7 @@ public final class Ledger {
     return new Ledger(audit, database, ConcurrentHashMap.newKeySet(), null);
   }
 
-  /// The same record, for what a person has done now that an agent does in its time: its lines name
-  /// the person in place of a schedule.
+  /// The same ledger for manual runs: its lines name the person instead of a schedule.
   ///
   /// @param person as the record calls people: `uid:0`
   public Ledger askedBy(String person) {
@@ -182,8 +180,7 @@ public final class Ledger {
     return open;
   }
 
-  /// Records that something is about to be looked into, for which there is no plan since it changes
-  /// nothing for good.
+  /// Records the start of an inspection, which has no plan since it changes nothing for good.
   ///
   /// @param object what, in one word; one who looks into it counts
   /// @throws IOException if that is not durable; then it must not be done
@@ -202,7 +199,7 @@ public final class Ledger {
     return open;
   }
 
-  /// Records what came of it.
+  /// Records the outcome of an inspection.
   ///
   /// @throws IOException if that is not durable; then it stays open
   public void endLook(Open look, AuditResult result, String reason) throws IOException {
@@ -221,7 +218,7 @@ public final class Ledger {
     return PendingChange.begin(audit, line(intent, AuditResult.DONE, reason));
   }
 
-  /// What came of an intent, as the record says it. Nothing is written.
+  /// Builds the audit entry for an intent's outcome. Nothing is written.
   public AuditEntry line(Intent intent, AuditResult result, String reason) {
     return entry(intent, intent.verb(), result, reason).about(intent.targets(), "");
   }
@@ -251,7 +248,7 @@ public final class Ledger {
     });
   }
 
-  /// Records what came of it.
+  /// Records the outcome of a change.
   ///
   /// @throws IOException if that is not durable; then it stays open
   void end(
@@ -260,18 +257,18 @@ public final class Ledger {
       String reason,
       List<Executed> executed,
       Duration took,
-      Traces traces)
+      Delta delta)
       throws IOException {
     var intent = open.intent();
-    var before = new TreeMap<>(traces.before());
+    var before = new TreeMap<>(delta.before());
     before.putAll(sequence(open.sequence()));
     var line =
         audit.end(
             List.of(
                 entry(intent, intent.verb(), result, reason)
                     .about(intent.targets(), open.hash())
-                    .ran(executed, took, traces.backup())
-                    .changed(before, traces.after())));
+                    .ran(executed, took, delta.backup())
+                    .changed(before, delta.after())));
     write(handle -> {
       handle.execute(
           "INSERT INTO ledger_end VALUES (?, ?)"
@@ -288,7 +285,7 @@ public final class Ledger {
     });
   }
 
-  /// The line that tells what came of a plan, if it was begun lately and has ended.
+  /// The outcome line of a recent plan, if it has ended.
   public Optional<AuditRecord> endOf(String plan) {
     return database
         .read(handle ->
@@ -308,14 +305,14 @@ public final class Ledger {
     return handle.execute("DELETE FROM ledger_open WHERE plan = ?", open.plan());
   }
 
-  /// Records what changed nothing: a refusal, a failure to plan, an answer to a question.
+  /// Records an event that changed nothing: a refusal, a failure to plan, a dry run.
   ///
   /// @throws IOException if that is not durable
   public void note(Intent intent, AuditResult result, String reason) throws IOException {
     audit.append(line(intent, result, reason));
   }
 
-  /// The same, of something for which commands were run.
+  /// The same, with the commands that were run.
   ///
   /// @throws IOException if that is not durable
   public void note(
@@ -344,8 +341,7 @@ public final class Ledger {
             .list());
   }
 
-  /// Somebody applies a plan until what this returns is closed: until then it is nobody else's to
-  /// bring to an end.
+  /// Marks a plan as being applied until the result is closed, so that recovery leaves it alone.
   UnderWay applying(Plan plan) {
     underWay.add(plan.id());
     return () -> underWay.remove(plan.id());
@@ -404,7 +400,7 @@ public final class Ledger {
     return new TreeMap<>(Map.of(Difference.SEQUENCE, String.valueOf(sequence)));
   }
 
-  /// SHA-256 of everything the plan says: two plans have the same only if they do the same.
+  /// SHA-256 of the whole plan: equal only for plans that do the same.
   static String hash(Plan plan) {
     try {
       var digest = MessageDigest.getInstance("SHA-256");

@@ -3,14 +3,13 @@ package io.lumeo.agent;
 import java.io.IOException;
 import java.util.List;
 
-/// The half of an agent that watches: it sees every look at every host, foresees what comes of it,
-/// and tells people.
+/// The agent's monitoring side: receives every poll, forecasts, and sends alerts.
 public interface Monitoring extends PollListener, ForecastSource, AutoCloseable {
 
-  /// What it does besides.
+  /// Its background jobs.
   List<PeriodicJob> duties();
 
-  /// Ends what it has begun beside its duties. Called when all of these have ended.
+  /// Releases its other resources. Called after all jobs have ended.
   @Override
   default void close() {}
 
@@ -19,7 +18,7 @@ public interface Monitoring extends PollListener, ForecastSource, AutoCloseable 
   interface Factory {
     /// Makes it.
     ///
-    /// @throws IOException if what it remembers cannot be read
+    /// @throws IOException if its state cannot be read
     Monitoring create(AgentState state) throws IOException;
   }
 }

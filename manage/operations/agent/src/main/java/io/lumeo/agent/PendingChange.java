@@ -12,8 +12,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Pattern;
 
-/// A change without a plan whose intent is in the record. The intent names this process in its
-/// `decision`, so that others can tell a change that is under way from one that was cut off.
+/// A change without a plan whose intent is in the audit log. The intent's `decision` names this
+/// process, so that others can tell a running change from an interrupted one.
 ///
 /// Safe for use by several threads.
 public final class PendingChange {
@@ -49,7 +49,7 @@ public final class PendingChange {
     return new PendingChange(audit, intent);
   }
 
-  /// Records what came of it.
+  /// Records the outcome.
   ///
   /// @param outcomes one for each thing that was changed; none if there was nothing to change
   /// @throws IOException if they are not durable
@@ -60,8 +60,8 @@ public final class PendingChange {
             : outcomes.stream().map(one -> one.about(one.targets(), intent.decision())).toList());
   }
 
-  /// Records of each intent whose process has ended that nobody knows what came of it. Those of
-  /// plans are left to the [PlanRecovery].
+  /// Records an unknown outcome for each intent whose process has ended. Intents of plans are left
+  /// to [PlanRecovery].
   ///
   /// @param intents that had no outcome when the record was checked
   /// @throws IOException if that is not durable

@@ -3,12 +3,11 @@ package io.lumeo.agent;
 import java.io.IOException;
 import java.time.Instant;
 
-/// What the agent does again and again beside looking after hosts: rounds of alerts, of forecasts,
-/// reports. Each has a thread of its own, so that one that takes long or breaks keeps no other
-/// waiting.
+/// A recurring background job of the agent, such as alerts, forecasts or reports. Each has its own
+/// thread, so a slow or broken one delays no other.
 public interface PeriodicJob {
 
-  /// What messages call it.
+  /// The job's name in messages.
   String name();
 
   /// Does what is due at `now`.

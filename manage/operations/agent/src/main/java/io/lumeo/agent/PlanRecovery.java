@@ -13,9 +13,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// Brings to an end, on one host, what was begun and not ended: by an agent that a crash ended, by
-/// a command that was killed, or by a change whose end nobody saw. Finishes plans or undoes them,
-/// and writes the second line of every change that has only its first.
+/// Crash recovery of one host's unfinished changes, left by a crashed agent, a killed command, or
+/// an unknown outcome. Finishes or undoes plans, and writes the missing outcome lines.
 public final class PlanRecovery {
   private final HostSetup host;
   private final ChangeService changes;
@@ -32,8 +31,7 @@ public final class PlanRecovery {
     this.time = time;
   }
 
-  /// Settles what can be settled now. What cannot is reported as trouble, and stays for the next
-  /// time.
+  /// Recovers what it can. The rest is reported as a trouble and retried next time.
   ///
   /// @return whether nothing is left
   /// @throws StorageFailure if the host cannot be looked at
@@ -42,9 +40,9 @@ public final class PlanRecovery {
     return settle(() -> host.system().unfinished()) != Settled.IN_PART;
   }
 
-  /// The same for whoever has just looked at the host.
+  /// The same with a fresh inventory.
   ///
-  /// @param seen what that showed
+  /// @param seen that inventory
   Settled settle(Inventory seen) throws StorageFailure, IOException {
     return settle(() -> host.system().unfinished(seen));
   }
@@ -58,14 +56,14 @@ public final class PlanRecovery {
     IN_PART
   }
 
-  /// Looks for what is unfinished.
+  /// Finds unfinished plans.
   private interface Search {
     List<UnfinishedPlan> run() throws StorageFailure;
   }
 
   private Settled settle(Search search) throws StorageFailure, IOException {
     var left = new ArrayList<Trouble>();
-    // Before the look and after it: what began or ended meanwhile is not ours either.
+    // Checked before and after the search: a plan that began or ended meanwhile is not ours.
     var alive = alive();
     var unfinished = search.run();
     alive.addAll(alive());
@@ -85,7 +83,7 @@ public final class PlanRecovery {
     return unfinished.isEmpty() && open.isEmpty() ? Settled.NOTHING : Settled.ALL;
   }
 
-  /// Whether something is open that nobody is at any more: whoever began it has ended without it.
+  /// Whether an open change was abandoned by its process.
   boolean isNeeded() {
     return !ledger.open(host.name()).isEmpty() && !open(alive()).isEmpty();
   }
@@ -108,13 +106,13 @@ public final class PlanRecovery {
     var plan = unfinished.plan();
     var open = openOf(plan);
     var began = time.nanos();
-    var page = CommandRecorder.Page.of(plan);
+    var transcript = CommandRecorder.Transcript.of(plan);
     ActionResult result;
     try {
       result =
           new ActionResult.Done(
               CommandRecorder.during(
-                  page, () -> host.system().finish(unfinished, Progress.none())));
+                  transcript, () -> host.system().finish(unfinished, Progress.none())));
     } catch (StorageFailure failure) {
       result = ActionResult.of(failure);
     } catch (RuntimeException bug) {
@@ -128,21 +126,21 @@ public final class PlanRecovery {
           result.auditResult(),
           "what was begun at %s was brought to an end: %s"
               .formatted(unfinished.begunAt(), result.words()),
-          page.lines(),
+          transcript.lines(),
           took,
-          Ledger.Traces.of(result));
+          Ledger.Delta.of(result));
       return Optional.empty();
     }
     var reason =
         "the plan %s, begun at %s to %s, could be neither finished nor undone: %s"
             .formatted(plan.id(), unfinished.begunAt(), titles(plan), result.words());
-    ledger.note(finishing(plan), AuditResult.FAILED, reason, page.lines(), took);
+    ledger.note(finishing(plan), AuditResult.FAILED, reason, transcript.lines(), took);
     return Optional.of(
         new Trouble(
             host.name(), Trouble.Kind.PLAN_UNFINISHED, plan.id(), reason, unfinished.begunAt()));
   }
 
-  /// The first line of a plan; written now if another program began it.
+  /// The intent line of a plan; written now if another program began it.
   private Ledger.Open openOf(Plan plan) throws IOException {
     for (var open : ledger.open(host.name())) {
       if (open.plan().equals(plan.id())) {
@@ -160,7 +158,7 @@ public final class PlanRecovery {
     return String.join(", ", plan.steps().stream().map(Plan.Step::title).toList());
   }
 
-  /// What the system has ended and the record does not know: the agent was cut between the two.
+  /// Closes changes that the system finished but the agent died before recording.
   private void close(List<Ledger.Open> open) throws StorageFailure, IOException {
     var inventory = host.system().inventory();
     for (var change : open) {
@@ -179,7 +177,7 @@ public final class PlanRecovery {
                   .formatted(sequence),
           List.of(),
           Duration.ZERO,
-          Ledger.Traces.NONE);
+          Ledger.Delta.NONE);
     }
   }
 }

@@ -7,13 +7,13 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What one poll of one host showed.
+/// The result of polling one host.
 public sealed interface PollResult {
   HostSetup host();
 
   Instant at();
 
-  /// It answered.
+  /// The host answered.
   ///
   /// @param inventory the latest there is; `inventory.takenAt()` says from when
   /// @param usage what is fuller or emptier since, in place of the inventory's figures
@@ -26,7 +26,7 @@ public sealed interface PollResult {
     }
   }
 
-  /// It did not.
+  /// The host did not answer.
   ///
   /// @param reason in one sentence
   /// @param last the latest inventory there is, or null if there never was one

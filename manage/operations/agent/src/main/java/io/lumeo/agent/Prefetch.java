@@ -8,44 +8,44 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What is asked of a host in one go with a look at it, for somebody who will want to know it right
-/// afterwards: on another host each question alone is a session, and a way there and back.
+/// Commands sent together with a poll because their results are needed right after it. On a remote
+/// host each would otherwise cost a session and a round trip.
 ///
-/// It is run once, by one thread.
+/// Run once, by one thread.
 public final class Prefetch {
   private static final ScopedValue<Prefetch> OWN = ScopedValue.newInstance();
 
   private final List<Command> questions;
 
-  /// Who knows the answers; null while nobody has gone.
+  /// The fetched results; null until the prefetch has run.
   private @Nullable Commands answers;
 
-  /// An prefetch with these questions, none of which waits for the answer to another.
+  /// A prefetch of these commands, which must be independent of each other.
   public Prefetch(List<Command> questions) {
     this.questions = List.copyOf(questions);
   }
 
-  /// One of which nothing is to be brought.
+  /// An empty prefetch.
   static Prefetch none() {
     return new Prefetch(List.of());
   }
 
-  /// Looks at a host, and has it asked the questions too.
+  /// Polls a host and sends the prefetched commands along.
   <T, X extends Throwable> T during(ScopedValue.CallableOp<T, X> look) throws X {
     return ScopedValue.where(OWN, this).call(look);
   }
 
-  /// Does what the answers are for.
+  /// Runs the code that uses the results.
   void then(Runnable work) {
     ScopedValue.where(OWN, this).run(work);
   }
 
-  /// A host's commands, which run the errands of those who call them.
+  /// Wraps a host's commands so that they carry the caller's prefetch.
   static Commands through(Commands host) {
-    return new Way(host);
+    return new PrefetchingCommands(host);
   }
 
-  private record Way(Commands commands) implements Commands {
+  private record PrefetchingCommands(Commands commands) implements Commands {
     @Override
     public String host() {
       return commands.host();

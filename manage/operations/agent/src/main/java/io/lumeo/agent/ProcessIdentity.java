@@ -5,17 +5,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 
-/// The process that makes a change, told from a later one that has got the same number.
+/// A process id with its start time, which guards against pid reuse.
 ///
-/// @param id its number
-/// @param startTicks when it began, in the kernel's ticks since the machine did: the time of day
-///   would be another one for each who asks after the clock was set; 0 if nobody can say
+/// @param id the pid
+/// @param startTicks its start in kernel ticks since boot, as wall time shifts when the clock is
+///   set; 0 if unknown
 record ProcessIdentity(long id, long startTicks) {
-  /// What comes after the program's name, which may hold anything: the 22nd field is the 20th
-  /// there.
+  /// The fields after the program name, which may contain anything: field 22 is the 20th here.
   private static final Pattern STAT = Pattern.compile("(?s).*\\) (?:\\S+ ){19}(\\d+) .*");
 
-  /// Asked once, and not at every change: the kernel goes through all threads for an answer.
+  /// Cached, because the kernel walks all threads to answer.
   private static final ProcessIdentity SELF = of(ProcessHandle.current().pid());
 
   /// This process.
@@ -23,7 +22,7 @@ record ProcessIdentity(long id, long startTicks) {
     return SELF;
   }
 
-  /// Whatever has that number now.
+  /// The process that has this pid now.
   static ProcessIdentity of(long id) {
     try {
       var stat = STAT.matcher(Files.readString(Path.of("/proc", Long.toString(id), "stat")));

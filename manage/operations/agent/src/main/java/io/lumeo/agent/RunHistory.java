@@ -13,8 +13,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import org.jdbi.v3.core.Handle;
 
-/// Which runs were begun and how they ended, in the state file: what keeps a run from being made
-/// twice, or forgotten, over restarts.
+/// Persistent history of runs, so that a restart neither repeats nor loses one.
 ///
 /// What is written is durable when the method returns. Safe for use by several threads.
 public final class RunHistory {
@@ -82,7 +81,7 @@ public final class RunHistory {
     return new RunHistory(database);
   }
 
-  /// Up to when everything scheduled is settled. A task that is new begins at `now`.
+  /// The time up to which the schedule is handled. A new task starts at `now`.
   public Instant handledUpTo(Task task, String host, Instant now) {
     var known = time(task, host, "handled_up_to");
     if (known.isPresent()) {
@@ -103,7 +102,7 @@ public final class RunHistory {
     return time(task, host, "first_seen");
   }
 
-  /// Up to when everything of a task is settled; empty for one that nobody has looked at yet.
+  /// The time up to which a task's schedule is handled; empty for a task not seen yet.
   public Optional<Instant> settledUpTo(Task task, String host) {
     return time(task, host, "handled_up_to");
   }
@@ -133,8 +132,7 @@ public final class RunHistory {
     }
   }
 
-  /// How many volumes a task was for when the host was last looked at for it; empty if it never
-  /// was.
+  /// How many volumes a task selected when last evaluated; empty if it never was.
   public OptionalInt selected(Task task, String host) {
     return database.read(handle ->
         handle
@@ -235,7 +233,7 @@ public final class RunHistory {
         result.name());
   }
 
-  /// How many runs ever ended so, those that are forgotten among them: it never falls.
+  /// Total runs by result, including pruned ones: the counts never fall.
   public Map<RunRecord.Result, Long> counts(Task task, String host) {
     return database.read(handle ->
         handle
@@ -267,7 +265,7 @@ public final class RunHistory {
             before.toEpochMilli()));
   }
 
-  /// The runs of a host that were begun and whose end nobody noted, oldest first.
+  /// A host's runs that began and have no recorded end, oldest first.
   public List<RunRecord> underWay(String host) {
     return database.read(handle ->
         handle
@@ -286,18 +284,18 @@ public final class RunHistory {
     return latest(task, host, 1).stream().findFirst();
   }
 
-  /// The latest run that did all it was for.
+  /// The latest fully successful run.
   public Optional<RunRecord> lastSuccess(Task task, String host) {
     return first("task = ? AND host = ? AND result = ?", task, host, RunRecord.Result.DONE.name());
   }
 
-  /// The latest run that came to an end of its own.
+  /// The latest run that was not interrupted.
   public Optional<RunRecord> lastEnded(Task task, String host) {
     return first(
         "task = ? AND host = ? AND result <> ?", task, host, RunRecord.Result.INTERRUPTED.name());
   }
 
-  /// How many scheduled runs passed without a run.
+  /// How many scheduled runs were skipped.
   public long skipped(Task task, String host) {
     return database.read(handle ->
         handle

@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
 
-/// One run of a task on a host, as it is remembered.
+/// The stored record of one run of a task on a host.
 ///
 /// @param scheduledAt the instant it was scheduled for, without jitter
 /// @param end how it ended; empty while it is under way, or when a crash ended it and nobody has
@@ -20,12 +20,12 @@ public record RunRecord(
 
   public enum Result {
     DONE,
-    /// Some of it.
+    /// Only part of it succeeded.
     PARTIAL,
     FAILED,
     /// A rule forbade it, or none of it is supported.
     REFUSED,
-    /// It was cut off by the agent's end before it could tell anything.
+    /// The agent ended before the run had a result.
     INTERRUPTED;
 
     String word() {

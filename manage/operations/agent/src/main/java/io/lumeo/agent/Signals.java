@@ -3,7 +3,7 @@ package io.lumeo.agent;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 
-/// Hears the signals that an agent obeys.
+/// Installs the agent's signal handlers.
 ///
 /// The JDK has no other way than `sun.misc.Signal`, which javac warns of wherever it is named; so
 /// it is called by name.

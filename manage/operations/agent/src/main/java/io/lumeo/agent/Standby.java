@@ -6,8 +6,8 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/// Answers systemd in place of an agent that could not be opened, so that a server which still
-/// serves its pool is not ended for its silence.
+/// Feeds systemd's watchdog when the agent could not be opened, so that a server that still serves
+/// its pool is not killed.
 public final class Standby implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
 

@@ -36,8 +36,7 @@ import java.util.zip.ZipException;
 import java.util.zip.ZipFile;
 import java.util.zip.ZipOutputStream;
 
-/// All that Lumeo knows and storage itself does not: the configuration, the state and the record of
-/// what was done, in one file.
+/// Backup and restore of the configuration, state and audit log, as one archive.
 ///
 /// It is a ZIP archive with `configuration/`, `state.db`, `record/` and, last, `SHA256SUMS`, which
 /// `sha256sum --check` understands. Pools and volumes are not in it, nor the secrets that the
@@ -54,9 +53,9 @@ public final class StateArchive {
 
   private StateArchive() {}
 
-  /// What was written or brought back.
+  /// The result of a backup or restore.
   ///
-  /// @param putAside where the files are now that were in the way
+  /// @param putAside where the replaced files were moved
   public record Summary(Path archive, int files, long bytes, List<Path> putAside) {}
 
   // --- backup
@@ -147,14 +146,14 @@ public final class StateArchive {
 
   // --- restore
 
-  /// An archive that was read whole and is as it was written.
+  /// An archive whose checksums were verified.
   ///
   /// @param configuration what its configuration says: where the rest goes
   /// @param sources its configuration's files, if they are to be brought back
   public record Checked(
       Path archive, Configuration configuration, List<SourceText> sources, List<String> entries) {
 
-    /// All but its configuration, for one that is there already and says where the rest goes.
+    /// The same without its configuration: an existing one says where the rest goes.
     public Checked into(Configuration other) {
       return new Checked(
           archive,
@@ -216,7 +215,7 @@ public final class StateArchive {
     return sums;
   }
 
-  /// No name leads out of the folders that it is restored to.
+  /// Rejects names that would escape the target folders.
   private static boolean isOurs(String name) {
     return name.equals(STATE)
         || (name.matches(RECORD + "[^/]+") && !name.endsWith("/.."))

@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// Who started this process and is to be told how it is: systemd, or nobody.
+/// Client of systemd's notification protocol (sd_notify); does nothing without systemd.
 ///
-/// systemd goes on with what comes after the agent when it is ready, and ends and starts it anew
-/// when it has not heard of it for `WatchdogSec=`. It is told by its own `systemd-notify`, since
-/// the JDK has no datagrams for Unix sockets and native calls have no place here.
+/// systemd starts dependent units once the agent is ready, and restarts it after `WatchdogSec=` of
+/// silence. Uses `systemd-notify`, since the JDK has no Unix datagram sockets and this module makes
+/// no native calls.
 final class Supervisor {
   private static final System.Logger LOG = System.getLogger(Supervisor.class.getName());
   private static final Duration DEADLINE = Duration.ofSeconds(20);
@@ -29,13 +29,12 @@ final class Supervisor {
     this.patience = patience;
   }
 
-  /// Nobody.
+  /// No supervisor.
   static Supervisor none() {
     return of(_ -> Optional.empty(), LocalCommands.direct());
   }
 
-  /// The one that has left its address in the environment, as sd_notify(3) and
-  /// sd_watchdog_enabled(3) say.
+  /// The supervisor named in the environment, per sd_notify(3) and sd_watchdog_enabled(3).
   ///
   /// @param commands run programs on this host, as children of this process
   static Supervisor of(Function<String, Optional<String>> environment, Commands commands) {
@@ -50,24 +49,24 @@ final class Supervisor {
             .map(span -> Duration.ofNanos(Long.parseLong(span) * 1000)));
   }
 
-  /// The agent looks after its hosts from now on.
+  /// Reports that the agent has started.
   void ready(String status) throws InterruptedException {
     tell("--ready", "--status=" + status);
   }
 
-  /// It is well. To be said again within [#within].
+  /// Feeds the watchdog; repeat within [#within].
   void alive() throws InterruptedException {
     if (patience.isPresent()) {
       tell("WATCHDOG=1");
     }
   }
 
-  /// It ends what is under way, and then itself.
+  /// Reports that the agent is shutting down.
   void stopping() throws InterruptedException {
     tell("STOPPING=1");
   }
 
-  /// The shorter of `longest` and half of what the supervisor waits for a sign of life.
+  /// The shorter of `longest` and half the watchdog timeout.
   Duration within(Duration longest) {
     return patience
         .map(whole -> whole.dividedBy(2))
@@ -92,7 +91,7 @@ final class Supervisor {
     }
   }
 
-  /// The agent does its work whether it is heard or not.
+  /// A failed notification must not stop the agent.
   private static void warn(Command command, String why) {
     LOG.log(
         System.Logger.Level.WARNING,

@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// The machine's own time.
+/// The real system clock.
 final class SystemTime implements TimeSource {
 
   @Override

@@ -2,7 +2,7 @@ package io.lumeo.agent;
 
 import java.util.Locale;
 
-/// Something that is done again and again for a host.
+/// A recurring task on a host, such as a policy's snapshots or a trim.
 ///
 /// @param id of the policy, or the name of the trim; empty for what a host has one of
 public record Task(Kind kind, String id) {

@@ -9,10 +9,10 @@ import io.lumeo.storage.Volume;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 
-/// What a trim gives back: what its volume uses less after it than before. What the file system
-/// says it has discarded is no measure of that, as it names what was free all along each time.
+/// Measures the space a trim reclaims, as the volume's usage before minus after. The file system's
+/// own figure is useless: it counts already free blocks every time.
 public final class TrimGain {
-  /// What the record calls it, among what was measured after a change.
+  /// Its key among the `after` values of an audit entry.
   private static final String RECLAIMED = "reclaimedBytes";
 
   private final StorageSystem system;
@@ -35,12 +35,12 @@ public final class TrimGain {
           .map(use -> OptionalLong.of(use.usedBytes()))
           .orElse(OptionalLong.empty());
     } catch (StorageFailure | RuntimeException cannotSay) {
-      // Only the gain stays unknown. Whether the trim can be done, the trim itself finds out.
+      // Only the gain stays unknown; the trim reports its own errors.
       return OptionalLong.empty();
     }
   }
 
-  /// Measures again, after it, and adds to what came of it how many bytes were given back.
+  /// Measures again after the trim, and adds the reclaimed bytes to the result.
   ActionResult.Done of(Outcome outcome) {
     var after = before.isEmpty() ? before : used(system, uuid);
     if (after.isEmpty()) {
@@ -52,12 +52,12 @@ public final class TrimGain {
         OptionalLong.of(bytes));
   }
 
-  /// Writes it where the record has what was measured afterwards.
+  /// Adds the gain to an audit entry's `after` values.
   static void record(OptionalLong bytes, SortedMap<String, String> after) {
     bytes.ifPresent(many -> after.put(RECLAIMED, String.valueOf(many)));
   }
 
-  /// What a record says was given back, if it is that of a trim.
+  /// The reclaimed bytes in an audit record, if it is a trim's.
   public static OptionalLong in(AuditEntry entry) {
     var bytes = entry.after().getOrDefault(RECLAIMED, "");
     return bytes.matches("[0-9]{1,18}")

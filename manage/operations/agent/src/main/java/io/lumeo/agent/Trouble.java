@@ -2,7 +2,7 @@ package io.lumeo.agent;
 
 import java.time.Instant;
 
-/// Something that the agent could not do, or found wrong, and that stands until it is mended.
+/// A failure or problem that the agent found, open until it is resolved.
 ///
 /// @param object what it is about, as people know it: `vg0/pool0 metadata`, a policy's id
 /// @param reason in one sentence, with what would help
@@ -26,11 +26,11 @@ public record Trouble(String host, Kind kind, String object, String reason, Inst
     SNAPSHOT_FAILED,
     /// A snapshot could not be copied to another host.
     COPY_FAILED,
-    /// The agent could not record what it does, so it does nothing.
+    /// The audit log cannot be written, so the agent changes nothing.
     RECORD_FAILED
   }
 
-  /// What trouble with a policy's snapshots in the trash is about.
+  /// The object name for troubles with a policy's snapshots in the trash.
   public static String trashOf(String policy) {
     return policy + " trash";
   }

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// What the agent could not do or found wrong, for as long as it is so: what alerts are made of.
+/// Persistent store of the agent's open troubles; an input of alerts.
 ///
 /// Safe for use by several threads.
 public final class Troubles {
@@ -28,8 +28,7 @@ public final class Troubles {
 
   private final Database database;
 
-  /// What is in the state file, so that nobody has to ask it what is not wrong: the reason by host,
-  /// kind and object. Of a writer only.
+  /// Cache of the state file, to avoid queries: the reason by host, kind and object. Writer only.
   private final Map<List<String>, String> known = new ConcurrentHashMap<>();
 
   private Troubles(Database database) {
@@ -53,7 +52,7 @@ public final class Troubles {
     return new Troubles(database);
   }
 
-  /// Notes that something is wrong. If it was before, only its reason is new.
+  /// Opens a trouble, or updates the reason of an open one.
   public void report(String host, Trouble.Kind kind, String object, String reason, Instant now) {
     if (reason.equals(known.get(key(host, kind, object)))) {
       return;
@@ -74,7 +73,7 @@ public final class Troubles {
     return List.of(host, kind.name(), object);
   }
 
-  /// Notes that it is mended.
+  /// Resolves a trouble.
   public void clear(String host, Trouble.Kind kind, String object) {
     if (!known.containsKey(key(host, kind, object))) {
       return;
@@ -88,7 +87,7 @@ public final class Troubles {
     known.remove(key(host, kind, object));
   }
 
-  /// Notes what is wrong of one kind, and that nothing else is.
+  /// Replaces all troubles of one kind.
   public void replace(String host, Trouble.Kind kind, List<Trouble> troubles) {
     for (var known : of(host)) {
       if (known.kind() == kind
@@ -100,7 +99,7 @@ public final class Troubles {
         trouble -> report(host, kind, trouble.object(), trouble.reason(), trouble.since()));
   }
 
-  /// Notes that of some kinds nothing is wrong any more with what is no longer there.
+  /// Resolves troubles of some kinds whose objects no longer exist.
   ///
   /// @param objects all that is there
   public void forgetGone(String host, Set<Trouble.Kind> kinds, Set<String> objects) {

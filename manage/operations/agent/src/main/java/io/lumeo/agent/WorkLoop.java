@@ -6,14 +6,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.function.BooleanSupplier;
 
-/// Does one kind of work for one host again and again, each time when it is due, until the agent
-/// stops. Whatever goes wrong in a round is told and the next comes all the same: a loop that ended
-/// in silence would be a host that nobody looks after.
+/// Runs one kind of work for one host whenever it is due, until the agent stops. A failed round is
+/// reported and the loop continues, or the host would silently go unmanaged.
 final class WorkLoop implements Runnable {
-  /// How long it rests after a round that failed.
+  /// The pause after a failed round.
   private static final Duration AFTER_FAILURE = Duration.ofMinutes(1);
 
-  /// It never waits for longer: the clock may be set, and new volumes may come.
+  /// The longest wait, since the clock may be set and new volumes may appear.
   private static final Duration LONGEST_WAIT = Duration.ofMinutes(5);
 
   private final TimeSource time;
@@ -21,9 +20,9 @@ final class WorkLoop implements Runnable {
   private final Round round;
   private final BooleanSupplier stopping;
   private final Listener listener;
-  private final Heartbeat pulse;
+  private final Heartbeat heartbeat;
 
-  /// Hears how a round ended.
+  /// Notified of how a round ended.
   interface Listener {
     void failed(Throwable problem);
 
@@ -33,23 +32,19 @@ final class WorkLoop implements Runnable {
   /// Does what is due.
   @FunctionalInterface
   interface Round {
-    /// Does it, and returns when there is something to do again.
+    /// Runs the round and returns when the next is due.
     Instant perform() throws StorageFailure, IOException, InterruptedException;
   }
 
-  /// @param patience how long a round may take beside the commands that it waits for
+  /// @param timeout how long a round may take beside the commands that it waits for
   WorkLoop(
-      TimeSource time,
-      Round round,
-      BooleanSupplier stopping,
-      Listener listener,
-      Duration patience) {
+      TimeSource time, Round round, BooleanSupplier stopping, Listener listener, Duration timeout) {
     this.time = time;
     this.bell = time.newBell();
     this.round = round;
     this.stopping = stopping;
     this.listener = listener;
-    this.pulse = new Heartbeat(time, patience);
+    this.heartbeat = new Heartbeat(time, timeout);
   }
 
   /// Ends the wait that is under way.
@@ -57,27 +52,27 @@ final class WorkLoop implements Runnable {
     bell.ring();
   }
 
-  /// Whether it goes on: it has given a sign of life lately.
-  boolean isWell() {
-    return pulse.isWell();
+  /// Whether the loop has a recent heartbeat.
+  boolean isAlive() {
+    return heartbeat.isAlive();
   }
 
   /// Whether it waits for a command, which has a deadline of its own.
   boolean isRunningCommand() {
-    return pulse.isRunningCommand();
+    return heartbeat.isRunningCommand();
   }
 
   @Override
   public void run() {
-    pulse.during(this::goOn);
+    heartbeat.during(this::loop);
   }
 
-  private void goOn() {
+  private void loop() {
     try {
       while (!stopping.getAsBoolean()) {
-        pulse.beat();
+        heartbeat.beat();
         var next = perform();
-        pulse.beat();
+        heartbeat.beat();
         if (!stopping.getAsBoolean()) {
           bell.await(atMost(Duration.between(time.instant(), next)));
         }
@@ -99,13 +94,13 @@ final class WorkLoop implements Runnable {
     } catch (InterruptedException stopped) {
       throw stopped;
     } catch (Throwable e) {
-      // Errors too: too little memory for one round may do for the next.
+      // Errors too: the next round may have enough memory.
       listener.failed(e);
       return time.instant().plus(AFTER_FAILURE);
     }
   }
 
-  /// A round that has nothing to wait for says so by a time that no duration reaches.
+  /// An idle round returns a time too distant for a duration.
   private Instant atLatest(Instant next) {
     var latest = time.instant().plus(LONGEST_WAIT);
     return next.isAfter(latest) ? latest : next;

@@ -1,4 +1,4 @@
-/// The agent: one process that does what the policies decide, records it, and lets others watch.
+/// The agent: a daemon that executes policy decisions, records them, and feeds monitoring.
 @NullMarked
 package io.lumeo.agent;
 

@@ -53,7 +53,8 @@ final class Caretaker {
   /// @return what failed
   List<Exception> round() throws IOException, InterruptedException {
     var failed = new ArrayList<Exception>();
-    for (var loop : List.<WorkLoop.Round>of(work::watch, work::protect, work::upkeep, work::copy)) {
+    for (var loop :
+        List.<WorkLoop.Round>of(work::watch, work::snapshot, work::maintain, work::copy)) {
       try {
         loop.perform();
       } catch (StorageFailure | RuntimeException failure) {

@@ -78,10 +78,10 @@ class CommandsOfARoundTest {
   @Test
   void eachSnapshotOfARunTakesFourCommands() throws Exception {
     place.time.pass(Duration.ofMinutes(59));
-    agent.work.protect();
+    agent.work.snapshot();
     ran.clear();
     place.time.pass(Duration.ofMinutes(1));
-    agent.work.protect();
+    agent.work.snapshot();
     assertThat(ran)
         .containsExactly(
             "lvm fullreport", // What is due, and may it be taken?

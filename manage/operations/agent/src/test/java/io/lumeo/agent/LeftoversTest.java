@@ -71,7 +71,7 @@ class LeftoversTest {
     agent.round();
     place.time.pass(Duration.ofMinutes(30));
     isWeak = true;
-    agent.work.upkeep();
+    agent.work.maintain();
     assertThat(host.shape()).contains("lumeo-verify-");
 
     isWeak = false;

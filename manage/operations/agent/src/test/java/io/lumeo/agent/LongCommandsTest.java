@@ -103,7 +103,7 @@ class LongCommandsTest {
           }
         };
 
-    agent.work.upkeep();
+    agent.work.maintain();
 
     assertThat(host.named("pool").extents()).isEqualTo(240);
     assertThat(place.results("grow.pool-data")).containsExactly(AuditResult.DONE);
@@ -117,7 +117,7 @@ class LongCommandsTest {
           place.time.pass(command.deadline());
           throw new CommandFailure.TimedOut(command + " did not end in time");
         };
-    agent.work.upkeep();
+    agent.work.maintain();
     program = "";
     return Duration.between(began, place.time.instant());
   }

@@ -93,7 +93,7 @@ class SmallPartsTest {
   @Test
   void aReloadThatIsAskedForWhileTheAgentOpensIsDoneOnceItIsThere() {
     var done = new AtomicInteger();
-    var reloads = new Reloads();
+    var reloads = new PendingReload();
     reloads.ask();
     reloads.ask();
     assertThat(done).hasValue(0);
@@ -102,7 +102,7 @@ class SmallPartsTest {
     reloads.ask();
     assertThat(done).hasValue(2);
 
-    var untroubled = new Reloads();
+    var untroubled = new PendingReload();
     untroubled.to(done::incrementAndGet);
     assertThat(done).hasValue(2);
   }

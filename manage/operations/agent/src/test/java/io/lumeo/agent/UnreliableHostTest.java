@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.runs.GrowthRun;
 import io.lumeo.agent.runs.PolicyTerms;
-import io.lumeo.agent.runs.Protection;
+import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.configuration.TrashSettings;
@@ -78,7 +78,7 @@ class UnreliableHostTest {
     private final List<PolicyTerms> policies;
     private boolean isInDoubt;
     private PlanRecovery recovery;
-    private Protection protection;
+    private SnapshotScheduler protection;
     private GrowthRun growth;
 
     Story() throws IOException {
@@ -108,7 +108,7 @@ class UnreliableHostTest {
       recovery =
           new PlanRecovery(host, place.changes(), place.ledger(), place.troubles(), place.time);
       protection =
-          new Protection(
+          new SnapshotScheduler(
               host,
               changes,
               place.ledger(),

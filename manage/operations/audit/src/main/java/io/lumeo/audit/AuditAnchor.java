@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/// A file that is only ever added to: one line for each record, its number and its hash. It can lie
-/// on other storage, or be made append-only.
+/// An append-only file with each audit record's number and hash, one per line. It can lie on other
+/// storage, or be made append-only.
 final class AuditAnchor {
   private static final Pattern LINE = Pattern.compile("([0-9]{1,18}) ([0-9a-f]{64})");
 
@@ -22,7 +22,7 @@ final class AuditAnchor {
     this.file = file;
   }
 
-  /// Adds a line, durably. Begins a new one first if a crash has left half a line.
+  /// Appends a line durably, first ending a partial line left by a crash.
   void add(long sequence, String hash) throws IOException {
     try (var channel =
         FileChannel.open(
@@ -43,8 +43,7 @@ final class AuditAnchor {
     }
   }
 
-  /// Number → hash of what it was told. Half lines are passed over: what they were to say was never
-  /// promised to anybody.
+  /// The anchored hashes by number. Partial lines are skipped: they were never acknowledged.
   Map<Long, String> read() throws IOException {
     var hashes = new TreeMap<Long, String>();
     if (Files.exists(file)) {

@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Follows the chain from its first record and asks the witnesses about each: any change, cut,
-/// insertion and exchange is found, and the first line that shows it named.
+/// Verifies the audit log's hash chain against its witnesses, the state file and the anchor. Finds
+/// any change, cut, insertion or swap, and names the first bad line.
 ///
-/// The chain alone shows changes in the middle. That its end was not cut, and that it was not
-/// written anew from some record on, only the witnesses know: the state file and the anchor.
+/// The chain alone shows changes in the middle; only the witnesses show a cut end or a rewritten
+/// tail.
 final class AuditCheck {
   private static final int WITNESSES_AT_ONCE = 100;
 
@@ -33,7 +33,7 @@ final class AuditCheck {
   private AuditCheck(AuditPlace place, Optional<AuditIndex> index) throws IOException {
     this.place = place;
     this.index = index;
-    // Before the files: what is written while we read has no witness yet, and needs none.
+    // Read before the files: records written meanwhile have no witness yet, and need none.
     this.head = index.map(AuditIndex::head).orElse(AuditIndex.Head.NONE);
     this.firstIndexed = index.map(AuditIndex::first).orElse(0L);
     this.anchored =
@@ -41,8 +41,8 @@ final class AuditCheck {
     this.lastFile = place.file();
   }
 
-  /// Looks twice before it says that something is broken: while we read, the process that writes
-  /// may have gone on in a new file. What somebody has changed is still so the second time.
+  /// Checks twice before reporting damage, since the writer may rotate the file meanwhile.
+  /// Tampering shows both times.
   static Verification of(AuditPlace place, Optional<Database> state) throws IOException {
     var first = new AuditCheck(place, state.map(AuditIndex::view)).run();
     return first instanceof Verification.Broken
@@ -93,7 +93,7 @@ final class AuditCheck {
     return Optional.empty();
   }
 
-  /// Half a line is what a crash leaves, unless somebody had already been told of the whole one.
+  /// A partial line is a crash's leftover, unless a witness knows the whole line.
   private boolean isUnfinished(AuditSegment segment) {
     return segment.first().isEmpty()
         && head.sequence() <= sequence

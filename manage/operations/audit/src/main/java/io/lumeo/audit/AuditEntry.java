@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// A decision and what came of it, as whoever made it tells it.
+/// The content of an audit record: who did what, and the result.
 ///
 /// @param actor who wanted it: `uid:0`, `token:ci`, `policy:databases`, `agent`
 /// @param source where that came from: an address, `local`, `schedule`
@@ -33,10 +33,10 @@ public record AuditEntry(
     AuditResult result,
     String reason) {
 
-  /// What the verb of an intent begins with: that of `snapshot.create` is `begin.snapshot.create`.
+  /// The prefix of an intent's verb: `begin.snapshot.create` for `snapshot.create`.
   public static final String BEGIN = "begin.";
 
-  /// The least that is known of anything.
+  /// An entry with only the required fields.
   public static AuditEntry of(
       String actor, String source, String verb, AuditResult result, String reason) {
     return new AuditEntry(

@@ -11,10 +11,10 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.EnumSet;
 
-/// The file that the record is written to now: lines are added durably, or not at all.
+/// The current audit log file; lines are appended durably or not at all.
 ///
-/// Other processes may add to it, and go on in a new file of its name: who is about to add asks
-/// first whether the file is still [as it was left][#isAsLeft].
+/// Other processes may append to it or rotate it, so a writer first checks that it is
+/// [unchanged][#isUnchanged].
 final class AuditFile implements AutoCloseable {
   private final Path file;
   private FileChannel channel;
@@ -28,13 +28,13 @@ final class AuditFile implements AutoCloseable {
     this.identity = identity(file);
   }
 
-  /// Which file of the file system has that name now.
+  /// The identity of the file that has this name now.
   private static Object identity(Path file) throws IOException {
     return Files.readAttributes(file, BasicFileAttributes.class).fileKey();
   }
 
-  /// Whether nobody else has added anything, nor begun a new file.
-  boolean isAsLeft() throws IOException {
+  /// Whether nobody else has appended or rotated.
+  boolean isUnchanged() throws IOException {
     try {
       return identity.equals(identity(file)) && channel.size() == sizeBytes;
     } catch (NoSuchFileException e) {
@@ -54,8 +54,8 @@ final class AuditFile implements AutoCloseable {
     return sizeBytes;
   }
 
-  /// Adds a line and its end. When that fails, what was written of it is taken back, so that the
-  /// next one begins on a line of its own.
+  /// Appends a line. On failure the partial write is truncated, so that the next line starts
+  /// cleanly.
   void add(byte[] line) throws IOException {
     var bytes = ByteBuffer.allocate(line.length + 1).put(line).put((byte) '\n').flip();
     try {
@@ -93,8 +93,8 @@ final class AuditFile implements AutoCloseable {
     return kept;
   }
 
-  /// Goes on in a new file; this one gets the name `full`. A crash between the two leaves no
-  /// current file, which is the same as an empty one.
+  /// Rotates: renames this file to `full` and starts a new one. A crash in between leaves no
+  /// current file, which counts as empty.
   void rotate(Path full) throws IOException {
     channel.close();
     try {

@@ -10,9 +10,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jdbi.v3.core.Handle;
 
-/// The record in the state file: to be searched, and as a second witness of every hash. What is old
-/// is forgotten here and stays in the files: the oldest record that is known here has the hash of
-/// the one before it in its own, and so is a witness of all of them.
+/// The audit log's search index in the state file, and a second witness of every hash. Old records
+/// are pruned here and stay in the files: the oldest indexed record's hash covers all earlier ones.
 ///
 /// Safe for use by several threads.
 public final class AuditIndex {
@@ -61,7 +60,7 @@ public final class AuditIndex {
     return new AuditIndex(database);
   }
 
-  /// The records that fit.
+  /// The matching records.
   public List<AuditRecord> find(AuditQuery query) {
     var conditions = new ArrayList<String>();
     var values = new ArrayList<Object>();
@@ -73,7 +72,7 @@ public final class AuditIndex {
         .ifPresent(verb ->
             add(
                 verb.endsWith(".") ? "verb LIKE ? ESCAPE '!'" : "verb = ?",
-                verb.endsWith(".") ? literally(verb) + "%" : verb,
+                verb.endsWith(".") ? escapeLike(verb) + "%" : verb,
                 conditions,
                 values));
     query.result().ifPresent(result -> add("result = ?", result.word(), conditions, values));
@@ -90,7 +89,7 @@ public final class AuditIndex {
         .text()
         .map(text -> text.toLowerCase(Locale.ROOT))
         .ifPresent(text ->
-            add("lower(line) LIKE ? ESCAPE '!'", "%" + literally(text) + "%", conditions, values));
+            add("lower(line) LIKE ? ESCAPE '!'", "%" + escapeLike(text) + "%", conditions, values));
     values.add(query.limit());
     var where = conditions.isEmpty() ? "" : " WHERE " + String.join(" AND ", conditions);
     return database.read(handle ->
@@ -108,8 +107,8 @@ public final class AuditIndex {
     return database.read(handle -> number(handle, "SELECT min(sequence) FROM audit_record"));
   }
 
-  /// Forgets what is older than `before`, and of the rest all but the latest `most`; never the last
-  /// record of all, which says where the chain goes on.
+  /// Prunes records older than `before` and all but the latest `most`; never the last one, which
+  /// the chain continues from.
   void forget(Instant before, long most) {
     database.write(handle -> {
       var last = number(handle, "SELECT max(sequence) FROM audit_record");
@@ -129,8 +128,8 @@ public final class AuditIndex {
     return handle.select(query, values).map((row, context) -> row.getLong(1)).one();
   }
 
-  /// A text in which `LIKE` finds nothing but itself.
-  private static String literally(String text) {
+  /// Escapes a text for `LIKE`.
+  private static String escapeLike(String text) {
     return text.replace("!", "!!").replace("%", "!%").replace("_", "!_");
   }
 

@@ -14,12 +14,11 @@ import tools.jackson.core.JsonToken;
 import tools.jackson.core.ObjectReadContext;
 import tools.jackson.core.json.JsonFactory;
 
-/// A record as a line of JSON, in one form only: keys in this order, no blanks, what is empty left
-/// out. The hash is that of the line's bytes up to `,"hash":`, so that whoever checks the chain
-/// need not understand what is in it.
+/// The canonical JSON line of a record: fixed key order, no blanks, empty values left out. The hash
+/// covers the bytes up to `,"hash":`, so a checker need not parse the content.
 ///
-/// What a terminal or a reader of lines would obey (controls, line separators, marks that turn the
-/// direction of text) is escaped: a name cannot forge a line.
+/// Control characters, line separators and direction marks are escaped, so a name cannot forge a
+/// line.
 final class AuditLine {
   /// A record that is longer is shortened before it is written.
   static final int MAX_BYTES = 1 << 20;

@@ -9,8 +9,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// The lines of a file as bytes, bounded: a line longer than any we write ends after that much.
-/// They are read in blocks.
+/// A buffered reader of a file's lines as bytes. A line longer than any we write is cut at that
+/// length.
 final class AuditLines implements AutoCloseable {
   private static final int BLOCK_BYTES = 64 << 10;
 
@@ -51,20 +51,19 @@ final class AuditLines implements AutoCloseable {
     }
   }
 
-  /// Those from the beginning.
+  /// Reads from the beginning.
   AuditLines(Path file) throws IOException {
     this(file, 0);
   }
 
-  /// Those from a byte on. If that is inside a line, the first is what is left of it.
+  /// Reads from an offset; inside a line, the first result is that line's rest.
   AuditLines(Path file, long from) throws IOException {
     in = Channels.newInputStream(FileChannel.open(file).position(from));
     offset = from;
   }
 
-  /// Where the last of the records begins that have at most this number; 0 if that is not to be
-  /// found. It is looked for from the end, since what is wanted is behind it: no more is read than
-  /// twice what follows it, and a block.
+  /// The offset of the last record with at most this number; 0 if not found. Searches from the end,
+  /// where the wanted records are, and reads at most twice what follows plus a block.
   static long lastUpTo(Path file, long sequence) throws IOException {
     var size = Files.size(file);
     for (long back = BLOCK_BYTES; back < size; back *= 2) {

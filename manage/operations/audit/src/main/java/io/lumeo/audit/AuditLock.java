@@ -14,18 +14,18 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// The turn to add to a record, of one process at a time: a lock on a file beside it, which the
-/// kernel drops when its process ends, however it ends.
+/// The inter-process lock for appending to the audit log: a lock file beside it, which the kernel
+/// releases when its process ends.
 ///
-/// Turns are short. Who waits long for one gives up and says who has it: something is wrong there,
-/// and nothing may be done that cannot be recorded.
+/// It is held briefly, so a long wait fails and names the holder: nothing may be done that cannot
+/// be recorded.
 final class AuditLock implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final long PROCESS = ProcessHandle.current().pid();
   private static final Duration BETWEEN_TRIES = Duration.ofMillis(2);
 
-  /// The kernel's lock is one of the process as a whole: it does not keep the threads of one apart,
-  /// and is gone as soon as any of them closes the file.
+  /// The kernel's lock is per process: it does not exclude threads, and is lost when any of them
+  /// closes the file.
   private static final Map<Path, ReentrantLock> WITHIN_THE_PROCESS = new ConcurrentHashMap<>();
 
   private final ReentrantLock queue;
@@ -36,7 +36,7 @@ final class AuditLock implements AutoCloseable {
     this.channel = channel;
   }
 
-  /// Waits for the turn.
+  /// Waits for the lock.
   ///
   /// @param record the file that is written to now
   /// @throws IOException if another process does not give it up, or the lock cannot be had
@@ -62,7 +62,7 @@ final class AuditLock implements AutoCloseable {
             file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
     try {
       await(channel, file);
-      sign(channel);
+      writeHolder(channel);
       return channel;
     } catch (IOException | RuntimeException e) {
       channel.close();
@@ -70,8 +70,8 @@ final class AuditLock implements AutoCloseable {
     }
   }
 
-  /// Writes whose turn it is, where that is news: most turns are of one process.
-  private static void sign(FileChannel channel) throws IOException {
+  /// Writes the holder if it changed; mostly it is the same process.
+  private static void writeHolder(FileChannel channel) throws IOException {
     var name = ByteBuffer.wrap("%-20d".formatted(PROCESS).getBytes(StandardCharsets.US_ASCII));
     var last = ByteBuffer.allocate(name.capacity());
     channel.read(last, 0);

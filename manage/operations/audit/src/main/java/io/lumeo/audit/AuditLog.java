@@ -18,13 +18,13 @@ import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// The record of every decision, refused and dry ones too: lines of JSON, each with the hash of the
-/// one before. A record is durable when [#append] returns: first in the file, then in the state
-/// file, then at the anchor. Safe for use by several threads, and by several processes: each adds
-/// in its turn, behind what the others have added meanwhile.
+/// The tamper-evident audit log of every decision, including refusals and dry runs: JSON lines,
+/// each with the previous one's hash. A record is durable when [#append] returns: first in the
+/// file, then in the state file, then at the anchor. Safe for use by several threads and processes,
+/// which append under a lock.
 ///
-/// Whoever can write the files can write a new chain; whoever can write only some of them is found
-/// out by [#verify].
+/// Someone who can write all the files can forge a chain; [#verify] detects changes to only some of
+/// them.
 public final class AuditLog implements AutoCloseable {
   private static final int MAX_TEXT = 16 << 10;
   private static final int ADOPTED_AT_ONCE = 100;
@@ -53,7 +53,7 @@ public final class AuditLog implements AutoCloseable {
 
   private AuditIndex.Head head;
 
-  /// Whether what is known here is what was in the files after our last turn.
+  /// Whether the cached state matches the files as we last left them.
   private boolean isUpToDate;
 
   /// The number of the current file's first record.
@@ -79,8 +79,8 @@ public final class AuditLog implements AutoCloseable {
     this.file = new AuditFile(place.file());
   }
 
-  /// Opens the record for writing, and begins it if there is none. What a crash has left is put
-  /// right and noted in the record itself; what somebody has changed is noted and left as it is.
+  /// Opens the log for writing, creating it if needed. Crash damage is repaired and recorded;
+  /// tampering is recorded and left as it is.
   ///
   /// @param state the state file, open for writing
   /// @param random makes ids unique
@@ -109,7 +109,7 @@ public final class AuditLog implements AutoCloseable {
       RandomGenerator random,
       Redaction redaction)
       throws IOException {
-    // Others may be adding: what looks torn outside of a turn is a line that is being written.
+    // Others may be appending: without the lock, a line being written looks torn.
     try (var _ = AuditLock.take(place.file())) {
       var log = new AuditLog(place, reserve, state, clock, random, redaction);
       try {
@@ -158,11 +158,11 @@ public final class AuditLog implements AutoCloseable {
   public AuditRecord begin(AuditEntry intent) throws IOException {
     return uninterrupted(() -> {
       admit(intent.change());
-      return inTurn(intent, () -> addIntent(redacted(intent)));
+      return underLock(intent, () -> addIntent(redacted(intent)));
     });
   }
 
-  /// Records what came of a change, from the reserve if the disk is full.
+  /// Records a change's outcome, using the reserve if the disk is full.
   ///
   /// @param outcomes one for each thing that was changed, at least one; they are flushed together
   /// @return the last of them
@@ -170,17 +170,17 @@ public final class AuditLog implements AutoCloseable {
   public AuditRecord end(List<AuditEntry> outcomes) throws IOException {
     return uninterrupted(() -> {
       reserve.release();
-      return inTurn(outcomes.getFirst(), () -> add(outcomes.stream().map(this::redacted).toList()));
+      return underLock(
+          outcomes.getFirst(), () -> add(outcomes.stream().map(this::redacted).toList()));
     });
   }
 
-  /// Adds a record, also for a thread that was interrupted: who is told to stop must be able to
-  /// record what it has done.
+  /// Appends a record, even for an interrupted thread, which must still record what it did.
   ///
   /// @throws IOException if it is not durable everywhere; then whatever it is about must not be
   ///   done either
   public AuditRecord append(AuditEntry entry) throws IOException {
-    return uninterrupted(() -> inTurn(entry, () -> add(redacted(entry))));
+    return uninterrupted(() -> underLock(entry, () -> add(redacted(entry))));
   }
 
   @FunctionalInterface
@@ -189,7 +189,7 @@ public final class AuditLog implements AutoCloseable {
   }
 
   private static AuditRecord uninterrupted(Addition addition) throws IOException {
-    // Java closes a file under a thread that is interrupted at it, so this one is nobody's.
+    // Java closes a file when a thread is interrupted in its I/O, so a private thread writes.
     var adding = new FutureTask<>(addition::make);
     Thread.ofVirtual().name("audit").start(adding);
     var isInterrupted = false;
@@ -219,7 +219,7 @@ public final class AuditLog implements AutoCloseable {
     };
   }
 
-  private AuditRecord inTurn(AuditEntry entry, Addition addition) throws IOException {
+  private AuditRecord underLock(AuditEntry entry, Addition addition) throws IOException {
     writing.lock();
     try (var _ = AuditLock.take(place.file())) {
       catchUp();
@@ -234,9 +234,9 @@ public final class AuditLog implements AutoCloseable {
     }
   }
 
-  /// Reads what others have added since our last turn, and puts right what a crash of theirs left.
+  /// Reads what others have appended since we last did, and repairs their crashes.
   private void catchUp() throws IOException {
-    if (isUpToDate && file.isAsLeft()) {
+    if (isUpToDate && file.isUnchanged()) {
       return;
     }
     isUpToDate = false;
@@ -302,7 +302,7 @@ public final class AuditLog implements AutoCloseable {
         : AuditLine.write(sequence, id, time, shortened(entry, line.length), previous.hash());
   }
 
-  /// Tells the state file what the file has and it does not know.
+  /// Indexes the lines that the state file lacks.
   private void index() throws IOException {
     try {
       index.add(notIndexed);
@@ -312,13 +312,13 @@ public final class AuditLog implements AutoCloseable {
     notIndexed.clear();
   }
 
-  /// The records that fit, of those that the state file knows: all of the last time.
+  /// The matching records among the indexed, recent ones.
   public List<AuditRecord> find(AuditQuery query) {
     return index.find(query);
   }
 
-  /// The records that fit, however old: those that the state file has forgotten are looked for in
-  /// the files, which takes longer.
+  /// The matching records of any age; those no longer indexed are searched in the files, which is
+  /// slower.
   public List<AuditRecord> search(AuditQuery query) throws IOException {
     return search(place, index, query);
   }
@@ -339,13 +339,13 @@ public final class AuditLog implements AutoCloseable {
     return found;
   }
 
-  /// Lets the state file forget what is older than `before`, and of the rest all but the latest
-  /// `most`. The record itself stays as it is, and checking it finds what it found before.
+  /// Prunes from the index what is older than `before`, and all but the latest `most`. The log and
+  /// its verification are unaffected.
   public void forget(Instant before, long most) {
     index.forget(before, most);
   }
 
-  /// Checks the whole record. Nobody waits for that: what is added meanwhile is right.
+  /// Verifies the whole log without blocking writers; what is added meanwhile is valid.
   ///
   /// @throws IOException if the files cannot be read
   public Verification verify() throws IOException {
@@ -360,7 +360,7 @@ public final class AuditLog implements AutoCloseable {
     return AuditCheck.of(place, state);
   }
 
-  /// Puts right what a crash has left, and notes it; what is worse than a crash is only noted.
+  /// Repairs and records crash damage; anything worse is only recorded.
   private void recover() throws IOException {
     var found = AuditRecovery.search(place.file(), head, this::adopt);
     first = found.firstOfCurrent();

@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// Where the record is.
+/// The location and rotation size of the audit log.
 ///
 /// @param file what is written now; older parts lie beside it under the number of their first
 ///   record: `audit.000000000001.jsonl`

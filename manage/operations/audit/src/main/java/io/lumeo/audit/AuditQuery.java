@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// Which records are wanted: those that fit in every respect, the latest first.
+/// A filter for audit records; all conditions must match, and the latest come first.
 ///
 /// @param from the earliest time, included
 /// @param until the latest time, excluded

@@ -2,7 +2,7 @@ package io.lumeo.audit;
 
 import java.time.Instant;
 
-/// An entry in its place in the chain.
+/// An audit entry with its position in the hash chain.
 ///
 /// @param sequence from 1, without gaps, through all files
 /// @param id a ULID: sorts by time, unique everywhere

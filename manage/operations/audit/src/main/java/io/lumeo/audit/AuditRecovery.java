@@ -6,11 +6,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// What is in the files when the record is opened, after whatever ended the process before, and
-/// when others have added to it. What the state file knows is not read again.
+/// Scans the audit log for unindexed records and crash damage, on opening and after others have
+/// appended. Indexed records are not read again.
 ///
-/// A record is written to the file first and to its witnesses then, so a crash can leave half a
-/// line at the end, and a last line that no witness knows. Anything else is not from a crash.
+/// The file is written before the witnesses, so a crash can leave a partial last line, or a last
+/// line that no witness knows. Anything else is not from a crash.
 final class AuditRecovery {
   private final Path current;
   private final Adoption adoption;
@@ -108,9 +108,8 @@ final class AuditRecovery {
     }
   }
 
-  /// What ends the file and is no record is cut off if it is what a crash leaves. A line that the
-  /// state file knows and that is no record any more was changed: it stays, unless a new line could
-  /// not begin behind it.
+  /// Trailing garbage is cut off if a crash could have left it. A damaged line that the state file
+  /// knows was tampered with: it stays, unless no new line could follow it.
   private Found found(AuditIndex.Head known) {
     var isTorn = end.sequence() >= known.sequence() || !invalidHasEnd;
     return new Found(end, witnessedEnd, isTorn ? invalidAt : Optional.empty(), firstOfCurrent);

@@ -1,6 +1,6 @@
 package io.lumeo.audit;
 
-/// What came of what was decided.
+/// The result of an audited action.
 public enum AuditResult {
   /// It was done.
   DONE,
@@ -10,7 +10,7 @@ public enum AuditResult {
   FAILED,
   /// A rule forbade it; nothing was done.
   REFUSED,
-  /// It was only asked what would be done.
+  /// A dry run.
   DRY_RUN;
 
   /// As it stands in the record: `dry-run`.

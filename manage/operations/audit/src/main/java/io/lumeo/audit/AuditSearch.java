@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.OptionalLong;
 
-/// Finds records in the files, for those that the state file has forgotten. The newest file is read
-/// first, and none that can hold nothing of what is wanted.
+/// Searches the log files for records no longer indexed, newest file first, skipping files that
+/// cannot match.
 final class AuditSearch {
   private final AuditQuery query;
   private final long before;
@@ -30,7 +30,7 @@ final class AuditSearch {
       try {
         return new AuditSearch(query, before).in(AuditSegment.all(place.file()));
       } catch (NoSuchFileException renamed) {
-        // The record has just gone on in a new file, and this one has another name now.
+        // The log was just rotated, so this file has another name now.
       }
     }
   }
@@ -45,7 +45,7 @@ final class AuditSearch {
     return found;
   }
 
-  /// Adds what fits of a file, and says whether older ones are of interest.
+  /// Adds a file's matches, and returns whether to search older files.
   private boolean read(AuditSegment segment) throws IOException {
     int missing = query.limit() - found.size();
     var latest = new ArrayDeque<AuditRecord>();

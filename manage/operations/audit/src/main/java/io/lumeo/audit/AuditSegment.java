@@ -8,7 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// One of the files that the record lies in.
+/// One file of the audit log.
 ///
 /// @param first the number of its first record as its name says it; empty for the current file
 record AuditSegment(Path file, Optional<Long> first) {

@@ -5,7 +5,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.function.Supplier;
 
-/// Takes secrets out of what is about to be recorded.
+/// Removes secrets from text before it is recorded.
 @FunctionalInterface
 public interface Redaction {
   /// The text without its secrets.

@@ -4,7 +4,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/// The hash that holds the chain together.
+/// SHA-256, the hash of the chain.
 final class Sha256 {
   /// What the first record names as the one before it.
   static final String NONE = "0".repeat(64);

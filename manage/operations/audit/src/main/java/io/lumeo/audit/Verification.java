@@ -3,10 +3,10 @@ package io.lumeo.audit;
 import java.nio.file.Path;
 import java.util.List;
 
-/// What came of checking the record.
+/// The result of verifying the audit log.
 public sealed interface Verification {
 
-  /// Every record is what and where it was written.
+  /// Every record is unchanged and in its place.
   ///
   /// @param records how many there are
   /// @param unwitnessed how many at the end neither the state file nor the anchor knows of: written

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// `alerts:`.
+/// The keys of `alerts:`.
 final class AlertKeys {
   private static final Key<List<String>> CHANNELS =
       Key.defaulting(

@@ -27,7 +27,7 @@ public record AlertRule(Trouble trouble) {
 
   private static final Pattern PLACE = Pattern.compile("\\{[a-z_]+}(/\\{[a-z_]+})?");
 
-  /// From where on.
+  /// A threshold.
   public sealed interface Level {
     /// In the unit of the rule's values.
     double threshold();

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// What is worth telling, to whom, and when not.
+/// The settings of alerts: rules, routing and silences.
 ///
 /// @param channels where alerts go whose rule names no other
 /// @param repeat after how long an alert that still holds is told again
@@ -25,7 +25,7 @@ public record AlertSettings(
       Optional<Duration> holdsFor,
       List<String> channels) {}
 
-  /// A time in which some alerts are not told.
+  /// A time window in which some alerts are not sent.
   ///
   /// @param rule which rules, by id
   public record Silence(

@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/// Files as users of `lvm-autoscaler` have them → a configuration of ours. They are JSON or YAML,
-/// and a list of entries, or one under a key, or entries by name:
+/// Converts `lvm-autoscaler` files to a Lumeo configuration. They are JSON or YAML: a list of
+/// entries, a list under a key, or entries by name:
 ///
 /// ```yaml
 /// - lv_path: /dev/vg0/home
@@ -33,7 +33,7 @@ public final class AutoscalerImport {
   private final Set<String> leftOut = new LinkedHashSet<>();
   private final List<BigDecimal> intervals = new ArrayList<>();
 
-  /// What came of it.
+  /// The result of an import.
   ///
   /// @param yaml a configuration, to be looked through before it is used
   /// @param mistakes entries that could not be understood; they are not in the text
@@ -228,7 +228,7 @@ public final class AutoscalerImport {
     return mib.toBigInteger() + "MiB";
   }
 
-  /// Each entry had its own; we poll everything at one pace, so the quickest it is.
+  /// Entries have their own intervals but Lumeo has one, so the shortest wins.
   private Optional<String> shortestInterval() {
     return intervals.stream()
         .min(Comparator.naturalOrder())

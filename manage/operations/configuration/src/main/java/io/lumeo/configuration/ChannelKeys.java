@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 
-/// `channels:`.
+/// The keys of `channels:`.
 final class ChannelKeys {
   private static final Key<String> NAME =
       Key.required(

@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// A way to tell somebody.
+/// The settings of a notification channel.
 public sealed interface ChannelSettings {
-  /// What alerts and reports call it.
+  /// Its name in alerts and reports.
   String name();
 
   /// An HTTP POST.

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// One of several sections, told apart by what their key `kind` says.
+/// A tagged union of sections, selected by the key `kind`.
 ///
 /// @param sections the value of `kind` → the section
 record Choice<T>(Map<String, Section<? extends T>> sections) implements Shape<T> {

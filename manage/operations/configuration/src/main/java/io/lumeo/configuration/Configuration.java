@@ -11,8 +11,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Everything that operations are told, right in itself: every name that is referred to exists, and
-/// nothing contradicts.
+/// A validated configuration: all references resolve, and nothing conflicts.
 ///
 /// @param state the folder of the state file, locks, reports and backups of group metadata
 /// @param database what is used instead of the state file
@@ -56,8 +55,7 @@ public record Configuration(
         ServerKeys.STANDARD);
   }
 
-  /// Everything that snapshots can belong to: the policies, and what holds for the copies of each
-  /// where these are.
+  /// All owners of snapshots: the policies, and the derived policies of their copies.
   public List<PolicySettings> policiesAndCopies() {
     return policies.stream()
         .flatMap(
@@ -99,7 +97,7 @@ public record Configuration(
         .toList();
   }
 
-  /// Where operations remember: in a file of the state folder, or in the database that is named.
+  /// The state's location: a file in the state folder, or the configured database.
   ///
   /// @param secrets reads the password of that, whenever it is needed
   public StatePlace statePlace(Secrets secrets) {

@@ -4,8 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Configurations as they are shown to people: in full, or as the difference of two. Secrets are
-/// masked in both.
+/// Shows a configuration, or the diff of two, with secrets masked.
 public final class ConfigurationDiff {
   private ConfigurationDiff() {}
 

@@ -52,8 +52,8 @@ public final class ConfigurationFolder {
     return List.copyOf(sources);
   }
 
-  /// Makes the files those of `sources`, each at once and for good. Files of `conf.d` that are not
-  /// among them are removed.
+  /// Replaces the files with `sources`, each atomically and durably. Other files in `conf.d` are
+  /// removed.
   ///
   /// @throws IOException if one cannot be written; those before it are then new already
   public void replace(List<SourceText> sources) throws IOException {
@@ -143,7 +143,7 @@ public final class ConfigurationFolder {
     }
   }
 
-  /// Whoever reads meanwhile sees the old file or the new one.
+  /// Replaces a file atomically.
   private void write(Path file, String text) throws IOException {
     var folder = file.resolveSibling(".");
     Files.createDirectories(folder);

@@ -12,7 +12,8 @@ import java.util.List;
 import java.util.Optional;
 import org.jdbi.v3.core.Handle;
 
-/// Every configuration that was in force: when, by whom, why. Safe for use by several threads.
+/// The version history of the configuration, with times, authors and reasons. Safe for use by
+/// several threads.
 public final class ConfigurationHistory {
   private static final String COMPONENT = "configuration";
   private static final List<String> SCRIPTS =
@@ -74,10 +75,10 @@ public final class ConfigurationHistory {
     return new ConfigurationHistory(database, InstantSource.system());
   }
 
-  /// A change of the configuration, and whose it is.
+  /// A configuration change with its author.
   private record Change(String author, String reason) {}
 
-  /// Notes whose change `sources` are, for the process that is about to put them in force.
+  /// Records the author of `sources` for the process that is about to apply them.
   public void announce(List<SourceText> sources, String author, String reason) {
     database.write(handle ->
         handle.execute(

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// The whole file.
+/// The top-level keys of the configuration.
 final class ConfigurationKeys {
   private static final Scalar<PostgresAddress> DATABASE_ADDRESS =
       Scalar.text(

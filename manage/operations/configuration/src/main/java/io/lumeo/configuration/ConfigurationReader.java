@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/// Text → [Configuration]. Finds every mistake at once, up to a thousand, and says where each is.
-/// Reads nothing but what it is given. Safe for use by several threads.
+/// Parses and validates a [Configuration]. Reports up to a thousand mistakes at once, each with its
+/// position. Reads only its input. Safe for use by several threads.
 public final class ConfigurationReader {
 
   public ConfigurationReader() {}

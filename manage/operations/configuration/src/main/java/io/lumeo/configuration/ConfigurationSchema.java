@@ -4,9 +4,8 @@ import io.lumeo.storage.Json;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/// The configuration's JSON Schema (2020-12), for editors. It is written from the same keys that
-/// the parser reads by. What needs more than one place to be seen, such as a reference to a channel
-/// that is not there, only the parser finds.
+/// The configuration's JSON Schema (2020-12), for editors, generated from the parser's own keys.
+/// Cross-references, such as a missing channel, are checked only by the parser.
 public final class ConfigurationSchema {
   private ConfigurationSchema() {}
 

@@ -6,8 +6,8 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// The configuration that is in force. A bad file is refused and the old one goes on. Safe for use
-/// by several threads.
+/// Holds and reloads the current configuration. A bad file is refused and the old one goes on. Safe
+/// for use by several threads.
 public final class ConfigurationSource {
   private final ConfigurationFolder folder;
   private final ConfigurationReader reader;
@@ -16,13 +16,13 @@ public final class ConfigurationSource {
       new AtomicReference<>(Optional.empty());
   private final ReentrantLock changing = new ReentrantLock();
 
-  /// What came of a change.
+  /// The result of a reload or rollback.
   public sealed interface Change {
-    /// This one is in force now.
+    /// The new configuration is active.
     record Applied(ConfigurationHistory.Version version, Configuration configuration)
         implements Change {}
 
-    /// The one in force before still is.
+    /// The previous configuration stays active.
     ///
     /// @param mistakes why
     record Refused(List<Mistake> mistakes) implements Change {}
@@ -65,7 +65,7 @@ public final class ConfigurationSource {
       if (sources.isEmpty()) {
         return refused(new IOException("there is no version %d in the history".formatted(number)));
       }
-      // What was right once may not be for this program.
+      // An old version may be invalid for this program.
       if (reader.read(sources.get()) instanceof ReadResult.Refused(var mistakes)) {
         return new Change.Refused(mistakes);
       }

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// That a policy's snapshots are to be on another host too, with where that is written: whether it
-/// is right depends on the hosts and on the policy.
+/// A policy's request for copies on another host, with its position; validated once the hosts and
+/// the policy are known.
 record CopyClaim(
     String to,
     Optional<String> pool,
@@ -23,7 +23,7 @@ record CopyClaim(
         CopySettings.id(policy, to), to, pool, retention, verification, maximumAge);
   }
 
-  /// What can be said without knowing the hosts.
+  /// The checks that do not need the hosts.
   static void check(String policy, List<CopyClaim> claims, Reading reading) {
     var hosts = new HashSet<String>();
     for (var claim : claims) {
@@ -43,7 +43,7 @@ record CopyClaim(
     }
   }
 
-  /// What depends on the hosts.
+  /// The checks that need the hosts.
   ///
   /// @param volumes what the policy selects
   /// @param hosts the names of all

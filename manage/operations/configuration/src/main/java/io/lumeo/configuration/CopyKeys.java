@@ -3,7 +3,7 @@ package io.lumeo.configuration;
 import java.time.Duration;
 import java.util.List;
 
-/// `copies:` of a policy.
+/// The keys of a policy's `copies:`.
 final class CopyKeys {
   private static final Key<String> TO =
       Key.required(

@@ -1,6 +1,6 @@
 package io.lumeo.configuration;
 
-/// Names by pattern: `*` is any characters, `?` is one; everything else is itself.
+/// A glob pattern: `*` matches any characters, `?` one, and the rest is literal.
 public record Glob(String text) {
   /// Everything.
   public static final Glob ANY = new Glob("*");
@@ -30,8 +30,8 @@ public record Glob(String text) {
     return at == text.length();
   }
 
-  /// The same of what lies in a group and is named with it, `vg0/thin`, or alone, as a pool of
-  /// Lumeo's. A pattern without a slash is of its own name, whatever it lies in.
+  /// Matches a path such as `vg0/thin`, or the bare name of a Lumeo pool. A pattern without a slash
+  /// matches the last part only.
   public boolean matchesPath(String path) {
     return matches(hasSlash() ? path : ownName(path));
   }

@@ -2,8 +2,8 @@ package io.lumeo.configuration;
 
 import java.util.List;
 
-/// That a rule wants to grow something. Two rules may meet in one object, the first one then holds;
-/// but not if they are of two minds about who does it.
+/// The objects that a growth rule targets, for conflict checks. Rules may overlap (the first wins),
+/// but not with different modes.
 record GrowthClaim(
     Glob host, String key, Glob object, GrowthSettings.Mode mode, Place place, String path) {
 

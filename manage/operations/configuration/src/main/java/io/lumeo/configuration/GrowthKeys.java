@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/// `growth:`.
+/// The keys of `growth:`.
 final class GrowthKeys {
   private static final Key<String> NAME =
       Key.required("name", Scalars.naming(Reading.Names.GROWTH), "what messages call it");
@@ -239,7 +239,7 @@ final class GrowthKeys {
     }
   }
 
-  /// A rule whose maximum leaves no room for one step would be there and never take one.
+  /// A rule whose maximum leaves no room for one step would never act.
   private static void aStepIsBelowItsMaximum(
       Values values, Key<Amount> step, Key<Long> maximum, Reading reading) {
     if (values.find(step).orElse(null) instanceof Amount.Bytes(var bytes)

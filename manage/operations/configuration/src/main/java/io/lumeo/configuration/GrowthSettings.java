@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// How something grows before it is full.
+/// The settings of an automatic growth rule.
 ///
 /// @param thresholdPercent how full it is when it grows, 1 to 99
 /// @param step by how much; a share is of its present size
@@ -47,7 +47,7 @@ public record GrowthSettings(
   /// The stores of classic snapshots, named by the snapshot.
   public record Stores(Glob glob) implements Target {}
 
-  /// What happens to what lies on a volume.
+  /// How the file system on a volume is treated.
   public enum FileSystem {
     GROW,
     LEAVE
@@ -57,7 +57,7 @@ public record GrowthSettings(
   public enum Mode {
     /// Lumeo.
     MANAGED,
-    /// LVM by its own rules; Lumeo only looks whether it does.
+    /// LVM, by its own rules; Lumeo only checks that it does.
     DELEGATE
   }
 

@@ -3,7 +3,7 @@ package io.lumeo.configuration;
 import java.time.Duration;
 import java.util.List;
 
-/// A command that is run beside the real work; never by a shell.
+/// An external command run around an operation, never through a shell.
 ///
 /// @param command the program, as an absolute path, and its arguments
 /// @param deadline when it is ended

@@ -3,7 +3,7 @@ package io.lumeo.configuration;
 import java.time.Duration;
 import java.util.List;
 
-/// A command with a deadline.
+/// The keys of a hook: a command and its deadline.
 final class HookKeys {
   static final Key<List<String>> COMMAND =
       Key.required(
@@ -32,7 +32,7 @@ final class HookKeys {
     return new Hook(values.get(COMMAND), values.get(DEADLINE));
   }
 
-  /// What a bare name means depends on who starts the agent, and arguments are seen by all.
+  /// A bare program name depends on who starts the agent, and arguments are visible to all users.
   static void isSafe(Values values, Reading reading) {
     values.find(COMMAND).ifPresent(command -> isSafe(command, values, reading));
   }

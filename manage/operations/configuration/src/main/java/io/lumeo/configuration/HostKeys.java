@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.TreeMap;
 
-/// `hosts:`.
+/// The keys of `hosts:`.
 final class HostKeys {
   private static final Key<String> NAME =
       Key.required("name", Scalars.naming(Reading.Names.HOST), "what the other sections call it");

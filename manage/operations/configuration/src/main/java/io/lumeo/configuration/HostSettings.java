@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 
-/// Storage to be looked after.
+/// The settings of a managed storage system.
 ///
 /// @param name what the other sections call it
 public record HostSettings(String name, Location location) {

@@ -5,8 +5,8 @@ import java.util.Optional;
 /// One key of a section.
 ///
 /// @param about what it is for, as a sentence without a full stop: in the schema and in messages
-/// @param missing what holds when the key is not there, empty if nothing does
-/// @param missingText the same as one would write it in the file
+/// @param missing the default, empty if there is none
+/// @param missingText the default as written in the file
 record Key<T>(
     String name,
     Shape<T> shape,
@@ -23,13 +23,13 @@ record Key<T>(
     return new Key<>(name, shape, about, false, Optional.empty(), "");
   }
 
-  /// A key that need not be written, and what holds then.
+  /// An optional key with a default.
   static <T> Key<T> defaulting(
       String name, Shape<T> shape, T missing, String missingText, String about) {
     return new Key<>(name, shape, about, false, Optional.of(missing), missingText);
   }
 
-  // Keys are told apart by which they are: two sections may have equal ones.
+  // Keys compare by identity: two sections may have equal ones.
   @Override
   public boolean equals(Object other) {
     return this == other;

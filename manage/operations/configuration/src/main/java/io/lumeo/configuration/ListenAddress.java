@@ -1,6 +1,6 @@
 package io.lumeo.configuration;
 
-/// Where a server listens.
+/// A server's listen address.
 ///
 /// @param host a name or an address, that of IPv6 without its brackets
 /// @param port 0 takes a free one

@@ -43,7 +43,7 @@ record Listing<T>(Shape<T> item, int minimum) implements Shape<List<T>> {
         : Optional.empty();
   }
 
-  /// What people call the item, for its number changes with the order of the files.
+  /// The item's name for messages, since its index changes with the order of the files.
   private static String label(Yaml item, int index) {
     if (item instanceof Yaml.Mapping mapping) {
       for (var entry : mapping.entries()) {

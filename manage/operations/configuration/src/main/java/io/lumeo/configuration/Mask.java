@@ -6,16 +6,14 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// A configuration's text to be shown: what is confidential in it is `***`, and each line is still
-/// the line it was.
+/// Masks secrets in a configuration's text with `***`, keeping its lines.
 ///
-/// Two nets, one under the other: what the keys say is confidential, wherever it stands; then, line
-/// by line, whatever looks like a secret with its name, in comments and in arguments too.
+/// Two passes: first the values of confidential keys; then, line by line, anything that looks like
+/// a named secret, also in comments and arguments.
 final class Mask {
   private static final String MASKED = "***";
 
-  /// A name that promises a secret, and what is set beside it. Names of files and of variables are
-  /// not secrets.
+  /// A secret-like name and its value. Names of files and variables are not secrets.
   private static final Pattern NAMED =
       Pattern.compile(
           "(?i)((?:password|passwd|passphrase|secret|token|credentials?|api[-_]?key)[\"']?\\s*[:=]\\s*)"
@@ -38,13 +36,13 @@ final class Mask {
 
   private static String maskKnown(SourceText source) {
     var found = new ArrayList<Yaml.Scalar>();
-    // Mistakes are of no interest here: what is not understood is left to the second net.
+    // Mistakes are ignored: the second pass handles what cannot be parsed.
     YamlText.parse(source, new ArrayList<>())
         .ifPresent(root -> ConfigurationKeys.SHAPE.findConfidential(root, found::add));
     return replace(source.text(), found);
   }
 
-  /// From the end, so that what is still to come stays where it is.
+  /// Replaces from the end, so that the remaining offsets stay valid.
   private static String replace(String text, List<Yaml.Scalar> found) {
     var masked = new StringBuilder(text);
     found.stream()

@@ -3,7 +3,7 @@ package io.lumeo.configuration;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Several files as one.
+/// Merges several YAML files into one tree.
 final class Merge {
   private final List<Mistake> mistakes;
   private Yaml.Mapping whole = new Yaml.Mapping(new Place("", 1, 1), List.of());

@@ -1,6 +1,6 @@
 package io.lumeo.configuration;
 
-/// Where Prometheus fetches what the agent measures: on the loopback address, and nowhere else.
+/// The settings of the Prometheus endpoint, which listens on loopback only.
 ///
-/// @param port 0 for nowhere at all
+/// @param port 0 turns it off
 public record MetricsSettings(int port) {}

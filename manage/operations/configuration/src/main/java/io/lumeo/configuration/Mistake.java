@@ -2,7 +2,7 @@ package io.lumeo.configuration;
 
 import io.lumeo.storage.UrlCredentials;
 
-/// Something in a configuration that is not right.
+/// A configuration error with its position.
 ///
 /// @param line from 1
 /// @param column from 1, in characters
@@ -15,7 +15,7 @@ public record Mistake(String file, int line, int column, String path, String mes
     message = UrlCredentials.masked(message);
   }
 
-  /// By file, then as one reads.
+  /// By file, then by position.
   @Override
   public int compareTo(Mistake other) {
     return java.util.Comparator.comparing(Mistake::file)

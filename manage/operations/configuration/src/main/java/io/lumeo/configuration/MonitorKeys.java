@@ -3,7 +3,7 @@ package io.lumeo.configuration;
 import java.time.Duration;
 import java.util.List;
 
-/// `monitors:`.
+/// The keys of `monitors:`.
 final class MonitorKeys {
   private static final Scalar<Duration> INTERVAL =
       Scalars.duration(Duration.ofSeconds(1), Duration.ofHours(1));

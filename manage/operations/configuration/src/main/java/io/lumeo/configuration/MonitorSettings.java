@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// How closely things are watched.
+/// The poll intervals and performance limits of monitoring.
 ///
 /// @param pollInterval how often while something happens
 /// @param slowestPoll how rarely while nothing does

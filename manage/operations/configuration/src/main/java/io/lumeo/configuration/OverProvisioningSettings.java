@@ -1,6 +1,6 @@
 package io.lumeo.configuration;
 
-/// How much more thin pools may promise than they have.
+/// The over-provisioning limits of thin pools.
 ///
 /// @param promisedPercent what the volumes of a pool may come to, without snapshots, of what the
 ///   pool can be extended to
@@ -8,15 +8,15 @@ package io.lumeo.configuration;
 /// @param action what becomes of one for which that is not so
 public record OverProvisioningSettings(int promisedPercent, int freePercent, Action action) {
 
-  /// What becomes of it. Either is recorded.
+  /// The action when a limit is exceeded; both are recorded.
   public enum Action {
-    /// It is made, and whoever makes it is told.
+    /// Create it with a warning.
     WARN,
     /// It is not made.
     REFUSE
   }
 
-  /// What holds where nothing is said.
+  /// The defaults.
   public static OverProvisioningSettings standard() {
     return new OverProvisioningSettings(200, 20, Action.WARN);
   }

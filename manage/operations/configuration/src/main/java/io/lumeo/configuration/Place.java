@@ -1,6 +1,6 @@
 package io.lumeo.configuration;
 
-/// A place in a file, as editors count: the first character is 1:1.
+/// A line and column in a file, counted from 1:1.
 record Place(String file, int line, int column) {
 
   Place shiftedBy(int columns) {

@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// `policies:`.
+/// The keys of `policies:`.
 final class PolicyKeys {
   /// LVM's limit, checked here so that the mistake is found before a policy first runs.
   private static final int LONGEST_GROUP = 89;

@@ -4,7 +4,7 @@ import io.lumeo.policies.MinimumFree;
 import java.util.List;
 import java.util.Optional;
 
-/// Snapshots of some volumes, by a schedule.
+/// The settings of a snapshot policy: its volumes, schedule and retention.
 ///
 /// @param id what its snapshots belong to: another id is another policy, whose snapshots these are
 ///   not
@@ -54,8 +54,8 @@ public record PolicySettings(
         ping);
   }
 
-  /// What holds for copies of the snapshots where they are: a policy that selects nothing, and so
-  /// makes none, but keeps and proves by rules of its own what has come.
+  /// The derived policy of the copies on their host: it selects and creates nothing, but has its
+  /// own retention and verification.
   public PolicySettings of(CopySettings elsewhere) {
     return new PolicySettings(
         elsewhere.id(),

@@ -5,7 +5,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 
-/// `server.oidc:`.
+/// The keys of `server.oidc:`.
 final class ProviderKeys {
   private static final Key<String> NAME =
       Key.required("name", Scalars.PROSE, "what people call it: 'Sign in with …'");
@@ -93,7 +93,7 @@ final class ProviderKeys {
     }
   }
 
-  /// Whoever can change what the provider answers can be anybody here.
+  /// Anyone who can tamper with the provider's responses can impersonate any user.
   private static void nobodyListens(Values values, Reading reading) {
     var issuer = values.find(ISSUER);
     if (issuer.isPresent()

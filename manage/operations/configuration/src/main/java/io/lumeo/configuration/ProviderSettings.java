@@ -5,14 +5,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// An OpenID provider that vouches for people, who then need no password here.
+/// The settings of an OpenID Connect provider, for login without a local password.
 ///
-/// @param name as people know it
-/// @param issuer its address, as it says it itself
-/// @param client what it calls this server
-/// @param secret by which it believes this server
-/// @param authority that has signed its certificate, in PEM, if not everybody knows it
-/// @param scopes what it is asked for besides who somebody is
+/// @param name its display name
+/// @param issuer its issuer URL
+/// @param client this server's client id
+/// @param secret the client secret
+/// @param authority the CA certificate in PEM, if it is not a public one
+/// @param scopes the scopes requested besides the identity
 public record ProviderSettings(
     String name,
     URI issuer,
@@ -22,7 +22,7 @@ public record ProviderSettings(
     List<String> scopes,
     Roles roles) {
 
-  /// Which of its groups have which role here; all others have none.
+  /// Maps the provider's groups to roles; other groups get none.
   ///
   /// @param claim in which it names the groups of a person
   public record Roles(

@@ -2,12 +2,12 @@ package io.lumeo.configuration;
 
 import java.util.List;
 
-/// What came of reading a configuration: one that is right, or everything that is wrong with it.
+/// The result of reading a configuration: a valid one, or all its mistakes.
 public sealed interface ReadResult {
-  /// It is right.
+  /// It is valid.
   record Valid(Configuration configuration) implements ReadResult {}
 
-  /// It is not.
+  /// It is invalid.
   ///
   /// @param mistakes at least one, in the order one reads
   record Refused(List<Mistake> mistakes) implements ReadResult {}

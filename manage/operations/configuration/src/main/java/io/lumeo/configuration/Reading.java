@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/// What is noted while a configuration is read: mistakes, the names that are given, and what refers
-/// to them. Names may be referred to before they are given, so references are looked at in the end.
+/// The context of parsing a configuration: collects mistakes, names and references. References are
+/// resolved at the end, since they may come before their names.
 final class Reading {
   /// Rules that contradict each other make a mistake for each pair.
   static final int MAX_MISTAKES = 1000;
@@ -23,7 +23,7 @@ final class Reading {
   private final List<Carrier> carriers = new ArrayList<>();
   private final List<Copies> copies = new ArrayList<>();
 
-  /// What has a name that others refer to.
+  /// The kinds of names that can be referred to.
   enum Names {
     HOST("host"),
     POLICY("policy"),
@@ -81,7 +81,7 @@ final class Reading {
     return mistakes.size();
   }
 
-  /// Notes that something is called `name`; two of one kind cannot be.
+  /// Declares `name`, which must be unique within its kind.
   void give(Names names, String name, Place place, String path) {
     var first = given.computeIfAbsent(names, any -> new LinkedHashMap<>()).putIfAbsent(name, place);
     if (first != null) {
@@ -116,7 +116,7 @@ final class Reading {
     copies.add(new Copies(volumes, claims));
   }
 
-  /// Looks at everything that needs the whole.
+  /// Runs the checks that need the whole configuration.
   void end() {
     checkpoint();
     for (var reference : references) {

@@ -4,7 +4,7 @@ import java.util.EnumSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 
-/// `reports:`.
+/// The keys of `reports:`.
 final class ReportKeys {
   private static final Key<String> NAME =
       Key.required(

@@ -3,7 +3,7 @@ package io.lumeo.configuration;
 import java.util.List;
 import java.util.Set;
 
-/// A report that is made by a schedule.
+/// The settings of a scheduled report.
 ///
 /// @param channels who gets it; it is also kept with the state
 public record ReportSettings(
@@ -14,7 +14,7 @@ public record ReportSettings(
     List<Glob> hosts,
     List<String> channels) {
 
-  /// As what.
+  /// The format.
   public enum Format {
     HTML,
     MARKDOWN

@@ -3,8 +3,8 @@ package io.lumeo.configuration;
 import java.time.Duration;
 import java.util.Optional;
 
-/// Which snapshots are kept: what any of the rules keeps. Each count is a number of buckets that
-/// have a snapshot; 0 turns the rule off.
+/// The retention settings; a snapshot is kept if any rule keeps it. Each count is a number of
+/// buckets that have a snapshot; 0 turns the rule off.
 ///
 /// @param last so many of the latest
 /// @param within everything younger

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// A single value: a kind of text, a whole number, or true and false.
+/// The shape of a scalar value: a kind of text, an integer or a boolean.
 ///
 /// @param what for messages, with an example: `a duration such as 30s`
 /// @param type what YAML must see in it
@@ -24,7 +24,7 @@ record Scalar<T>(
     boolean hasUnit)
     implements Shape<T> {
 
-  /// Of a number with its unit. Thousands of digits would take minutes, or the whole stack.
+  /// The longest quantity: thousands of digits would take minutes, or overflow the stack.
   private static final int LONGEST_QUANTITY = 100;
 
   /// Text → value.
@@ -32,7 +32,7 @@ record Scalar<T>(
     T parse(String text) throws WrongValue;
   }
 
-  /// What a value that is right by itself means for the rest.
+  /// Registers what a valid value means for the rest of the file.
   interface Meaning<T> {
     void note(T value, Yaml.Scalar yaml, String path, Reading reading) throws WrongValue;
   }
@@ -66,7 +66,7 @@ record Scalar<T>(
     return new Scalar<>(what, type, schema, parser, meanings, confidential, true);
   }
 
-  /// The same, but its text is never shown again.
+  /// The same, but masked wherever it is shown.
   Scalar<T> asConfidential() {
     return new Scalar<>(what, type, schema, parser, meanings, true, hasUnit);
   }

@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
-/// The kinds of single values that a configuration is made of.
+/// The scalar types of the configuration.
 final class Scalars {
   private static final String ENVIRONMENT = "env:";
   private static final Pattern SIZE_PARTS = Pattern.compile("([0-9]+(?:\\.[0-9]+)?) ?([A-Za-z]*)");
@@ -38,14 +38,14 @@ final class Scalars {
           false,
           false);
 
-  /// What something is called: also a label, a part of a file name, a tag.
+  /// A name; also usable as a label, a tag or in a file name.
   static final Scalar<String> NAME =
       Scalar.matching(
           "a name (letters, digits and . _ - +, a letter or digit first)",
           "^[A-Za-z0-9][A-Za-z0-9._+-]{0,62}$",
           text -> text);
 
-  /// What snapshots carry in a tag for life.
+  /// A permanent id, which snapshots carry in a tag.
   static final Scalar<String> ID =
       Scalar.matching(
           "an id (a-z, digits and . _ -, a letter or digit first)",
@@ -65,7 +65,7 @@ final class Scalars {
           "^[A-Za-z0-9._+*?-]{1,128}(/[A-Za-z0-9._+*?-]{1,128})?$",
           Glob::new);
 
-  /// Words for people.
+  /// Free text.
   static final Scalar<String> PROSE =
       Scalar.matching("a text on one line", "^[^\\r\\n\\t]{1,500}$", text -> text);
 
@@ -122,7 +122,7 @@ final class Scalars {
       Scalar.matching(
           "a host name or address", "^[A-Za-z0-9\\[][A-Za-z0-9.:%\\]_-]{0,252}$", text -> text);
 
-  /// Of a machine, and no name of it.
+  /// An IP address, not a host name.
   static final Scalar<InetAddress> IP_ADDRESS =
       Scalar.matching(
           "an address such as 192.0.2.1 or 2001:db8::1", "^[0-9A-Fa-f.:]{2,45}$", Scalars::machine);
@@ -143,7 +143,7 @@ final class Scalars {
           Map.of("pattern", "^https?://"),
           Scalars::address);
 
-  /// An address that whoever knows it can use, or where it is.
+  /// A URL that is itself a credential, or where to read it.
   static final Scalar<SecretSource> SECRET_ADDRESS =
       Scalar.<SecretSource>text(
               "an address such as https://example.com/path, or env:NAME",
@@ -372,7 +372,7 @@ final class Scalars {
       return 1L << (10 * power);
     }
     if (power > 0 && rest.equals("B")) {
-      // Not guessed at: half of those who write them mean the binary ones.
+      // Ambiguous, so rejected: half of their users mean the binary units.
       throw new WrongValue(
           "has a decimal unit; write %siB for powers of 1024".formatted(unit.substring(0, 1)));
     }
@@ -381,7 +381,7 @@ final class Scalars {
             .formatted(Words.shown(unit)));
   }
 
-  /// The text itself: what its `H` stands for is not known before its owner is.
+  /// Keeps the text, since `H` cannot be resolved before the owner is known.
   private static String schedule(String text) throws WrongValue {
     try {
       return CronSchedule.parse(text).toString();

@@ -3,9 +3,9 @@ package io.lumeo.configuration;
 import io.lumeo.alerts.Secret;
 import java.nio.file.Path;
 
-/// Where a secret is found. It is read when it is used, so that a changed password needs no reload.
+/// The source of a secret. It is read when it is used, so that a changed password needs no reload.
 public sealed interface SecretSource {
-  /// A file whose first line it is.
+  /// The first line of a file.
   record InFile(Path file) implements SecretSource {}
 
   /// A variable of the process's environment.

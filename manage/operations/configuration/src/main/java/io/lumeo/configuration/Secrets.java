@@ -30,8 +30,7 @@ public final class Secrets {
     this.hearer = hearer;
   }
 
-  /// The same secrets, of which `other` hears before whoever reads one: so that it can keep them
-  /// out of what is written down.
+  /// The same reader, which reports each secret to `other` first so that it can be redacted.
   public Secrets toldTo(Consumer<Secret> other) {
     return new Secrets(environment, hearer.andThen(other));
   }

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/// A block of known keys that becomes a value.
+/// A YAML mapping with known keys, parsed into a value.
 ///
 /// @param name of its own among all sections: the name of its definition in the schema
 /// @param together which of the keys go together, and which do not
@@ -23,8 +23,8 @@ record Section<T>(
     Function<Values, T> make)
     implements Shape<T> {
 
-  /// Something that must hold between keys. Runs even if some of them are wrong by themselves, so
-  /// that all mistakes are found at once.
+  /// A constraint between keys. It runs even if some are invalid, so that all mistakes are found at
+  /// once.
   interface Check {
     void check(Values values, Reading reading);
   }

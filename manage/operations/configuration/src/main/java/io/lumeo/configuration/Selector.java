@@ -3,7 +3,7 @@ package io.lumeo.configuration;
 import java.util.List;
 import java.util.Set;
 
-/// Which volumes: those that match in every respect.
+/// A volume selector; all its conditions must match.
 ///
 /// @param tags all of which a volume must have
 public record Selector(Glob host, Glob pool, Glob name, List<String> tags) {

@@ -2,7 +2,7 @@ package io.lumeo.configuration;
 
 import java.util.List;
 
-/// An item of `volumes:`.
+/// The keys of an item of `volumes:`.
 final class SelectorKeys {
   private static final Key<Glob> HOST =
       Key.defaulting(

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// `server:`.
+/// The keys of `server:`.
 final class ServerKeys {
   private static final String ADDRESS =
       "(\\[[0-9A-Fa-f:.]+\\]|[A-Za-z0-9][A-Za-z0-9.-]*):[0-9]{1,5}";
@@ -118,7 +118,7 @@ final class ServerKeys {
 
   private ServerKeys() {}
 
-  /// Passwords and tokens would pass by everybody on the way.
+  /// Without TLS, passwords and tokens would cross the network in clear.
   private static void othersNeedTls(Values values, Reading reading) {
     var listen = values.find(LISTEN);
     if (listen.isPresent() && !listen.get().isLoopback() && !values.isWritten(TLS)) {

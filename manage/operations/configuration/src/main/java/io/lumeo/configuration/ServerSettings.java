@@ -5,13 +5,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// What `lumeo serve` serves, and where.
+/// The settings of `lumeo serve`.
 ///
 /// @param listen where browsers and programs find it
-/// @param names by which they may call it besides its address: another name in a request is that of
-///   a page which tries to use a reader's browser
-/// @param proxies by which others come, and which say for whom they ask
-/// @param oidc who else vouches for people, if anybody does
+/// @param names its host names besides its address; any other in a request suggests DNS rebinding
+/// @param proxies the trusted reverse proxies, which name the real client
+/// @param oidc the OpenID provider, if any
 /// @param pool the pool that it serves itself, if it does
 public record ServerSettings(
     ListenAddress listen,
@@ -21,7 +20,7 @@ public record ServerSettings(
     Optional<ProviderSettings> oidc,
     Optional<ServedPool> pool) {
 
-  /// How it proves who it is.
+  /// The server's TLS certificate and key.
   ///
   /// @param certificate the chain, in PEM
   /// @param key of the first in the chain, in PEM
@@ -33,7 +32,7 @@ public record ServerSettings(
   /// @param socket of NBD; that in the folder if it is not said
   public record ServedPool(Path folder, Nbd nbd, Optional<Path> socket) {}
 
-  /// Where NBD is let in.
+  /// Where NBD listens.
   public sealed interface Nbd {}
 
   /// Nowhere.

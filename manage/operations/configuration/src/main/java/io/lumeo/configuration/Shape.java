@@ -3,8 +3,8 @@ package io.lumeo.configuration;
 import java.util.Map;
 import java.util.Optional;
 
-/// What may stand at one place of the file, told once: the parser reads by it, the published schema
-/// is written from it, and what is confidential is masked by it.
+/// The type of a configuration value, defined once for the parser, the published schema and the
+/// masking of secrets.
 sealed interface Shape<T> permits Scalar, Listing, Section, Choice {
 
   /// Reads what stands at `path`; empty, with at least one mistake noted, if that is wrong.

@@ -3,7 +3,7 @@ package io.lumeo.configuration;
 import io.lumeo.policies.Amount;
 import java.util.Optional;
 
-/// How snapshots are made.
+/// The kind, store size and limits of a policy's snapshots.
 ///
 /// @param store how large the store of a classic snapshot is made; empty for a size that follows
 ///   the change rate seen

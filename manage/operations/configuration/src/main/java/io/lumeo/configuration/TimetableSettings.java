@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.time.ZoneId;
 import java.util.Optional;
 
-/// When something is done, as the file says it: a timetable that does not know yet whose it is.
+/// The settings of a schedule: a timetable without its owner's id.
 ///
 /// @param schedule an expression that [CronSchedule] takes; its `H` is drawn from the owner's id
 /// @param zone whose clock the schedule means

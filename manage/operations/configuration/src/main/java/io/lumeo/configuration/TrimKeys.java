@@ -3,7 +3,7 @@ package io.lumeo.configuration;
 import java.time.Duration;
 import java.util.List;
 
-/// `trim:`.
+/// The keys of `trim:`.
 final class TrimKeys {
   private static final Key<String> NAME =
       Key.required("name", Scalars.naming(Reading.Names.TRIM, Scalars.ID), "what messages call it");

@@ -3,7 +3,7 @@ package io.lumeo.configuration;
 import java.time.Duration;
 import java.util.List;
 
-/// When the blocks that file systems have freed return to their pools.
+/// The settings of a scheduled trim, which returns freed blocks to their pools.
 ///
 /// @param deadline how long one volume may take
 public record TrimSettings(

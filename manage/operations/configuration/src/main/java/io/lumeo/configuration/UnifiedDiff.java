@@ -3,8 +3,8 @@ package io.lumeo.configuration;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Two texts as `diff -u` compares them. What is compared and what is shown may differ: a changed
-/// secret is a changed line, and is not seen.
+/// A unified diff of two texts, as by `diff -u`. It can compare one text and show another, so a
+/// changed secret appears as a changed line but stays masked.
 final class UnifiedDiff {
   private static final int CONTEXT_LINES = 3;
 

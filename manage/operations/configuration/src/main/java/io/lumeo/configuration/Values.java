@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/// What a section's keys were found to say.
+/// The parsed values of a section's keys.
 final class Values {
   private final Map<Key<?>, Object> found = new HashMap<>();
   private final Map<Key<?>, Place> places = new HashMap<>();
@@ -29,7 +29,7 @@ final class Values {
     return places.containsKey(key);
   }
 
-  /// What the file says, or else what holds without it; empty as well if the file says nonsense.
+  /// The value in the file, or else the default; empty if the value is invalid.
   @SuppressWarnings("unchecked") // put() takes only what fits
   <T> Optional<T> find(Key<T> key) {
     var value = (T) found.get(key);

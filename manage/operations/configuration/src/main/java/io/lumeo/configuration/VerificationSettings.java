@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// How it is proven that snapshots can be read.
+/// The settings of snapshot verification.
 ///
 /// @param sentinels files that must be in the snapshot, from the root of its file system
 /// @param manifest a file inside the snapshot with SHA-256 sums, as `sha256sum` writes it

@@ -3,7 +3,7 @@ package io.lumeo.configuration;
 import io.lumeo.storage.Suggestions;
 import java.util.Collection;
 
-/// Words in messages: what was probably meant, and how a stranger's text is shown.
+/// Text for error messages: spelling suggestions, and safe quoting of untrusted input.
 final class Words {
   private static final int SHOWN_CHARACTERS = 60;
   private static final int LISTED_NAMES = 100;
@@ -20,8 +20,7 @@ final class Words {
                 : "; there are: " + String.join(", ", known));
   }
 
-  /// On one line, not too long, without anything a terminal would obey, and without the secrets of
-  /// an address.
+  /// Makes text safe to show: one line, shortened, without control characters or URL secrets.
   static String shown(String written) {
     var text = withoutSecrets(written);
     var shown = new StringBuilder();
@@ -47,8 +46,8 @@ final class Words {
     return !withoutSecrets(text).equals(text);
   }
 
-  /// Of an address only scheme and host: a webhook's secret is its path. What is shown is wrong or
-  /// misplaced, so no parser can be asked where its password ends.
+  /// Keeps only a URL's scheme and host, since a webhook's secret is its path. The text is invalid
+  /// or misplaced, so no parser can find where its password ends.
   private static String withoutSecrets(String text) {
     int scheme = text.indexOf("://");
     int at = text.lastIndexOf('@');

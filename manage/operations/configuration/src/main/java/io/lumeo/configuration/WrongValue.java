@@ -1,6 +1,6 @@
 package io.lumeo.configuration;
 
-/// A text does not say what it should; the message goes on after the text itself.
+/// Thrown for an invalid scalar; the message is printed after the text itself.
 final class WrongValue extends Exception {
   private static final long serialVersionUID = 1;
 

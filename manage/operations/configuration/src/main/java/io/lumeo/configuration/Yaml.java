@@ -2,11 +2,11 @@ package io.lumeo.configuration;
 
 import java.util.List;
 
-/// What stands in a YAML file, and where.
+/// A YAML node with its position.
 sealed interface Yaml {
   Place place();
 
-  /// What it is, for people: `a list`, `the number 5`.
+  /// Its description for messages: `a list`, `the number 5`.
   String kind();
 
   /// A single value.

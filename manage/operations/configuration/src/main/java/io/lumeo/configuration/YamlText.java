@@ -21,8 +21,8 @@ import org.snakeyaml.engine.v2.nodes.Tag;
 import org.snakeyaml.engine.v2.parser.ParserImpl;
 import org.snakeyaml.engine.v2.scanner.StreamReader;
 
-/// Text → [Yaml], bounded in every direction in which a file can grow: a hostile one is refused
-/// before it costs memory or stack.
+/// Parses text into [Yaml] with limits on every dimension, so that a hostile file is refused before
+/// it costs memory or stack.
 final class YamlText {
   static final int MAX_CHARACTERS = 1 << 20;
   static final int MAX_DEPTH = 16;
@@ -51,7 +51,7 @@ final class YamlText {
         .flatMap(root -> asMapping(root, mistakes));
   }
 
-  /// Whatever stands in a file of somebody else's form.
+  /// Parses a file of a foreign format, with any root.
   static Optional<Yaml> parseAny(SourceText source, List<Mistake> mistakes) {
     return new YamlText(source.file(), mistakes).value(source.text());
   }
@@ -102,7 +102,7 @@ final class YamlText {
     return Optional.empty();
   }
 
-  /// The commonest has its advice behind more words than are shown.
+  /// The most common error has its advice beyond the length shown.
   private static String problem(MarkedYamlEngineException failure) {
     var said = String.valueOf(failure.getProblem());
     return said.contains("(TAB)") ? "a tab stands where only spaces can; indent with spaces" : said;

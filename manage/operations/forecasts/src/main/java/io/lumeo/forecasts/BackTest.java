@@ -4,8 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// How well each method would have done: from several moments of the past, each knowing only what
-/// was before it, how far was what it foresaw from what came?
+/// Back-test of the forecast methods: forecasts from several past moments and measures the errors.
 ///
 /// @param horizonSteps how far ahead was looked
 /// @param meanAbsoluteError at that horizon
@@ -22,7 +21,7 @@ record BackTest(
   private static final int MOST_ORIGINS = 16;
   private static final int FEWEST_TRAINING = 8;
 
-  /// A richer method must be better by this share, else it was luck.
+  /// A more complex method must win by this factor, to rule out luck.
   private static final double CLEARLY_BETTER = 0.9;
 
   private static final double BAND = 0.8;
@@ -59,7 +58,7 @@ record BackTest(
         : List.of(Method.THEIL_SEN_LINE, Method.DAMPED_TREND);
   }
 
-  /// The numbers of values that are known at each moment to look ahead from, evenly spread.
+  /// The evenly spread forecast origins, as counts of known values.
   private static int[] origins(int fewest, int most) {
     var first = Math.min(fewest, most);
     var origins = new int[Math.min(MOST_ORIGINS, most - first + 1)];
@@ -76,10 +75,10 @@ record BackTest(
       var known = origins[i];
       var fit =
           method == Method.THEIL_SEN_LINE ? lines[i] : Fit.of(method, Arrays.copyOf(values, known));
-      var course = Course.of(fit, lines[i], horizon);
-      near.add(error(course, values, known, horizon));
+      var extrapolation = Extrapolation.of(fit, lines[i], horizon);
+      near.add(error(extrapolation, values, known, horizon));
       if (known + FARTHER * horizon <= values.length) {
-        far.add(error(course, values, known, FARTHER * horizon));
+        far.add(error(extrapolation, values, known, FARTHER * horizon));
       }
     }
     var meanAbsoluteError = mean(near);
@@ -92,16 +91,16 @@ record BackTest(
         growth(meanAbsoluteError, far));
   }
 
-  private static double error(Course course, double[] values, int known, int steps) {
-    return Math.abs(values[known - 1 + steps] - course.at(steps));
+  private static double error(Extrapolation extrapolation, double[] values, int known, int steps) {
+    return Math.abs(values[known - 1 + steps] - extrapolation.at(steps));
   }
 
   private static double mean(List<Double> errors) {
     return errors.stream().mapToDouble(Double::doubleValue).average().orElse(0);
   }
 
-  /// The error that the next one exceeds once in five times: of n errors the ⌈(n + 1) · 0.8⌉th
-  /// smallest, and half as much again as the largest when n is too small to have one.
+  /// The 80 % error bound: the ⌈(n + 1) · 0.8⌉th smallest of n errors, or 1.5 times the largest
+  /// when n is too small.
   ///
   /// Source: split conformal prediction (V. Vovk et al., Algorithmic learning in a random world).
   private static double spread(List<Double> errors) {

@@ -1,4 +1,4 @@
 package io.lumeo.forecasts;
 
-/// A value of the future: in one case of ten it is below `low`, in one of ten above `high`.
+/// A forecast value with its prediction interval: `low` is P10, `high` is P90.
 public record Band(double low, double likely, double high) {}

@@ -11,14 +11,13 @@ import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// What is usual for a series at an hour of the week: Monday at nine is not Sunday at four. Where
-/// an hour of the week was seen too seldom, the same hour of all days speaks for it, and else all
-/// hours. A value, safe for use by several threads.
+/// The usual value of a series per hour of the week. An hour with too few samples falls back to the
+/// same hour of all days, then to all hours. A value, safe for use by several threads.
 public final class Baseline {
   private static final Duration LEAST_HISTORY = Duration.ofDays(14);
   private static final int FEWEST_OF_AN_HOUR = 6;
 
-  /// What is usual at some moment.
+  /// The baseline at one moment.
   ///
   /// @param median half of what was seen was below
   /// @param deviation how far off it usually is: 1.4826 times the median absolute deviation
@@ -41,7 +40,7 @@ public final class Baseline {
     this.always = always;
   }
 
-  /// Learns from what was measured. With less than two weeks of it nothing is called usual.
+  /// Builds a baseline from samples; it needs at least two weeks of them.
   ///
   /// @param zone whose hours people work by
   public static Baseline learn(List<Sample> samples, ZoneId zone) {
@@ -89,7 +88,7 @@ public final class Baseline {
     return at.getDayOfWeek().getValue() * 24 + at.getHour();
   }
 
-  /// What is usual at `at`, or null when too little was seen to say.
+  /// The baseline at `at`, or null with too little data.
   public @Nullable Usual at(Instant at) {
     var local = at.atZone(zone);
     var week = byHourOfWeek.get(hourOfWeek(local));

@@ -3,7 +3,7 @@ package io.lumeo.forecasts;
 import java.time.Duration;
 import java.time.Instant;
 
-/// What a series was during one period.
+/// The aggregate of a series over one period.
 ///
 /// @param last the value at the end of the period
 public record Bucket(Instant start, Duration length, double minimum, double maximum, double last) {

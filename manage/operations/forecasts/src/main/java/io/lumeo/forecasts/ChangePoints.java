@@ -9,19 +9,19 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// Where a series was changed by something that will not happen again: the steps are taken out by
-/// moving all that was before them, so that the series still ends where it is now.
+/// Removes one-time steps from a series by shifting all earlier values, so that it still ends at
+/// its current value.
 final class ChangePoints {
-  /// Steps of one kind that happen this often in what is looked at will go on happening.
+  /// Steps of one kind that occur this often are a pattern, and stay.
   private static final int PATTERN = 3;
 
-  /// How many usual deviations a change must be from the usual change to be a leap.
-  private static final double LEAP = 12;
+  /// How many deviations from the usual change make a jump.
+  private static final double JUMP = 12;
 
-  /// A leap is larger than this many times the largest change that is none.
+  /// A jump exceeds the largest ordinary change by this factor.
   private static final double BEYOND_OTHERS = 3;
 
-  /// The fewest values that are worth more than a longer history under other rules.
+  /// The fewest values since a rule change that beat the longer history before it.
   private static final int FEWEST_VALUES = 12;
 
   /// A series without its steps, and what they were, oldest first.
@@ -33,8 +33,8 @@ final class ChangePoints {
     var adjustments = new ArrayList<Adjustment>();
     var current = cutAtNewRules(series, events, adjustments);
     var steps = knownSteps(current, events);
-    for (var leap : leaps(current, steps)) {
-      steps.put(leap, new Event(current.at(leap), Event.Kind.UNEXPLAINED));
+    for (var jump : jumps(current, steps)) {
+      steps.put(jump, new Event(current.at(jump), Event.Kind.UNEXPLAINED));
     }
     return subtract(current, steps, adjustments);
   }
@@ -91,29 +91,29 @@ final class ChangePoints {
     return series.count() - 1;
   }
 
-  /// Changes far beyond all others, if they are few; where there are many, they are the pattern.
-  private static List<Integer> leaps(EvenSeries series, Map<Integer, Event> known) {
+  /// Outlier changes, if they are few; many of them are the pattern.
+  private static List<Integer> jumps(EvenSeries series, Map<Integer, Event> known) {
     var changes = Statistics.differences(series.values());
     if (changes.length < FEWEST_VALUES) {
       return List.of();
     }
     var usual = Statistics.median(changes);
-    var threshold = LEAP * Statistics.deviation(changes);
-    var leaps = new ArrayList<Integer>();
+    var threshold = JUMP * Statistics.deviation(changes);
+    var jumps = new ArrayList<Integer>();
     var largestOther = 0.0;
     for (var i = 0; i < changes.length; i++) {
       var beyond = Math.abs(changes[i] - usual);
       if (beyond > threshold && !known.containsKey(i + 1)) {
-        leaps.add(i + 1);
+        jumps.add(i + 1);
       } else if (!known.containsKey(i + 1)) {
         largestOther = Math.max(largestOther, beyond);
       }
     }
-    if (leaps.size() >= PATTERN) {
+    if (jumps.size() >= PATTERN) {
       return List.of();
     }
     var least = BEYOND_OTHERS * largestOther;
-    return leaps.stream().filter(leap -> Math.abs(changes[leap - 1] - usual) > least).toList();
+    return jumps.stream().filter(jump -> Math.abs(changes[jump - 1] - usual) > least).toList();
   }
 
   private static Cleaned subtract(
@@ -122,11 +122,11 @@ final class ChangePoints {
     var usual = Statistics.median(Statistics.differences(values));
     for (var step : steps.entrySet()) {
       var index = step.getKey();
-      var leap = values[index] - values[index - 1] - usual;
+      var jump = values[index] - values[index - 1] - usual;
       for (var i = 0; i < index; i++) {
-        values[i] += leap;
+        values[i] += jump;
       }
-      adjustments.add(new Adjustment(step.getValue(), leap));
+      adjustments.add(new Adjustment(step.getValue(), jump));
     }
     return new Cleaned(series.withValues(values), List.copyOf(adjustments));
   }

@@ -2,7 +2,7 @@ package io.lumeo.forecasts;
 
 import java.util.Locale;
 
-/// How far a date can be relied on.
+/// The confidence level of a forecast date.
 public enum Confidence {
   /// Three weeks of history, and in the back-test an error below 2 % of the limit.
   HIGH,

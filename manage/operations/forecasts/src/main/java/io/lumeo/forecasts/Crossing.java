@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/// When a series reaches a limit. A moment that is null does not come within two years.
+/// The forecast times at which a series reaches a limit; null means not within two years.
 ///
 /// @param early by when it happens in one of ten cases (P10)
 /// @param likely by when it happens in half of the cases (P50)
@@ -22,7 +22,7 @@ public record Crossing(@Nullable Instant early, @Nullable Instant likely, @Nulla
     return early != null;
   }
 
-  /// Whether one of ten cases has it happen within `span` from now: what a careful owner acts on.
+  /// Whether the early date (P10) is within `span` from now.
   public boolean mayComeWithin(Duration span, Instant now) {
     return early != null && !early.isAfter(now.plus(span));
   }

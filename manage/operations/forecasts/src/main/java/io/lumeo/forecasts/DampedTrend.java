@@ -1,7 +1,7 @@
 package io.lumeo.forecasts;
 
-/// A level and a trend that follow the values by exponential smoothing. What the trend still adds
-/// shrinks by a factor with every step.
+/// A damped trend model: level and trend by exponential smoothing, with the trend shrinking by a
+/// factor each step.
 ///
 /// Source: E. S. Gardner, E. McKenzie, Forecasting trends in time series, 1985. The three
 /// parameters are those of a small grid with the least squared error one step ahead.

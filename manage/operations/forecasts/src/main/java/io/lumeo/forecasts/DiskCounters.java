@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.StringTokenizer;
 
-/// What the kernel counts of a block device since it appeared: the fields of `/sys/block/*/stat`,
-/// and of a line of `/proc/diskstats` after its first three.
+/// The kernel's cumulative I/O counters of a block device: the fields of `/sys/block/*/stat`, and
+/// of a `/proc/diskstats` line after its first three.
 ///
 /// Source: the kernel's Documentation/admin-guide/iostats.rst. Sectors are of 512 bytes whatever
 /// the device's are. Times are milliseconds in 32 bits: they begin anew after 49 days of work.

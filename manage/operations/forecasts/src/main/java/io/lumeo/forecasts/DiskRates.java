@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// What a block device did between two looks at its counters.
+/// The I/O rates and latencies of a block device between two counter readings.
 ///
 /// @param readIops completed reads per second
 /// @param readLatencySeconds from issue to completion, as a mean; null when no read completed
@@ -24,8 +24,8 @@ public record DiskRates(
   private static final int SECTOR_BYTES = 512;
   private static final long WRAP = 1L << 32;
 
-  /// The rates between two looks, or nothing when there is no telling: no time has passed, or the
-  /// counters began anew because the device was made again under its name.
+  /// The rates between two readings; empty if no time has passed, or the device was recreated and
+  /// its counters reset.
   public static Optional<DiskRates> between(
       DiskCounters earlier, DiskCounters later, Duration elapsed) {
     var reads = passed(earlier.reads(), later.reads());
@@ -61,9 +61,8 @@ public record DiskRates(
             Math.min(1, busyMillis / 1000.0 / seconds)));
   }
 
-  /// By how much a counter went on, or -1 when it began anew. One that fell from the upper half of
-  /// 32 bits to the lower has wrapped: the kernel keeps times, and on small machines everything, in
-  /// 32 bits.
+  /// A counter's increase, or -1 if it was reset. A fall from the upper half of 32 bits to the
+  /// lower is a wrap: the kernel keeps times, and on small machines everything, in 32 bits.
   private static long passed(long earlier, long later) {
     if (later >= earlier) {
       return later - earlier;

@@ -4,10 +4,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
-/// A series at even steps, ending with its newest sample. Where nothing was measured, the values
-/// lie on the line between the neighbours.
+/// A series resampled at even steps, ending with its newest sample. Gaps are interpolated linearly.
 final class EvenSeries {
-  /// The longest that is looked at: what was half a year ago says little about the next.
+  /// The longest history used: older data says little about the future.
   private static final Duration LONGEST = Duration.ofDays(180);
 
   private static final int FEWEST_STEPS = 24;

@@ -5,8 +5,8 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// How fast something fills right now, for the burst that no forecast sees: a restore, a runaway
-/// log. This is what wakes people; what fills over days is a matter for working hours.
+/// The short-term fill rate, to catch bursts that forecasts miss: a restore, a runaway log. This
+/// pages people; slow filling can wait for working hours.
 ///
 /// @param bytesPerSecond what 95 % of the last ten minutes' rates do not exceed, and no more than
 ///   the fastest of the last five: a burst that has ended is none; at least 0
@@ -41,8 +41,8 @@ public record FastBurn(double bytesPerSecond, @Nullable Duration toFull) {
     return at(Math.min(lately, Statistics.quantile(rates, SHARE)), recent.getLast(), limitBytes);
   }
 
-  /// The same of what is looked at every few minutes only, as file systems are: what two spans in a
-  /// row were not below.
+  /// The same for series sampled only every few minutes, such as file systems: the rate sustained
+  /// over two intervals in a row.
   ///
   /// @param samples of used bytes, oldest first; fewer than three count as no growth
   public static FastBurn ofFew(List<Sample> samples, double limitBytes) {

@@ -1,12 +1,12 @@
 package io.lumeo.forecasts;
 
-/// A model fitted to a series: what comes after its last value.
+/// A model fitted to a series, to predict values after its last.
 interface Fit {
 
-  /// The level `steps` after the last value, without what repeats.
+  /// The level `steps` after the last value, without seasonality.
   double trend(double steps);
 
-  /// What comes on top of the level by a pattern that repeats; 0 where there is none.
+  /// The seasonal component; 0 if there is none.
   default double season(double steps) {
     return 0;
   }

@@ -5,15 +5,14 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A series carried on into the future, with what is known of how wrong that is. A value, safe for
-/// use by several threads.
+/// The forecast of a series, with its error bounds. A value, safe for use by several threads.
 public final class Forecast implements Outlook {
   /// No date is given beyond this.
   static final Duration FARTHEST = Duration.ofDays(731);
 
   private final EvenSeries series;
   private final double current;
-  private final Course course;
+  private final Extrapolation extrapolation;
   private final BackTest test;
   private final double explained;
   private final List<Adjustment> adjustments;
@@ -21,13 +20,13 @@ public final class Forecast implements Outlook {
   Forecast(
       EvenSeries series,
       double current,
-      Course course,
+      Extrapolation extrapolation,
       double explained,
       BackTest test,
       List<Adjustment> adjustments) {
     this.series = series;
     this.current = current;
-    this.course = course;
+    this.extrapolation = extrapolation;
     this.test = test;
     this.explained = explained;
     this.adjustments = adjustments;
@@ -52,8 +51,7 @@ public final class Forecast implements Outlook {
     return test.method();
   }
 
-  /// How far off the method was on this series, in the series' unit, when it had to foresee what
-  /// was already known, looking ahead by [#horizon].
+  /// The method's back-test error at [#horizon], in the series' unit.
   public double meanAbsoluteError() {
     return test.meanAbsoluteError();
   }
@@ -72,7 +70,9 @@ public final class Forecast implements Outlook {
   /// shrinks.
   public double growthPerDay() {
     var steps = test.horizonSteps();
-    return (course.trend(steps) - course.trend(0)) / steps * series.steps(Duration.ofDays(1));
+    return (extrapolation.trend(steps) - extrapolation.trend(0))
+        / steps
+        * series.steps(Duration.ofDays(1));
   }
 
   /// The steps that were taken out of the series, because they will not happen again.
@@ -85,7 +85,7 @@ public final class Forecast implements Outlook {
   /// @param at not before [#from]; what lies beyond two years is what it is in two years
   public Band at(Instant at) {
     var steps = Math.max(0, series.steps(shorter(Duration.between(series.end(), at), FARTHEST)));
-    var likely = steps == 0 ? current : course.at(steps);
+    var likely = steps == 0 ? current : extrapolation.at(steps);
     var half = test.spread() * widening(steps);
     return new Band(Math.max(0, likely - half), Math.max(0, likely), Math.max(0, likely + half));
   }
@@ -107,7 +107,7 @@ public final class Forecast implements Outlook {
     var before = 0.0;
     var valueBefore = current;
     for (var steps = 1.0; steps <= last; steps += steps < fine ? 1 : day) {
-      var value = course.at(steps) + error * widening(steps);
+      var value = extrapolation.at(steps) + error * widening(steps);
       if (value >= limit) {
         var share = (limit - valueBefore) / (value - valueBefore);
         return instant(before + Math.clamp(share, 0, 1) * (steps - before));
@@ -133,7 +133,7 @@ public final class Forecast implements Outlook {
         : Confidence.LOW;
   }
 
-  /// How many times the error at the horizon is expected `steps` ahead.
+  /// The error `steps` ahead, as a multiple of the error at the horizon.
   private double widening(double steps) {
     return Math.pow(steps / test.horizonSteps(), test.spreadGrowth());
   }

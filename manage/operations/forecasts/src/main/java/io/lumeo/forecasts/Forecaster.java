@@ -6,9 +6,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// Looks ahead on one series: takes out what will not happen again, lets the methods foresee what
-/// is already known, and carries the series on by the one that did best. Pure: the same samples and
-/// events give the same forecast.
+/// Forecasts one series: removes one-time steps, back-tests the methods, and extrapolates with the
+/// best. Pure: the same samples and events give the same forecast.
 public final class Forecaster {
   /// How much history there must be.
   static final Duration LEAST_HISTORY = Duration.ofHours(12);
@@ -19,7 +18,7 @@ public final class Forecaster {
 
   private Forecaster() {}
 
-  /// Looks ahead from the newest sample.
+  /// Forecasts from the newest sample.
   ///
   /// @param history in any order; what is later than `now` was measured by a clock that was wrong,
   ///   and is not looked at
@@ -41,13 +40,13 @@ public final class Forecaster {
     return new Forecast(
         series,
         samples.getLast().value(),
-        Course.of(Fit.of(test.method(), values), line, test.horizonSteps()),
+        Extrapolation.of(Fit.of(test.method(), values), line, test.horizonSteps()),
         line.explained(values),
         test,
         cleaned.adjustments());
   }
 
-  /// In order, each moment once, none of the future.
+  /// The samples sorted, without duplicate times and future ones.
   private static List<Sample> usable(List<Sample> history, Instant now) {
     var sorted =
         history.stream()

@@ -1,6 +1,6 @@
 package io.lumeo.forecasts;
 
-/// What can be full.
+/// The kinds of capacity that can run out.
 public enum Full {
   /// The pool's data as large as it is now. Where something extends it, this is when the next
   /// extension must have happened.
@@ -19,7 +19,7 @@ public enum Full {
     this.used = used;
   }
 
-  /// The series that says how far it is.
+  /// The series that measures its usage.
   public Measure used() {
     return used;
   }

@@ -5,7 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// When one of the things that can be full will be.
+/// The forecast date on which one resource is full.
 ///
 /// @param uuid of the pool or volume
 /// @param averted whether something extends it in time: another date of the same pool then says
@@ -21,7 +21,7 @@ public record FullDate(
   private static final Comparator<FullDate> EARLIEST_FIRST =
       Comparator.comparing(FullDate::likely).thenComparing(FullDate::early);
 
-  /// Something that can be full, and what is known of it.
+  /// A resource that can fill up, with its forecast and limit.
   ///
   /// @param used the outlook of its used bytes
   /// @param limitBytes at which it is full
@@ -29,14 +29,14 @@ public record FullDate(
   public record Resource(
       String uuid, Full what, Outlook used, double limitBytes, boolean extended) {
 
-    /// What nothing extends by itself.
+    /// A resource that is not extended automatically.
     public Resource(String uuid, Full what, Outlook used, double limitBytes) {
       this(uuid, what, used, limitBytes, false);
     }
   }
 
-  /// The dates of all, those first that matter first: by the likely date, then by the early one;
-  /// what does not fill within two years last.
+  /// All dates, most urgent first: by the likely date, then the early one; those beyond two years
+  /// last.
   public static List<FullDate> of(List<Resource> resources) {
     return resources.stream()
         .map(resource ->

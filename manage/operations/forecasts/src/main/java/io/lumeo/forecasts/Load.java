@@ -2,5 +2,5 @@ package io.lumeo.forecasts;
 
 import java.time.Instant;
 
-/// What a device did up to one moment.
+/// A device's I/O rates at one moment.
 public record Load(Instant at, DiskRates rates) {}

@@ -1,6 +1,6 @@
 package io.lumeo.forecasts;
 
-/// What a series holds. Names are stored and stay as they are.
+/// The metric that a series holds. Names are stored, so they must not change.
 public enum Measure {
   /// Used data: a pool's blocks, a volume group's allocated extents, a thin volume's mapped bytes,
   /// a classic snapshot's store.

@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The minute that is under way: of several polls in it, each series keeps its last value.
+/// Buffers the polls of the current minute, keeping each series' last value.
 ///
 /// **Threads.** For one thread at a time.
 final class MinuteBuffer {
@@ -18,8 +18,8 @@ final class MinuteBuffer {
   private long minute = Long.MIN_VALUE;
   private Map<SeriesKey, Double> values = new HashMap<>();
 
-  /// Takes a poll, and returns the minute before it when the poll begins another one. A clock that
-  /// was set back begins another minute too.
+  /// Adds a poll, and returns the previous minute if the poll starts a new one. A clock set back
+  /// also starts one.
   @Nullable Minute add(Poll poll) {
     var now = minuteOf(poll.at());
     var finished = now == minute ? null : finish();

@@ -2,10 +2,10 @@ package io.lumeo.forecasts;
 
 import java.time.Duration;
 
-/// What can be said of a series' future.
+/// The result of forecasting a series: a forecast, or too little data.
 public sealed interface Outlook permits Forecast, Outlook.TooLittleData {
 
-  /// Nothing yet: what was measured is too short or too thin.
+  /// The history is too short or too sparse.
   ///
   /// @param history how much there is
   /// @param needed how much there must be

@@ -5,8 +5,8 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
 import java.util.Locale;
 
-/// How much more a pool has promised to its volumes than it has. A promise is the volume's size; a
-/// pool at 2 would be full with every volume half written.
+/// The over-provisioning of a thin pool: its volumes' virtual sizes against its real size. At a
+/// ratio of 2 the pool is full when every volume is half written.
 ///
 /// @param promisedBytes the sizes of the active thin volumes, without snapshots
 /// @param promisedWithSnapshotsBytes the same with snapshots, which promise their whole size again
@@ -21,7 +21,7 @@ public record OverProvisioning(
     private static final Admission YES = new Admission(true, "");
   }
 
-  /// Counts what `pool` has promised.
+  /// Sums the virtual sizes in `pool`.
   ///
   /// @param reachableBytes what its data can be extended to, at least its size
   public static OverProvisioning of(Inventory inventory, Pool pool, long reachableBytes) {

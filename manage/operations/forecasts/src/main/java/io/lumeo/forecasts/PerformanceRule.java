@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
-/// When a device is slower than it should be. Pure.
+/// A rule that detects a slow device. Pure.
 public sealed interface PerformanceRule {
 
   /// Whether the rule is broken.
@@ -23,8 +23,8 @@ public sealed interface PerformanceRule {
   /// @param usual what is usual for [DiskRates#iops] now, or null when that is not known
   Verdict judge(List<Load> loads, Baseline.@Nullable Usual usual, Instant now);
 
-  /// IOPS fell by a share of what is usual, although the device always had something to do: fewer
-  /// requests because nobody asks are no fault.
+  /// IOPS fell by a share of the baseline while the device was always busy; lower demand is no
+  /// fault.
   ///
   /// @param share 0 to 1: 0.5 is a fall to the half
   /// @param window whose median is compared
@@ -56,8 +56,8 @@ public sealed interface PerformanceRule {
               usual.median()));
     }
 
-    /// The share of the usual operations that are not done although they are asked for, 0 to 1; 0
-    /// when nobody asks, when it is within the usual noise, or when too little is known.
+    /// The share of baseline IOPS missing despite demand, 0 to 1; 0 when idle, within the usual
+    /// noise, or with too little data.
     public double missingShare(List<Load> loads, Baseline.@Nullable Usual usual, Instant now) {
       var recent = recent(loads, now);
       if (usual == null || usual.median() <= 0 || recent.size() < FEWEST_LOADS) {
@@ -79,7 +79,7 @@ public sealed interface PerformanceRule {
     }
   }
 
-  /// Requests took longer than a limit, all the time.
+  /// Latency stayed above a limit.
   ///
   /// @param limitSeconds for the mean of reads and writes
   /// @param lasting how long it must have been so

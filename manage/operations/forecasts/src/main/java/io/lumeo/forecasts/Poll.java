@@ -3,7 +3,7 @@ package io.lumeo.forecasts;
 import java.time.Instant;
 import java.util.Map;
 
-/// What one look at everything found.
+/// The values measured by one poll.
 ///
 /// @param values finite, in the unit of each measure
 public record Poll(Instant at, Map<SeriesKey, Double> values) {}

@@ -3,7 +3,7 @@ package io.lumeo.forecasts;
 import java.time.Instant;
 import java.util.List;
 
-/// How large a group must be at some day of the future, so that it suffices in nine of ten cases.
+/// The capacity that a group needs at a future date (P90), and how much of it has to be bought.
 ///
 /// @param haveBytes how large it is
 /// @param neededBytes how large it must be: all that fills in it has its use at P90, with the

@@ -3,11 +3,11 @@ package io.lumeo.forecasts;
 import java.time.Duration;
 import java.time.Instant;
 
-/// How finely the past is remembered: the older, the coarser. Periods begin at multiples of their
-/// length since the epoch, so that days are days of UTC.
+/// The resolutions at which samples are kept: the older, the coarser. Periods start at multiples of
+/// their length since the epoch, so days are UTC days.
 ///
-/// What is kept is counted in periods in which something was measured, not in days of a calendar:
-/// neither a long downtime nor a clock that leaps into another century forgets anything.
+/// Retention counts periods that have data, not calendar days, so neither downtime nor a clock jump
+/// loses history.
 public enum Resolution {
   MINUTE(1, Duration.ofDays(2)),
   QUARTER_HOUR(15, Duration.ofDays(30)),

@@ -16,16 +16,15 @@ import java.util.stream.Collectors;
 import org.jdbi.v3.core.Handle;
 import org.jdbi.v3.core.statement.UnableToExecuteStatementException;
 
-/// What was measured, in the state file: minutes for two days, quarters of an hour for thirty, days
-/// for two years, each as long as [Resolution] says.
+/// Time series of samples in the state file: by the minute for two days, by quarter hour for
+/// thirty, by day for two years, as [Resolution] says.
 ///
-/// A poll costs nothing but memory until its minute is over; then the last value of each series is
-/// written. Minutes lie in the order of time, so that a thousand series are one append and one
-/// range to delete; the coarser periods lie in the order of series, as they are read.
+/// Polls stay in memory until their minute ends; then each series' last value is written. Minutes
+/// are ordered by time, so a thousand series are one append and one range delete; coarser periods
+/// are ordered by series, as they are read.
 ///
-/// A period that was written to is *due* until it is over and rolled up. Rolling up computes a
-/// period anew from all that it holds, so it may be repeated, and what a downtime or a clock that
-/// was set back left behind is found the next time.
+/// A period with new data is *due* until it is over and rolled up. A roll-up recomputes the whole
+/// period, so it can be repeated, and catches up after downtime or a clock set back.
 ///
 /// Safe for use by several threads.
 public final class Samples {
@@ -136,7 +135,7 @@ public final class Samples {
     return new Samples(database);
   }
 
-  /// Takes a poll. It is written, and can be read, when a later one begins another minute or after
+  /// Adds a poll. It is written and readable once a later poll starts a new minute, or after
   /// [#flush].
   public void add(Poll poll) {
     addAll(List.of(poll));
@@ -240,9 +239,8 @@ public final class Samples {
         resolution.startOf(minute));
   }
 
-  /// Rolls up every period that is over and due, then forgets what is older than its resolution
-  /// keeps. To be called every quarter of an hour or so; calling it more often, or late, comes to
-  /// the same.
+  /// Rolls up every finished period that is due, then deletes expired data. Call it about every
+  /// quarter of an hour; more often or late gives the same result.
   public synchronized void rollUp(Instant now) {
     var minute = MinuteBuffer.minuteOf(now);
     var forgotten =
@@ -369,16 +367,15 @@ public final class Samples {
             > 0);
   }
 
-  /// What a series was from `from` (included) to `to` (not included) at one resolution, oldest
-  /// first. Periods in which nothing was measured are missing.
+  /// A series from `from` (inclusive) to `to` (exclusive) at one resolution, oldest first. Periods
+  /// without data are missing.
   public List<Bucket> history(SeriesKey key, Instant from, Instant to, Resolution resolution) {
     return database.read(handle -> select(handle, id(handle, key), from, to, resolution));
   }
 
-  /// What each series was, up to now, oldest first and with the newest minute last: at the
-  /// [resolution that fits][Resolution#fitting] `from`, or the series' beginning if that is later.
-  /// Costs one look at the file for all of them, and up to 2,000 samples of memory for each: ask
-  /// for some hundred at a time.
+  /// The history of each series, oldest first and ending with the newest minute, at the [resolution
+  /// that fits][Resolution#fitting] `from` or the series' start if later. Costs one read for all
+  /// and up to 2,000 samples of memory each: ask for a few hundred at a time.
   public Map<SeriesKey, List<Sample>> histories(
       Collection<SeriesKey> keys, Instant from, Instant now) {
     return database.read(handle -> {

@@ -1,6 +1,6 @@
 package io.lumeo.forecasts;
 
-/// Which series: one measure of one thing.
+/// The key of a time series: one measure of one pool or volume.
 ///
 /// @param system the name of the storage system, as configured
 /// @param uuid of the pool or volume

@@ -2,10 +2,10 @@ package io.lumeo.forecasts;
 
 import java.util.Arrays;
 
-/// Medians, quantiles and what is made of them. None of the functions changes its argument.
+/// Medians, quantiles and robust deviations. No function changes its argument.
 final class Statistics {
-  /// What a median absolute deviation is multiplied by to compare with the standard deviation of
-  /// normally distributed values: 1 / Φ⁻¹(3/4).
+  /// Scales a median absolute deviation to the standard deviation of a normal distribution: 1 /
+  /// Φ⁻¹(3/4).
   private static final double NORMAL = 1.4826;
 
   private Statistics() {}
@@ -14,7 +14,7 @@ final class Statistics {
     return quantile(values, 0.5);
   }
 
-  /// The value that a share of the values does not exceed, between two of them in proportion.
+  /// A quantile, linearly interpolated.
   ///
   /// @param share 0 to 1
   static double quantile(double[] values, double share) {
@@ -29,7 +29,7 @@ final class Statistics {
     return sorted[below] + (position - below) * (sorted[above] - sorted[below]);
   }
 
-  /// How far the values usually are from their median, comparable with a standard deviation.
+  /// The median absolute deviation, scaled to compare with a standard deviation.
   static double deviation(double[] values) {
     var median = median(values);
     var distances = new double[values.length];

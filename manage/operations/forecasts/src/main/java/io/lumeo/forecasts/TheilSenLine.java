@@ -2,9 +2,8 @@ package io.lumeo.forecasts;
 
 import java.util.Arrays;
 
-/// The line whose slope is the median of the slopes between all pairs of points. A long series is
-/// thinned out evenly first: the pairs grow with the square of the points, and what is gained by
-/// more of them does not.
+/// Theil–Sen regression: the line whose slope is the median of all pairwise slopes. A long series
+/// is thinned evenly first, since the pairs grow quadratically and add little.
 ///
 /// Source: P. K. Sen, Estimates of the regression coefficient based on Kendall's tau, 1968.
 ///
@@ -13,8 +12,8 @@ import java.util.Arrays;
 record TheilSenLine(double level, double slope) implements Fit {
   private static final int MOST_POINTS = 64;
 
-  /// A line through at least two values. It lies where the newest third of them does: a level that
-  /// shifted once must not pull the line away from where the series is now.
+  /// Fits at least two values. The level follows the newest third, so that an old shift does not
+  /// pull the line away from the present.
   static TheilSenLine fit(double[] values) {
     var slope = slope(values);
     var last = values.length - 1;

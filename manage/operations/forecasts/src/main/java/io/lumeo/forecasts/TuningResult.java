@@ -3,7 +3,7 @@ package io.lumeo.forecasts;
 import java.time.Instant;
 import java.util.SortedMap;
 
-/// What one measurement of `lumeo tune` found.
+/// The result of one `lumeo tune` measurement.
 ///
 /// @param kind what was measured: `chunk-size`, `snapshot-cost`, `layout`
 /// @param parameters what it was measured with: `chunk` = `64k`, `workload` = `randwrite`

@@ -11,8 +11,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jdbi.v3.core.Handle;
 
-/// Everything that `lumeo tune` has ever measured, in the state file: what reports compare with and
-/// recommendations rest on. Safe for use by several threads.
+/// Persistent store of all `lumeo tune` results, used by reports and recommendations. Safe for use
+/// by several threads.
 public final class TuningResults {
   private static final List<String> SCHEMA =
       List.of(

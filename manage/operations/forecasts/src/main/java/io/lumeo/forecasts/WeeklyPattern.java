@@ -2,8 +2,8 @@ package io.lumeo.forecasts;
 
 import java.util.Arrays;
 
-/// A level and a damped trend as in [DampedTrend], and one amount for each day of the week that
-/// comes on top: additive seasonal smoothing of daily values.
+/// Holt–Winters model of daily values: the level and trend of [DampedTrend], plus an additive
+/// offset for each day of the week.
 ///
 /// Source: P. R. Winters, Forecasting sales by exponentially weighted moving averages, 1960.
 final class WeeklyPattern implements Fit {
@@ -18,7 +18,7 @@ final class WeeklyPattern implements Fit {
   private final double level;
   private final double slope;
 
-  /// What comes on top of the level 1, 2, … 7 days after the last value.
+  /// The seasonal offsets 1, 2, … 7 days after the last value.
   private final double[] pattern;
 
   private WeeklyPattern(double level, double slope, double[] pattern) {

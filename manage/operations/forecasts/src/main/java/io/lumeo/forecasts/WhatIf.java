@@ -3,7 +3,7 @@ package io.lumeo.forecasts;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// What a change that frees or takes space would do to the day on which something is full.
+/// The effect of freeing or taking space on a full date.
 ///
 /// @param bytes what is freed; negative for what is taken
 /// @param before when it is full as things are

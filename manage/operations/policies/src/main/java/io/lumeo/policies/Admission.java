@@ -2,13 +2,13 @@ package io.lumeo.policies;
 
 import java.util.List;
 
-/// Whether something may be made.
+/// The result of an admission check before a snapshot or volume is created.
 public sealed interface Admission {
 
-  /// Go on.
+  /// It may be created.
   record Admitted() implements Admission {}
 
-  /// Do not.
+  /// It may not be created.
   ///
   /// @param reason what stands against it, in one sentence with figures
   /// @param help what would help, one sentence each
@@ -18,6 +18,6 @@ public sealed interface Admission {
     }
   }
 
-  /// Delete this snapshot, look how much is free then, and ask again.
+  /// Delete this snapshot, read the free space, and ask again.
   record DeleteFirst(SnapshotFacts snapshot, String reason) implements Admission {}
 }

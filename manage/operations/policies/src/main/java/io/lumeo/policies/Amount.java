@@ -2,11 +2,11 @@ package io.lumeo.policies;
 
 import io.lumeo.storage.Words;
 
-/// A size, given outright or as a share of another.
+/// A size, in bytes or as a percentage.
 
 public sealed interface Amount {
 
-  /// So many bytes, at least 0.
+  /// A number of bytes, at least 0.
   record Bytes(long bytes) implements Amount {
     public Bytes {
       if (bytes < 0) {
@@ -16,7 +16,7 @@ public sealed interface Amount {
     }
   }
 
-  /// A share of something, 0 to 1000 percent of it.
+  /// A percentage, 0 to 1000.
   record Percent(int percent) implements Amount {
     public Percent {
       if (percent < 0 || percent > 1000) {
@@ -26,7 +26,7 @@ public sealed interface Amount {
     }
   }
 
-  /// The bytes it comes to.
+  /// The size in bytes.
   ///
   /// @param whole what a percentage is of, in bytes
   default long of(long whole) {

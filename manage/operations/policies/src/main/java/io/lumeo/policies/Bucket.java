@@ -3,7 +3,7 @@ package io.lumeo.policies;
 import java.time.ZonedDateTime;
 import java.time.temporal.IsoFields;
 
-/// A span of the calendar of which one snapshot is kept.
+/// A calendar period for retention; one snapshot is kept per period.
 public enum Bucket {
   HOUR("hour", "hourly"),
   DAY("day", "daily"),
@@ -26,8 +26,8 @@ public enum Bucket {
     return adverb;
   }
 
-  /// A number that two times have in common when they are in one bucket, and only then. The hour
-  /// that comes twice when clocks are set back is two hours.
+  /// A key that is equal exactly for times in the same bucket. The repeated hour at the end of
+  /// daylight saving time counts as two.
   long key(ZonedDateTime time) {
     var day = time.toLocalDate().toEpochDay();
     return switch (this) {

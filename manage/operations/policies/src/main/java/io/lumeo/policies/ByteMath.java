@@ -2,7 +2,7 @@ package io.lumeo.policies;
 
 import java.math.BigInteger;
 
-/// Arithmetic on sizes that ends at [Long#MAX_VALUE] instead of passing it.
+/// Saturating arithmetic on sizes: results stop at [Long#MAX_VALUE].
 final class ByteMath {
   private ByteMath() {}
 

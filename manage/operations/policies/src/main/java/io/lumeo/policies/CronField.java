@@ -26,12 +26,12 @@ enum CronField {
     this.names = names;
   }
 
-  /// What `*` ends at: Sunday is counted once.
+  /// The upper bound of `*`; Sunday counts once.
   int last() {
     return this == DAY_OF_WEEK ? 6 : maximum;
   }
 
-  /// What `H` ends at: a day that every month has.
+  /// The upper bound of `H`: a day that every month has.
   int lastForHash() {
     return this == DAY_OF_MONTH ? 28 : last();
   }

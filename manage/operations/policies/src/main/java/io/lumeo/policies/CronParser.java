@@ -210,7 +210,7 @@ final class CronParser {
     }
   }
 
-  /// A job for 31 February would wait for ever and nobody would know.
+  /// Rejects impossible dates: a job for 31 February would silently never run.
   private void requireADate(CronSet days, CronSet months, int column) {
     if (days.last()) {
       return;

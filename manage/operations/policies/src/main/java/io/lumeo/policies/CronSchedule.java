@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The instants that a cron expression stands for, in any zone. Immutable.
+/// A parsed cron expression that yields scheduled instants in any zone. Immutable.
 ///
 /// Five fields: minute (0 to 59), hour (0 to 23), day of the month (1 to 31, `L` for the last),
 /// month (1 to 12 or `JAN` to `DEC`), day of the week (0 to 7 or `SUN` to `SAT`; 0 and 7 are
@@ -51,7 +51,7 @@ public final class CronSchedule {
     this.daysOfWeek = daysOfWeek;
   }
 
-  /// Reads an expression whose `H`, if it has one, belongs to nobody.
+  /// Parses an expression without an owner id for `H`.
   ///
   /// @throws CronSyntaxException with the column of the mistake; also for a date that no year has
   public static CronSchedule parse(String expression) {
@@ -165,8 +165,8 @@ public final class CronSchedule {
     return laterHour < 0 ? null : date.atTime(laterHour, minutes.first());
   }
 
-  /// Ends, because what has no date was refused when it was parsed; 29 February on a certain day of
-  /// the week comes within forty years.
+  /// Terminates, since parsing rejects impossible dates; 29 February falls on any weekday within
+  /// forty years.
   private LocalDate dateAtOrAfter(LocalDate from) {
     var date = from;
     while (!allows(date)) {

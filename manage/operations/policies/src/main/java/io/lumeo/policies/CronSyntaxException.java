@@ -1,6 +1,6 @@
 package io.lumeo.policies;
 
-/// A cron expression that means nothing, or nothing that ever happens.
+/// Thrown for a cron expression that is invalid or never fires.
 public final class CronSyntaxException extends IllegalArgumentException {
   private static final long serialVersionUID = 1;
 

@@ -4,13 +4,13 @@ import io.lumeo.storage.Pool;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What is to be done about something that fills.
+/// The decision whether and how to extend something that is filling.
 public sealed interface GrowthDecision {
 
   /// Why, in one sentence with figures.
   String reason();
 
-  /// It is well as it is, or has to wait.
+  /// No growth is needed, or it has to wait.
   record Nothing(String reason) implements GrowthDecision {}
 
   /// Make it larger.
@@ -31,9 +31,9 @@ public sealed interface GrowthDecision {
   /// @param help what would help, one sentence each
   record Blocked(long missingBytes, String reason, List<String> help) implements GrowthDecision {}
 
-  /// Its system sees to it.
+  /// The storage system extends it itself.
   ///
-  /// @param tell what its system is to be told first, or null when it was told
+  /// @param tell the settings to give the system first, or null if it has them
   /// @param warnings why it will not
   /// @param beyond which limits of the rule its next step passes, as its system knows none
   record Delegated(

@@ -8,7 +8,7 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What is known of something that may have to grow.
+/// The inputs of a growth decision for one object.
 ///
 /// @param name as people know it: `vg0/pool0 metadata`
 /// @param sizeBytes how large it is; of a volume, not of the file system on it

@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
 /// one would not do, because it is far above its threshold or fills faster than that, it takes
 /// several at once and says so.
 public final class GrowthPolicy {
-  /// How many steps a fast fill may add. A burst must not take the whole group.
+  /// The most extra steps for a fast fill, so that a burst cannot take the whole group.
   private static final int MORE_STEPS = 3;
 
-  /// What a system that knows shares only is told where the rule says a size.
+  /// The step for a system that only takes percentages, when the rule gives a size.
   private static final int STEP_OF_SYSTEMS_PERCENT = 20;
 
   private static final Duration NEVER = Duration.ofSeconds(Long.MAX_VALUE);
@@ -49,8 +49,8 @@ public final class GrowthPolicy {
     };
   }
 
-  /// What has to be free in the group for the next step of growth: what the step takes, and the
-  /// reserve that it must leave. Nothing, 0, of what grows no more or is grown by its system.
+  /// The free space that the group needs for the next step, including the reserve. 0 for what no
+  /// longer grows or is extended by its system.
   public static long roomForNextStep(GrowthFacts facts, GrowthRule rule) {
     return switch (rule.mode()) {
       case DELEGATE -> 0;
@@ -73,7 +73,7 @@ public final class GrowthPolicy {
     if (facts.target() == GrowthTarget.FILE_SYSTEM) {
       warnings.add("no system extends a file system by itself; set its growth to managed");
     } else if (facts.target() == GrowthTarget.SNAPSHOT_STORE) {
-      // A system has one rule for the stores of all snapshots, which no pool tells of.
+      // A system has one rule for all snapshot stores, which no pool reports.
       return new Delegated(leftToItsSystem(), null, List.of(), List.of());
     } else if (self == null) {
       warnings.add(
@@ -95,8 +95,8 @@ public final class GrowthPolicy {
     return "%s is %s full and left to its system".formatted(facts.name(), fill());
   }
 
-  /// What its system has to be told to extend a pool as the rule says, or null. A system with a
-  /// maximum of its own keeps what it was told as sizes, which are other shares once it has grown.
+  /// The self-extension settings that a pool needs to follow the rule, or null. A system with its
+  /// own maximum stores them as sizes, so the percentages drift as the pool grows.
   private Pool.@Nullable SelfExtension toTell(Pool.@Nullable SelfExtension self) {
     var step =
         switch (rule.step()) {
@@ -138,9 +138,9 @@ public final class GrowthPolicy {
   }
 
   private GrowthDecision managed() {
-    var hopeless = hopeless();
-    if (hopeless != null) {
-      return hopeless;
+    var unfixable = unfixable();
+    if (unfixable != null) {
+      return unfixable;
     }
     var trigger = trigger();
     if (trigger == null) {
@@ -156,8 +156,8 @@ public final class GrowthPolicy {
     return grow(trigger);
   }
 
-  /// What no extension would mend.
-  private @Nullable GrowthDecision hopeless() {
+  /// The decision for problems that no extension would fix.
+  private @Nullable GrowthDecision unfixable() {
     var name = facts.name();
     if (facts.target() == GrowthTarget.SNAPSHOT_STORE
         && facts.health().state() == Health.State.INVALID) {
@@ -210,8 +210,7 @@ public final class GrowthPolicy {
                 : ", and full in %s at the earliest".formatted(Words.duration(end)));
   }
 
-  /// What is left of the cool-down. A growth that lies in the future was noted by a wrong clock and
-  /// holds nothing up.
+  /// The remaining cool-down. A growth in the future came from a wrong clock and is ignored.
   private Duration coolDownLeft() {
     var last = facts.lastGrownAt();
     if (last == null || last.isAfter(now)) {
@@ -245,14 +244,14 @@ public final class GrowthPolicy {
         room.unitBytes(), ByteMath.roundUp(rule.step().of(facts.sizeBytes()), room.unitBytes()));
   }
 
-  /// By how much it would have to grow to be under its threshold when `more` has come in.
+  /// The growth needed to stay under the threshold after `more` is written.
   private long shortOfThreshold(long more) {
     var used = ByteMath.plus(facts.usage().usedBytes(), more);
     var needed = ByteMath.plus(ByteMath.scale(used, 100, rule.thresholdPercent()), 1);
     return Math.max(0, needed - facts.usage().sizeBytes());
   }
 
-  /// What comes in until it may grow again and somebody has had time to act.
+  /// The bytes expected until it may grow again and a person has had time to act.
   private long inflow() {
     var rate = facts.fillBytesPerHour();
     var span = rule.coolDown().compareTo(rule.leadTime()) > 0 ? rule.coolDown() : rule.leadTime();
@@ -335,7 +334,7 @@ public final class GrowthPolicy {
             "delete what is not needed in the group"));
   }
 
-  /// What being `to` bytes takes from the group.
+  /// The group space needed to grow to `to` bytes.
   private long cost(long to) {
     var growth = ByteMath.times(to - facts.sizeBytes(), room.copies());
     var spare =
@@ -392,7 +391,7 @@ public final class GrowthPolicy {
     return timeToFull().compareTo(span) < 0;
   }
 
-  /// The earlier of what the forecast fears and what the present rate means.
+  /// The earlier of the forecast's time to full and the current rate's.
   private Duration timeToFull() {
     var forecast = facts.timeToFull() == null ? NEVER : facts.timeToFull();
     var rate = facts.fillBytesPerHour();

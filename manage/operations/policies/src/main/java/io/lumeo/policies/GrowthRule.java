@@ -3,7 +3,7 @@ package io.lumeo.policies;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// How something is to grow.
+/// The threshold, step and limits for automatic growth.
 ///
 /// @param mode who makes it grow
 /// @param thresholdPercent the fill from which it grows, 1 to 99
@@ -22,9 +22,9 @@ public record GrowthRule(
     Amount reserve,
     Duration leadTime) {
 
-  /// Who makes it grow. Never both: two that extend one pool extend it twice.
+  /// Who extends it. Never both, or the pool is extended twice.
   public enum Mode {
-    /// Its system does, by its own rules; Lumeo looks whether it really would, and warns.
+    /// Its system, by its own rules; Lumeo checks that it would, and warns.
     DELEGATE,
     /// Lumeo does.
     MANAGED
@@ -48,7 +48,7 @@ public record GrowthRule(
     }
   }
 
-  /// What suits most: early for metadata and snapshot stores, whose end is worse than a full disk.
+  /// The default rule: earlier for metadata and snapshot stores, where running full is worse.
   public static GrowthRule standard(GrowthTarget target) {
     var threshold =
         switch (target) {

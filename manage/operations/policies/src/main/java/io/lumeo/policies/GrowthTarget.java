@@ -1,6 +1,6 @@
 package io.lumeo.policies;
 
-/// What can be made larger before it is full.
+/// The kinds of objects that can be extended automatically.
 public enum GrowthTarget {
   POOL_DATA,
   /// LVM keeps a spare of the same size for repairs, which grows with it.

@@ -2,21 +2,20 @@ package io.lumeo.policies;
 
 import io.lumeo.storage.Pool;
 
-/// How much metadata a pool takes by the time that all of its data are in use. Metadata that are
-/// too small for that are most often those of a pool whose data alone were extended.
+/// Estimates the metadata that a pool needs once its data is full. Metadata is usually too small
+/// because only the data was extended.
 public final class MetadataNeed {
-  /// What one chunk takes at least: an entry in a tree whose blocks are all full.
+  /// The minimum per chunk: one entry in a fully packed tree.
   private static final int LEAST_PER_CHUNK = 16;
 
-  /// With less of its data in use, a pool's metadata are mostly what it has from the beginning: a
-  /// tenth of what it is given, and that does not grow.
+  /// Below this data usage, metadata usage is mostly the fixed overhead (a tenth of its size) and
+  /// cannot be projected.
   private static final double ENOUGH_TO_PROJECT = 0.25;
 
   private MetadataNeed() {}
 
-  /// The least that it takes, or more if the pool shows already that it does, as its snapshots have
-  /// departed from their origins. 0 of a pool without metadata of its own, and where nobody says
-  /// how large its chunks are.
+  /// The minimum, or more if current usage shows it because snapshots have diverged. 0 for a pool
+  /// without its own metadata or with an unknown chunk size.
   public static long bytes(Pool pool) {
     var metadata = pool.metadata();
     if (metadata == null || pool.unitBytes() == 0) {

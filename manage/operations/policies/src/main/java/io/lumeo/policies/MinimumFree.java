@@ -1,6 +1,6 @@
 package io.lumeo.policies;
 
-/// What must be free in a pool before a snapshot is made in it.
+/// The free space that a pool needs before a snapshot is created.
 ///
 /// @param free how much; a percentage is of the pool's size
 /// @param action what to do when it is not

@@ -2,8 +2,8 @@ package io.lumeo.policies;
 
 import java.util.regex.Pattern;
 
-/// What a policy is known by for life, whatever it is called: snapshots carry it in a tag, so it
-/// holds only what a tag may.
+/// Validates a policy's permanent id. Snapshots carry it in a tag, so only tag characters are
+/// allowed.
 final class PolicyId {
   private static final Pattern FORM = Pattern.compile("[a-z0-9][a-z0-9._-]{0,62}");
 

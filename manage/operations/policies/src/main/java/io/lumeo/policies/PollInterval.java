@@ -4,15 +4,15 @@ import io.lumeo.storage.Words;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// How long to wait before looking at usage again, and why.
+/// The adaptive interval between usage polls, with its reason.
 public record PollInterval(Duration interval, String reason) {
   /// The reason on most hosts most of the time.
   public static final String CALM = "nothing is filling";
 
-  /// What fills is looked at this often before it can be full.
-  private static final int LOOKS_BEFORE_FULL = 20;
+  /// The least number of polls before something can be full.
+  private static final int POLLS_BEFORE_FULL = 20;
 
-  /// A look may take this part of the time between two.
+  /// A poll may take one such part of the interval.
   private static final int COST_SHARE = 100;
 
   /// Chooses an interval.
@@ -52,12 +52,12 @@ public record PollInterval(Duration interval, String reason) {
     }
     return isUrgent(base, timeToFull)
         ? new PollInterval(
-            timeToFull.dividedBy(LOOKS_BEFORE_FULL),
+            timeToFull.dividedBy(POLLS_BEFORE_FULL),
             "something may be full in " + Words.duration(timeToFull))
         : new PollInterval(base, "as configured");
   }
 
   private static boolean isUrgent(Duration base, @Nullable Duration timeToFull) {
-    return timeToFull != null && timeToFull.dividedBy(LOOKS_BEFORE_FULL).compareTo(base) < 0;
+    return timeToFull != null && timeToFull.dividedBy(POLLS_BEFORE_FULL).compareTo(base) < 0;
   }
 }

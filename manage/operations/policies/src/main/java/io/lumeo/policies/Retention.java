@@ -18,11 +18,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// Decides which snapshots are kept. Run, dry run, explanation and report all show what [#plan]
-/// returns, so they cannot disagree.
+/// Decides which snapshots are kept. Run, dry run, explanation and report all use [#plan], so they
+/// cannot disagree.
 ///
-/// Buckets are counted as they are found and not by the calendar: the last seven days *that have a
-/// snapshot*. A machine that was off for half a year still has its seven.
+/// Only buckets that have a snapshot count: the last seven days *that have one*. A machine that was
+/// off for half a year still has its seven.
 public final class Retention {
   private Retention() {}
 
@@ -54,8 +54,8 @@ public final class Retention {
     return plan(snapshots, policy, now, Duration.ZERO);
   }
 
-  /// What a snapshot of `volume` that is taken at `at` is called, for people: `daily`, `weekly`, by
-  /// each bucket of the policy that it is the first in.
+  /// The display classes (`daily`, `weekly`) of a snapshot of `volume` taken at `at`: one for each
+  /// bucket it is the first in.
   public static SortedSet<String> classesAt(
       Collection<SnapshotFacts> snapshots, RetentionPolicy policy, String volume, Instant at) {
     var time = at.atZone(policy.zone());
@@ -77,8 +77,8 @@ public final class Retention {
     return created != null && bucket.key(created.atZone(policy.zone())) == key;
   }
 
-  /// Why no further snapshot of `volume` may be made, or null when one may. A policy that makes
-  /// snapshots which nobody manages to delete would fill the pool.
+  /// Why no further snapshot of `volume` may be made, or null. Snapshots that keep failing to be
+  /// deleted would fill the pool.
   public static @Nullable String reasonToStop(
       Collection<SnapshotFacts> snapshots, RetentionPolicy policy, String volume) {
     var count =
@@ -93,7 +93,7 @@ public final class Retention {
             .formatted(policy.id(), count, volume, policy.ceiling());
   }
 
-  /// The judgement over one volume's snapshots.
+  /// The retention pass over one volume's snapshots.
   private static final class Sweep {
     private static final Comparator<SnapshotFacts> NEWEST_FIRST =
         Comparator.comparing(Sweep::age)

@@ -12,29 +12,28 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// What a schedule and a retention will come to: the snapshots of the next days, each with until
-/// when it is kept, and why. It is found by playing the time through, with the functions by which
-/// runs happen and snapshots are deleted; nothing is known here that they do not know.
+/// A preview of the next days' snapshots, each with how long it is kept and why. It is simulated
+/// with the real scheduling and retention functions.
 ///
 /// @param days one for each day on which there is a run, in order
 /// @param truncatedAt the first run that was left out to bound the work: from then on nothing is
 ///   known of snapshots or deletions. Null if the calendar is complete
 public record RetentionCalendar(List<Day> days, @Nullable Instant truncatedAt) {
-  /// The time that is played through has so many runs at most: what a page can wait for.
+  /// The most runs simulated, so that a page can wait for the result.
   private static final int MOST_RUNS = 6000;
 
-  /// Each run judges all snapshots that are there, so the work grows with the square of what is
-  /// kept. This is enough for all runs with 80 snapshots.
+  /// Each run judges all snapshots, so the work is quadratic. This suffices for all runs with 80
+  /// snapshots.
   private static final int MOST_VERDICTS = 500_000;
 
-  /// What is deleted later than that is kept as good as for ever.
+  /// A later deletion counts as never.
   private static final Duration FARTHEST = Duration.ofDays(800);
 
   public RetentionCalendar {
     days = List.copyOf(days);
   }
 
-  /// A day by the clocks of the policy.
+  /// A day in the policy's zone.
   public record Day(LocalDate date, List<Snapshot> kept) {
     public Day {
       kept = List.copyOf(kept);
@@ -43,7 +42,7 @@ public record RetentionCalendar(List<Day> days, @Nullable Instant truncatedAt) {
 
   /// A snapshot that will be made.
   ///
-  /// @param until when it is deleted, or null when that is not within what was played through
+  /// @param until when it is deleted, or null if not within the simulation
   /// @param reasons why it is kept for so long: what is said of it last
   public record Snapshot(Instant at, @Nullable Instant until, List<String> reasons) {
     public Snapshot {
@@ -51,35 +50,37 @@ public record RetentionCalendar(List<Day> days, @Nullable Instant truncatedAt) {
     }
   }
 
-  /// Plays it through for one volume that has no snapshots yet. The work is bounded: the calendar
-  /// of a policy that runs very often or keeps very many ends early.
+  /// Simulates one volume that has no snapshots yet. The work is bounded: the calendar ends early
+  /// for a policy that runs very often or keeps very many.
   ///
   /// @param days how many the calendar has, at least 1
   public static RetentionCalendar of(
       Timetable timetable, RetentionPolicy policy, Instant from, int days) {
-    var play = new Play(policy);
+    var simulation = new Simulation(policy);
     var end = from.plus(Duration.ofDays(days));
     var farthest = from.plus(FARTHEST);
     var at = timetable.next(from);
-    for (var runs = 0; at.isBefore(farthest) && (at.isBefore(end) || !play.isOver()); runs++) {
-      if (runs >= MOST_RUNS || play.verdicts >= MOST_VERDICTS) {
-        return new RetentionCalendar(play.days(timetable), at);
+    for (var runs = 0;
+        at.isBefore(farthest) && (at.isBefore(end) || !simulation.isOver());
+        runs++) {
+      if (runs >= MOST_RUNS || simulation.verdicts >= MOST_VERDICTS) {
+        return new RetentionCalendar(simulation.days(timetable), at);
       }
-      play.run(at, at.isBefore(end));
+      simulation.run(at, at.isBefore(end));
       at = timetable.next(at);
     }
-    return new RetentionCalendar(play.days(timetable), null);
+    return new RetentionCalendar(simulation.days(timetable), null);
   }
 
-  /// The snapshots of the time that is played.
-  private static final class Play {
+  /// The state of the simulation.
+  private static final class Simulation {
     private final RetentionPolicy policy;
     private final List<SnapshotFacts> there = new ArrayList<>();
     private final Map<String, Snapshot> wanted = new TreeMap<>();
     private final Map<String, Snapshot> open = new HashMap<>();
     private int verdicts;
 
-    Play(RetentionPolicy policy) {
+    Simulation(RetentionPolicy policy) {
       this.policy = policy;
     }
 

@@ -2,7 +2,7 @@ package io.lumeo.policies;
 
 import java.util.List;
 
-/// What is kept and what is deleted, and why: what a dry run shows and a run does.
+/// The snapshots to keep and to delete, with reasons; a dry run shows it and a run executes it.
 ///
 /// @param verdicts one for every snapshot there is, by volume and from new to old
 /// @param warnings what a person should know, one sentence each
@@ -13,7 +13,7 @@ public record RetentionPlan(List<Verdict> verdicts, List<String> warnings) {
     warnings = List.copyOf(warnings);
   }
 
-  /// What becomes of one snapshot.
+  /// The verdict on one snapshot.
   ///
   /// @param reasons at least one, each a sentence without its full stop
   public record Verdict(SnapshotFacts snapshot, boolean keep, List<String> reasons) {

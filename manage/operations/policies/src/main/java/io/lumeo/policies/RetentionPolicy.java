@@ -8,7 +8,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Which snapshots of a volume are kept. What any rule keeps is kept.
+/// The retention rules for a volume's snapshots. A snapshot is kept if any rule keeps it.
 ///
 /// @param id the id of the policy whose snapshots these are; no other snapshot is ever touched
 /// @param zone whose calendar says when a day, a week or a month begins

@@ -5,7 +5,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.function.Predicate;
 
-/// What is known of a policy's runs so far.
+/// The run history that the planner needs for one policy.
 ///
 /// @param handledUpTo the [RunPlan#handledUpTo] of the plan before; of a new policy, when it was
 ///   first seen

@@ -5,8 +5,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
-/// What a run is known by: never is there a second run of the same policy for the same instant,
-/// whatever was restarted in between.
+/// The idempotency key of a run: a policy never runs twice for one instant, even across restarts.
 ///
 /// @param policy the policy's id
 /// @param scheduledAt the instant it is scheduled for, without jitter; not when it ran

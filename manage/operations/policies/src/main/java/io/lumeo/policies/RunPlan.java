@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/// What a timetable asks for now.
+/// The scheduler's decision: the run to start now, the runs to skip, and when to ask again.
 ///
 /// @param run what is to begin, or null when nothing is
 /// @param skips what was scheduled and will not run, each to be noted and counted
@@ -51,11 +51,11 @@ public record RunPlan(
 
   /// Why something that was scheduled does not run.
   public enum Cause {
-    /// Nobody was there when it was due, and a later one has come due since.
+    /// It was missed, and a later run is due.
     SUPERSEDED,
     /// It is later than its policy allows a run to be.
     TOO_LATE,
-    /// The run before it is still at work on the same volume.
+    /// The previous run is still working on the same volume.
     OVERLAP
   }
 }

@@ -11,21 +11,19 @@ import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// Says which run is due, and what becomes of those that were missed.
+/// Decides which run is due, and which missed runs are skipped.
 ///
-/// Of everything that has come due since the last look only the newest can run: after a night
-/// without power one snapshot is wanted, not twelve. The others are reported as skipped, so each
-/// scheduled instant is either run or accounted for.
+/// Only the newest due run starts: after a night without power one snapshot is wanted, not twelve.
+/// The others are reported as skipped, so every scheduled instant is accounted for.
 ///
-/// Clocks are not trusted. When the clock is found to be behind what was handled already, planning
-/// goes on from what the clock says now: had it been wrong before, waiting for that time to come
-/// again could take a year. What ran in the meantime is known by its [RunKey] and does not run
-/// again.
+/// If the clock is behind what was already handled, planning continues from the clock: it may have
+/// been a year ahead before. Runs made in the meantime are known by their [RunKey] and do not
+/// repeat.
 public final class RunPlanner {
   /// A run that begins within this of its time is on time, whatever its catch-up.
   private static final Duration PUNCTUAL = Duration.ofMinutes(1);
 
-  /// Where counting what was missed ends.
+  /// The most missed runs that are counted.
   private static final int COUNTED = 10_000;
 
   private final Timetable timetable;

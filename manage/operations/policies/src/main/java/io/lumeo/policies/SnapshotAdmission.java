@@ -16,10 +16,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Foresees what would be refused, or would go wrong, when a snapshot is made.
+/// Admission checks that predict whether creating a snapshot would be refused or go wrong.
 public final class SnapshotAdmission {
-  /// How many classic snapshots a volume has at most unless its policy says otherwise: each of them
-  /// copies what is overwritten for itself, so ten of them make one write eleven.
+  /// The default limit of classic snapshots per volume. Each copies overwritten data separately, so
+  /// ten turn one write into eleven.
   public static final int CLASSIC_PER_ORIGIN = 2;
 
   /// LVM keeps this much of a pool's metadata free, or a quarter if that is less.
@@ -78,11 +78,10 @@ public final class SnapshotAdmission {
         List.of("extend the pool's " + what, "delete snapshots", "raise the threshold"));
   }
 
-  /// Whether enough is free by our own rule. To be asked again after each deletion, since only then
-  /// is it known what one gave back.
+  /// Whether the policy's minimum is free. Ask again after each deletion, since only then is the
+  /// freed space known.
   ///
-  /// @param trashed those that draw from the same pool and were deleted, and can still be taken
-  ///   back until their space is needed: they go before any that is wanted
+  /// @param trashed snapshots of the same pool in the trash; they are deleted before any live one
   /// @param snapshots all snapshots of the volume; only those that `policy` made and nobody needs
   ///   are ever named
   public static Admission minimumFree(

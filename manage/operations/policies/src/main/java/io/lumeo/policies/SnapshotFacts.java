@@ -7,7 +7,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// What retention knows of a snapshot.
+/// The facts about a snapshot that retention decides by.
 ///
 /// @param volume the uuid of the volume it was taken of, from its own tag: what the system calls
 ///   its origin is not an identity
@@ -26,13 +26,13 @@ public record SnapshotFacts(
     Set<State> states,
     SortedSet<String> classes) {
 
-  /// What stands against deleting a snapshot, or against counting on it.
+  /// States that make a snapshot undeletable or unreliable.
   public enum State {
     /// Somebody has it open: a mount, a backup, a clone being made.
     OPEN,
-    /// It is becoming its origin's content and will then be gone.
+    /// It is being merged into its origin, and will then be gone.
     MERGING,
-    /// A verification is looking into it.
+    /// It is being verified.
     UNDER_INSPECTION,
     /// Its store overflowed. Nothing can be read from it.
     INVALID

@@ -10,8 +10,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// What a snapshot says of itself. Tags outlive names, renames, moves to another machine and the
-/// loss of everything Lumeo remembers: the catalogue of snapshots can be made again from them.
+/// The tags that record a snapshot's policy, run and volume. Tags outlive names, renames, moves to
+/// another machine and the loss of everything Lumeo remembers: the catalogue of snapshots can be
+/// made again from them.
 ///
 /// Tags hold what LVM allows in one: letters, digits and `_+.-/=!:#&`.
 public final class SnapshotTags {

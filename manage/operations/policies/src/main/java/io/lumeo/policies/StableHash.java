@@ -2,8 +2,8 @@ package io.lumeo.policies;
 
 import java.nio.charset.StandardCharsets;
 
-/// Chance that is the same on every machine, in every year and after every restart: FNV-1a, with
-/// the finalizer of MurmurHash3 so that its low bits are good too.
+/// A deterministic hash, the same on every machine and after every restart: FNV-1a, with
+/// MurmurHash3's finalizer for good low bits.
 final class StableHash {
   private StableHash() {}
 

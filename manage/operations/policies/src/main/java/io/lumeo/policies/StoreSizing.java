@@ -4,11 +4,11 @@ import io.lumeo.storage.Words;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// How large the store of a classic snapshot is made, and why.
+/// The store size of a classic snapshot, with its reason.
 ///
 /// @param bytes a multiple of the unit, from one unit to the origin's size
 public record StoreSizing(long bytes, String reason) {
-  /// A store that is a hundredth of its origin at least outlives a busy minute.
+  /// At least 1 % of the origin, to survive a busy minute.
   private static final int LEAST_PERCENT = 1;
 
   /// Sizes a store from what changes in its origin.

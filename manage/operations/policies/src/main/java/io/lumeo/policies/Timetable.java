@@ -8,7 +8,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/// When something is to be done again and again: snapshots, trims, verifications and reports alike.
+/// A schedule with its zone, jitter and catch-up, for snapshots, trims, verifications and reports.
 ///
 /// @param id of the policy, 1 to 63 of `a-z0-9._-`; it stays when the policy gets another name
 /// @param zone whose clocks the schedule is read by
@@ -71,16 +71,14 @@ public record Timetable(
         : scheduled;
   }
 
-  /// When a success is so long ago that something must be wrong: one and a half periods, the
-  /// jitter, and `grace`.
+  /// When the next success is overdue: after one and a half periods, the jitter, and `grace`.
   public Instant overdueAt(Instant lastSuccess, Duration grace) {
     var scheduled = schedule.latest(lastSuccess, zone);
     var next = next(scheduled);
     return next.plus(period(next).dividedBy(2)).plus(jitter).plus(grace);
   }
 
-  /// An instant by the schedule's own clocks and by UTC, so that nobody has to guess which is
-  /// meant.
+  /// Formats an instant in both the schedule's zone and UTC.
   public String show(Instant instant) {
     var local = LOCAL.format(instant.atZone(zone));
     return zone.normalized().equals(ZoneOffset.UTC)

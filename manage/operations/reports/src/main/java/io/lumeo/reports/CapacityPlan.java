@@ -2,7 +2,7 @@ package io.lumeo.reports;
 
 import java.util.List;
 
-/// How large a group must become, so that it suffices in nine of ten cases.
+/// The future capacity that a group needs, at P90.
 ///
 /// @param host empty for all of them together
 /// @param group its name; empty for all of them

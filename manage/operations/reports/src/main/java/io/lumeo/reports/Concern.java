@@ -5,7 +5,7 @@ import io.lumeo.alerts.Severity;
 import java.time.Instant;
 import java.util.List;
 
-/// Something that needs a person.
+/// A problem that needs a person's attention.
 ///
 /// @param host whose trouble it is; empty when it is no host's
 /// @param next what to do

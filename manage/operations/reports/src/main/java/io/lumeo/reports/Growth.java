@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// How the use of a pool grew, and how it is foreseen to go on.
+/// A pool's usage history and forecast.
 ///
 /// @param sizeBytes what there is, which the use grows towards
 /// @param history in order of time
@@ -27,13 +27,13 @@ public record Growth(
     forecast = List.copyOf(forecast);
   }
 
-  /// What was in use at a moment.
+  /// The usage at a moment.
   public record Point(Instant at, double bytes) {}
 
-  /// What is foreseen for a moment: it will be less with one chance in ten, in two, nine in ten.
+  /// The forecast for a moment: P10, P50 and P90.
   public record Band(Instant at, double low, double middle, double high) {}
 
-  /// When it will be full: before that with one chance in ten, in two, nine in ten.
+  /// The full date: P10, P50 and P90.
   ///
   /// @param middle null if not within sight
   /// @param late null if not within sight

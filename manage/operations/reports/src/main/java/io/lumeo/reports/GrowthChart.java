@@ -16,9 +16,8 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 
-/// The use of a pool over time: what was, as a line; what is foreseen, as a band around a dashed
-/// one; and the size that it grows towards. Above one and a quarter of the size nothing is drawn:
-/// there is no such use.
+/// A chart of pool usage: history as a line, forecast as a band around a dashed line, and the
+/// pool's size. It is clipped at 1.25 times the size.
 final class GrowthChart {
   private static final double WIDTH = 480;
   private static final double HEIGHT = 254;

@@ -13,7 +13,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// One host.
+/// A host's section of a report.
 ///
 /// @param isReachable whether it answers now; if not, the rest is what was last seen
 /// @param seenAt when that was, or null if it never answered
@@ -77,7 +77,7 @@ public record HostReport(
     return new HostReport(name, isReachable, seenAt, pools, volumes, policies, warnings, others);
   }
 
-  /// The same without what the answer to `is it full` is not about: its volumes.
+  /// The same without its volumes.
   public HostReport withoutVolumes() {
     return new HostReport(name, isReachable, seenAt, pools, List.of(), policies, warnings, notes);
   }

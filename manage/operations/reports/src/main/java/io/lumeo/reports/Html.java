@@ -8,8 +8,7 @@ import java.util.SequencedMap;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/// A page as a tree, which is escaped when it is written: a text that was put in as text cannot
-/// come out as a tag, whatever it holds. SVG is written in the same way.
+/// An HTML or SVG tree that is escaped on output, so text can never become markup.
 sealed interface Html {
   Pattern NAME = Pattern.compile("[a-zA-Z][a-zA-Z0-9-]*");
   Set<String> WITHOUT_END = Set.of("meta", "br", "hr");
@@ -86,7 +85,7 @@ sealed interface Html {
     }
   }
 
-  /// The style of the page: the one thing that is not escaped, and comes from the program only.
+  /// The page's CSS: the only unescaped content, and it comes only from the program.
   record Style(String css) implements Html {
     public Style {
       if (css.contains("<")) {

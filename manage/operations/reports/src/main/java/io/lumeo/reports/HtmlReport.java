@@ -16,9 +16,8 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/// A report as one HTML file that needs nothing else: no script, no request. It is read on a wide
-/// screen, on a phone of 360 pixels, where each row of a table becomes a card, by day and by night,
-/// and on paper.
+/// Renders a report as one self-contained HTML file, without scripts or requests. It suits wide
+/// screens, phones of 360 pixels (rows become cards), light and dark themes, and print.
 public final class HtmlReport {
   private static final String CSS =
       """

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/// Writes Markdown as GitHub reads it. Texts are escaped as they come in, so that they stay texts:
-/// no heading, no table border, no link, no tag.
+/// Writes GitHub-flavoured Markdown. Text is escaped, so it cannot become a heading, table border,
+/// link or tag.
 final class Markdown {
   private static final Pattern SPECIAL = Pattern.compile("[\\\\`*_\\[\\]<>|~&#@!]");
   private static final Pattern LINK = Pattern.compile("(?i)(://|www\\.)");

@@ -37,7 +37,7 @@ public final class MarkdownReport {
     data.hostsWorstFirst().forEach(this::host);
     measured();
     page.heading(2, "What was done");
-    deeds();
+    actions();
   }
 
   private void concern(Concern concern) {
@@ -155,7 +155,7 @@ public final class MarkdownReport {
     table(List.of("Volume", "Kind", "Size", "In use", "File system", "Health"), rows);
   }
 
-  private void deeds() {
+  private void actions() {
     if (data.done().isEmpty()) {
       page.sentence("Nothing was done in this time.");
       return;
@@ -163,15 +163,15 @@ public final class MarkdownReport {
     table(
         List.of("When", "Host", "Who", "What", "To what", "Result", "In detail"),
         data.doneNewestFirst().stream()
-            .map(deed ->
+            .map(action ->
                 List.of(
-                    phrases.time(deed.at()),
-                    deed.host(),
-                    deed.actor(),
-                    deed.what(),
-                    deed.target(),
-                    deed.result(),
-                    deed.detail()))
+                    phrases.time(action.at()),
+                    action.host(),
+                    action.actor(),
+                    action.what(),
+                    action.target(),
+                    action.result(),
+                    action.detail()))
             .toList());
   }
 

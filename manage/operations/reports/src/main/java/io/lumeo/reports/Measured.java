@@ -2,7 +2,7 @@ package io.lumeo.reports;
 
 import java.time.Instant;
 
-/// What `lumeo tune` has measured.
+/// A `lumeo tune` result, as a report lists it.
 ///
 /// @param study such as `snapshot-cost`
 /// @param machine where: figures of different machines say nothing about each other

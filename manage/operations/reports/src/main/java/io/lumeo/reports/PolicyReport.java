@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One policy on one host.
+/// A report's section on one policy on one host.
 ///
 /// @param lastSuccess null if there was none yet
 /// @param lastVerified null if there was none yet

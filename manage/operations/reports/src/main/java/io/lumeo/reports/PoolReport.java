@@ -6,7 +6,7 @@ import io.lumeo.storage.Usage;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
-/// One pool.
+/// A pool's section of a report.
 ///
 /// @param name with the name of the group it draws from
 /// @param kind what its system calls it: `thin pool`

@@ -6,7 +6,7 @@ import java.time.ZoneId;
 import java.util.Comparator;
 import java.util.List;
 
-/// All that a report says, before it has a form. Both forms say the same.
+/// The content of a report, independent of its format.
 ///
 /// @param title such as `Storage of the week`
 /// @param from the beginning of the time it is about
@@ -24,7 +24,7 @@ public record ReportData(
     ZoneId zone,
     List<HostReport> hosts,
     List<Concern> concerns,
-    List<Deed> done,
+    List<ReportedAction> done,
     List<CapacityPlan> plans,
     List<Measured> measured) {
 
@@ -78,7 +78,7 @@ public record ReportData(
   /// A pool and when it will be full.
   record Foreseen(HostReport host, PoolReport pool, Growth growth, Growth.Full full) {}
 
-  List<Deed> doneNewestFirst() {
-    return done.stream().sorted(Comparator.comparing(Deed::at).reversed()).toList();
+  List<ReportedAction> doneNewestFirst() {
+    return done.stream().sorted(Comparator.comparing(ReportedAction::at).reversed()).toList();
   }
 }

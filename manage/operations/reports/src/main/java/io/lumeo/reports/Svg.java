@@ -3,8 +3,7 @@ package io.lumeo.reports;
 import io.lumeo.reports.Html.Element;
 import java.util.Locale;
 
-/// Pictures inside the page. They are drawn rather than styled, since printers leave out
-/// backgrounds.
+/// Inline SVG graphics. They are drawn, not styled, since printers leave out backgrounds.
 final class Svg {
   private Svg() {}
 

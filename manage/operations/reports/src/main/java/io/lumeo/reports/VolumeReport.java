@@ -7,7 +7,7 @@ import io.lumeo.storage.Volume;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
-/// One volume or snapshot.
+/// A report's row for one volume or snapshot.
 ///
 /// @param name with the names of what it draws from
 /// @param data what it uses: of a classic snapshot, of its store; null when nobody says
@@ -30,7 +30,7 @@ public record VolumeReport(
           .thenComparing(VolumeReport::fullness, Comparator.reverseOrder())
           .thenComparing(VolumeReport::name);
 
-  /// How near its end it is; that all of a thin volume is mapped is no harm.
+  /// How close it is to full; a fully mapped thin volume is harmless.
   private double fullness() {
     var store = data == null || kind != Volume.Kind.CLASSIC_SNAPSHOT ? 0 : data.ratio();
     return Math.max(store, fileSystem == null ? 0 : fileSystem.ratio());

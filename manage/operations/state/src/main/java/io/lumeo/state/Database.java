@@ -17,14 +17,12 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jdbi.v3.core.Handle;
 
-/// What operations remember: in a SQLite file, or in a database of PostgreSQL. Users write SQL that
-/// both understand, and tables in the words of SQLite. What is written survives a crash of the
-/// process and of the machine.
+/// The state database, in a SQLite file or in PostgreSQL. Callers write SQL that both understand,
+/// and DDL in SQLite's dialect. Commits survive a crash of the process or the machine.
 ///
-/// One process is in charge of it: opening for writing takes a lock that a second process is
-/// refused, and within the process [#write] lets one thread in at a time. Others may add to what is
-/// common to all [beside it][#openBeside], in transactions that wait for one another; what a part
-/// of the process in charge keeps in its memory as well, they must leave alone. Safe for use by
+/// One process owns it: opening for writing takes an exclusive lock, and [#write] admits one thread
+/// at a time. Other processes may [open it beside the owner][#openBeside] and add to shared tables
+/// in serialized transactions, but must not touch what the owner caches in memory. Safe for use by
 /// several threads.
 public final class Database implements AutoCloseable {
   private static final int MOST_SPARE = 8;
@@ -38,11 +36,10 @@ public final class Database implements AutoCloseable {
 
   private volatile boolean isClosed;
 
-  /// Ways to the state.
+  /// The connections to the state.
   ///
-  /// @param spare those that nobody uses now. To open one costs more than most of what is asked
-  ///   through it; and when the last one to a file is closed, SQLite moves its write-ahead log into
-  ///   the file, which is work for the disk
+  /// @param spare idle ones, kept because opening costs more than most queries, and closing a
+  ///   file's last one makes SQLite checkpoint its write-ahead log
   private record Handles(
       Engine engine, Supplier<Handle> source, ConcurrentLinkedDeque<Handle> spare) {
     Handles(Engine engine, Supplier<Handle> source) {
@@ -73,38 +70,38 @@ public final class Database implements AutoCloseable {
     this.writers = new Handles(engine, engine::writer);
   }
 
-  /// Opens a SQLite file to be in charge of it.
+  /// Opens a SQLite file as its owner.
   ///
   /// @throws StateException as for any place
   public static Database open(Path file) throws StateException {
     return open(new SqliteFile(file));
   }
 
-  /// Opens a state to be in charge of it, and begins one where there is none.
+  /// Opens a state as its owner, creating it if there is none.
   ///
-  /// @throws StateException if another process is in charge of it, naming that process, or if it
-  ///   cannot be opened
+  /// @throws StateException if another process owns it, naming that process, or if it cannot be
+  ///   opened
   public static Database open(StatePlace place) throws StateException {
     return switch (place) {
       case SqliteFile(var file) -> {
-        var database = new Database(place, Sqlite.inCharge(file));
+        var database = new Database(place, Sqlite.owned(file));
         database.check(database::read);
         yield database;
       }
       case PostgresDatabase there -> {
-        var engine = Postgres.inCharge(there);
+        var engine = Postgres.owned(there);
         var database = new Database(place, engine);
         database.check(database::write);
-        database.takeAlong(there.formerFile(), engine);
+        database.importFormerFile(there.formerFile(), engine);
         yield database;
       }
     };
   }
 
-  /// The process on this machine that is in charge of a state, if there is one now.
+  /// The pid of the state's owner on this machine, if there is one.
   ///
-  /// @throws StateException if that cannot be found out, or one on another machine is: nothing can
-  ///   be done beside that from here
+  /// @throws StateException if that cannot be found out, or the owner is on another machine, which
+  ///   rules out opening beside it
   public static OptionalLong writerOf(StatePlace place) throws IOException {
     return switch (place) {
       case SqliteFile(var file) -> StateLock.holder(file);
@@ -117,16 +114,16 @@ public final class Database implements AutoCloseable {
   }
 
   private OptionalLong writerHere() throws StateException {
-    var holder = read(PostgresCharge::holder);
+    var holder = read(PostgresOwnership::holder);
     if (holder.isPresent() && !holder.get().isHere()) {
       throw new StateException(
           "%s is in use by %s; do this there, or stop that one first"
               .formatted(place, holder.get()));
     }
-    return holder.stream().mapToLong(PostgresCharge.Holder::process).findFirst();
+    return holder.stream().mapToLong(PostgresOwnership.Holder::process).findFirst();
   }
 
-  /// Whether anything was ever remembered there.
+  /// Whether the state exists.
   ///
   /// @throws StateException if that cannot be found out
   public static boolean isThere(StatePlace place) throws StateException {
@@ -140,7 +137,7 @@ public final class Database implements AutoCloseable {
     };
   }
 
-  /// Opens a state to be read only, if anything was ever remembered there.
+  /// Opens a state read-only, if it exists.
   ///
   /// @throws StateException if it cannot be read
   public static Optional<Database> openIfThere(StatePlace place) throws StateException {
@@ -155,7 +152,7 @@ public final class Database implements AutoCloseable {
     return Optional.empty();
   }
 
-  /// Opens a state to be added to, beside the process that is in charge of it on this machine.
+  /// Opens a state for adding to it, beside its owner on this machine.
   ///
   /// @throws StateException if it is not there or cannot be read, or is of another machine
   public static Database openBeside(StatePlace place) throws IOException {
@@ -171,14 +168,14 @@ public final class Database implements AutoCloseable {
     }
   }
 
-  /// Opens a SQLite file to be read only.
+  /// Opens a SQLite file read-only.
   ///
   /// @throws StateException as for any place
   public static Database openToRead(Path file) throws StateException {
     return openToRead(new SqliteFile(file));
   }
 
-  /// Opens a state to be read only, beside the process that writes it.
+  /// Opens a state read-only, beside its writer.
   ///
   /// @throws StateException if it is not there or cannot be read
   public static Database openToRead(StatePlace place) throws StateException {
@@ -197,7 +194,7 @@ public final class Database implements AutoCloseable {
     return database;
   }
 
-  /// Sees that it can be used; it is closed if it cannot.
+  /// Checks that it is usable, and closes it if not.
   private void check(Consumer<Function<Handle, Boolean>> way) throws StateException {
     try {
       way.accept(handle -> engine.hasTable(handle, VERSIONS));
@@ -206,7 +203,7 @@ public final class Database implements AutoCloseable {
       throw e instanceof UncheckedIOException wrapped
               && wrapped.getCause() instanceof StateException refused
           ? refused
-          : new StateException(engine.complaint(rootMessage(e)), e);
+          : new StateException(engine.errorMessage(rootMessage(e)), e);
     }
   }
 
@@ -214,9 +211,9 @@ public final class Database implements AutoCloseable {
     return read(handle -> engine.hasTable(handle, VERSIONS));
   }
 
-  /// Whoever names a database for the first time finds in it what the file held until then. The
-  /// file is moved aside, so that nobody takes it for the state.
-  private void takeAlong(Path file, Postgres postgres) throws StateException {
+  /// Imports the former SQLite file on the first use of a database. The file is moved aside, so
+  /// that nobody takes it for the state.
+  private void importFormerFile(Path file, Postgres postgres) throws StateException {
     if (Files.notExists(file) || holdsAnything()) {
       return;
     }
@@ -232,7 +229,7 @@ public final class Database implements AutoCloseable {
     }
   }
 
-  /// A name beside a file that nothing has yet.
+  /// An unused name beside a file.
   private static Path aside(Path file) {
     return IntStream.iterate(1, number -> number + 1)
         .mapToObj(
@@ -246,11 +243,11 @@ public final class Database implements AutoCloseable {
     return write(handle -> postgres.replace(handle, file));
   }
 
-  /// Brings the tables of one component up to date: runs those of its scripts that have not been
-  /// run, in order, each in a transaction of its own. Scripts are only ever added at the end.
+  /// Migrates one component's tables: runs its pending scripts in order, each in its own
+  /// transaction. Scripts are only ever appended.
   ///
   /// @param component a name of its own for each user of the state
-  /// @param scripts in the words of SQLite
+  /// @param scripts in SQLite's dialect
   /// @throws StateException if the state was written by a newer version that knows more scripts
   public void migrate(String component, List<String> scripts) throws StateException {
     var applied =
@@ -282,8 +279,7 @@ public final class Database implements AutoCloseable {
     }
   }
 
-  /// Whether a component has ever had its tables here. Until a writer has migrated it, whoever
-  /// reads finds none.
+  /// Whether a component's tables exist. They do not until a writer has migrated it.
   ///
   /// @param component as its user calls it in [#migrate]
   public boolean knows(String component) {
@@ -298,12 +294,12 @@ public final class Database implements AutoCloseable {
         .orElse(0);
   }
 
-  /// Runs `query` on a consistent look at the state. Does not wait for the writer.
+  /// Runs `query` on a consistent snapshot. Does not wait for the writer.
   public <T> T read(Function<Handle, T> query) {
     return with(readers, handle -> engine.read(handle, query));
   }
 
-  /// Runs `change` in a transaction, alone; when it throws, nothing of it stays.
+  /// Runs `change` in an exclusive transaction, rolled back if it throws.
   public <T> T write(Function<Handle, T> change) {
     writer.lock();
     try {
@@ -315,7 +311,7 @@ public final class Database implements AutoCloseable {
 
   private <T> T with(Handles handles, Function<Handle, T> work) {
     var handle = handles.take();
-    var isWell = engine.outlivesFailure();
+    var isWell = engine.isReusableAfterFailure();
     try {
       var result = work.apply(handle);
       isWell = true;
@@ -332,20 +328,20 @@ public final class Database implements AutoCloseable {
     }
   }
 
-  /// Writes all that was committed to a new SQLite file, which needs nothing beside it. Others read
-  /// and write meanwhile.
+  /// Writes all committed data to a new, self-contained SQLite file. Readers and writers are not
+  /// blocked.
   ///
   /// @param target must not be there, or be empty
   public void copyTo(Path target) {
     engine.copyTo(target);
   }
 
-  /// Puts a copy in place of all that is remembered at a place. Nobody may use that meanwhile.
+  /// Replaces a state with a copy. Nobody may use the state meanwhile.
   ///
   /// @param copy a SQLite file as [#copyTo] writes it; it is gone afterwards
   /// @param aside where to keep what was there, as a SQLite file
   /// @return whether anything was there
-  /// @throws StateException if a process is in charge there, or it cannot be opened
+  /// @throws StateException if a process owns it, or it cannot be opened
   public static boolean restore(StatePlace place, Path copy, Path aside) throws IOException {
     var wasThere = isThere(place);
     switch (place) {
@@ -357,7 +353,7 @@ public final class Database implements AutoCloseable {
         Files.move(copy, file);
       }
       case PostgresDatabase there -> {
-        var engine = Postgres.inCharge(there);
+        var engine = Postgres.owned(there);
         try (var database = new Database(place, engine);
             var source = openToRead(copy)) {
           database.check(database::write);
@@ -372,7 +368,7 @@ public final class Database implements AutoCloseable {
     return wasThere;
   }
 
-  /// Where it is, as messages call it.
+  /// Its location, for messages.
   @Override
   public String toString() {
     return place.toString();

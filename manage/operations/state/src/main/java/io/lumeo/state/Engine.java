@@ -8,51 +8,51 @@ import org.jdbi.v3.core.statement.ColonPrefixSqlParser;
 import org.jdbi.v3.core.statement.SqlParser;
 import org.jdbi.v3.core.statement.SqlStatements;
 
-/// What differs between the programs that can hold a state. All else is SQL that both understand:
-/// `ON CONFLICT` and not `INSERT OR REPLACE`, no function that only one of them has.
+/// The database backend: what differs between SQLite and PostgreSQL. All else is SQL that both
+/// understand: `ON CONFLICT`, not `INSERT OR REPLACE`, and only common functions.
 sealed interface Engine permits Sqlite, Postgres {
-  /// Keeps what it has parsed. One for the whole process: to parse a statement costs more than to
-  /// run most of them.
+  /// Caches parsed statements for the whole process, since parsing costs more than running most of
+  /// them.
   SqlParser PARSER = new ColonPrefixSqlParser();
 
-  /// The same, with what others of this process have parsed.
+  /// Makes a Jdbi use the shared parser.
   static Jdbi sharing(Jdbi jdbi) {
     return jdbi.configure(SqlStatements.class, statements -> statements.setSqlParser(PARSER));
   }
 
-  /// A new way to what was committed, which it sees as it was at one moment.
+  /// A new read connection, with snapshot isolation.
   Handle reader();
 
-  /// A new way to change it.
+  /// A new write connection.
   ///
   /// @throws java.io.UncheckedIOException of a [StateException] if another process is in charge
   Handle writer();
 
-  /// Runs `query` in a transaction, which sees the state as it was at one moment.
+  /// Runs `query` in a transaction with a consistent snapshot.
   <T> T read(Handle handle, Function<Handle, T> query);
 
-  /// Runs `change` in a transaction, for whose end others who write wait.
+  /// Runs `change` in a transaction that other writers wait for.
   <T> T write(Handle handle, Function<Handle, T> change);
 
-  /// Whether a way that nobody used for a while still leads anywhere.
+  /// Whether an idle connection still works.
   boolean isOpen(Handle handle);
 
-  /// Whether a way can be used again after something failed on it.
-  boolean outlivesFailure();
+  /// Whether a connection can be reused after a failure.
+  boolean isReusableAfterFailure();
 
-  /// Ends a way, so that what it kept from others is free when this returns.
+  /// Closes a connection; its locks are free when this returns.
   void close(Handle handle);
 
   boolean hasTable(Handle handle, String name);
 
-  /// Runs a script in the words of SQLite, by which tables are made or changed.
+  /// Runs a DDL script in SQLite's dialect.
   void run(Handle handle, String script);
 
   /// Writes all that was committed to a new SQLite file.
   void copyTo(Path target);
 
-  /// What to say when it cannot be used.
-  String complaint(String reason);
+  /// The error message for an unusable database.
+  String errorMessage(String reason);
 
   void close();
 }

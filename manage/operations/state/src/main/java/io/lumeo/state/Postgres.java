@@ -20,22 +20,21 @@ import org.jdbi.v3.core.argument.AbstractArgumentFactory;
 import org.jdbi.v3.core.argument.Argument;
 import org.jdbi.v3.core.config.ConfigRegistry;
 
-/// A database of PostgreSQL, in which the state has the schema `lumeo` to itself.
+/// The PostgreSQL backend; the state has the schema `lumeo` to itself.
 ///
-/// Its tables are made by the same scripts as those of SQLite, whose words are exchanged here. The
-/// scripts are kept, so that the same tables can be made in a file again.
+/// Tables are created by the SQLite scripts, translated here. The scripts are stored, so that the
+/// same tables can be recreated in a file.
 final class Postgres implements Engine {
   private static final int SECONDS_TO_ANSWER = 10;
 
   private static final String READING =
       " -c default_transaction_read_only=on -c default_transaction_isolation=repeatable\\ read";
 
-  /// Whose machine is gone, the server notices after a minute: until then nobody else gets in
-  /// charge.
+  /// The server notices a dead client machine after a minute; until then nobody can take over.
   private static final String WRITING =
       " -c tcp_keepalives_idle=30 -c tcp_keepalives_interval=10 -c tcp_keepalives_count=3";
 
-  /// SQLite's words → PostgreSQL's. Texts are compared byte by byte, as SQLite does.
+  /// SQLite's dialect → PostgreSQL's. Texts are compared byte by byte, as SQLite does.
   private static final List<Map.Entry<Pattern, String>> WORDS =
       List.of(
           word(
@@ -51,26 +50,26 @@ final class Postgres implements Engine {
   private final StatePlace.PostgresDatabase place;
   private final Jdbi readers;
   private final Jdbi writers;
-  private final Optional<PostgresCharge> charge;
+  private final Optional<PostgresOwnership> ownership;
 
   private Postgres(
-      StatePlace.PostgresDatabase place, boolean readOnly, Optional<PostgresCharge> charge) {
+      StatePlace.PostgresDatabase place, boolean readOnly, Optional<PostgresOwnership> ownership) {
     this.place = place;
     this.readers = jdbi(place, READING);
     this.writers = readOnly ? readers : jdbi(place, WRITING);
-    this.charge = charge;
+    this.ownership = ownership;
   }
 
   private static Map.Entry<Pattern, String> word(String sqlite, String postgres) {
     return Map.entry(Pattern.compile(sqlite), postgres);
   }
 
-  /// A database of which this process is in charge as soon as it has a [#writer].
-  static Postgres inCharge(StatePlace.PostgresDatabase place) {
-    return new Postgres(place, false, Optional.of(new PostgresCharge(place)));
+  /// A database that this process owns as soon as it has a [#writer].
+  static Postgres owned(StatePlace.PostgresDatabase place) {
+    return new Postgres(place, false, Optional.of(new PostgresOwnership(place)));
   }
 
-  /// A database of which perhaps another process is in charge.
+  /// A database that another process may own.
   static Postgres beside(StatePlace.PostgresDatabase place, boolean readOnly) {
     return new Postgres(place, readOnly, Optional.empty());
   }
@@ -80,7 +79,7 @@ final class Postgres implements Engine {
         .registerArgument(new TextArgument());
   }
 
-  /// What a program on a host printed may hold anything, and must not keep it from being recorded.
+  /// Command output may contain any character, and must still be recorded.
   private static final class TextArgument extends AbstractArgumentFactory<String> {
     TextArgument() {
       super(Types.VARCHAR);
@@ -92,12 +91,12 @@ final class Postgres implements Engine {
     }
   }
 
-  /// PostgreSQL takes no zeros in texts.
+  /// PostgreSQL rejects NUL characters in text.
   static String storable(String text) {
     return text.replace('\0', '\uFFFD');
   }
 
-  /// The driver is found by the address, and so loaded by nobody who has no such database.
+  /// The driver is found by the URL, so it is loaded only when PostgreSQL is used.
   private static Connection connect(StatePlace.PostgresDatabase place, String settings)
       throws SQLException {
     var address = place.address();
@@ -122,15 +121,15 @@ final class Postgres implements Engine {
     return readers.open();
   }
 
-  /// Whoever is in charge writes on the very connection that makes it so: if that breaks, nothing
-  /// is written before the right is taken again.
+  /// The owner writes on the connection that holds its lock: if that breaks, nothing is written
+  /// until the lock is retaken.
   @Override
   public Handle writer() {
     var handle = writers.open();
     var isReady = false;
     try {
-      if (charge.isPresent()) {
-        charge.get().take(handle);
+      if (ownership.isPresent()) {
+        ownership.get().take(handle);
       }
       isReady = true;
       return handle;
@@ -166,16 +165,15 @@ final class Postgres implements Engine {
   }
 
   @Override
-  public boolean outlivesFailure() {
+  public boolean isReusableAfterFailure() {
     return true;
   }
 
-  /// The server frees the locks of a session a moment after it has ended; they are given back
-  /// first, for whoever comes next.
+  /// Unlocks first, since the server frees a session's locks only a moment after it ends.
   @Override
   public void close(Handle handle) {
     try (handle) {
-      if (charge.isPresent() && isOpen(handle)) {
+      if (ownership.isPresent() && isOpen(handle)) {
         PostgresLock.releaseAll(handle);
       }
     }
@@ -199,7 +197,7 @@ final class Postgres implements Engine {
     handle.execute("INSERT INTO state_script (script) VALUES (?)", script);
   }
 
-  /// The scripts make the tables anew, which are then filled.
+  /// Recreates the tables from the scripts, then fills them.
   @Override
   public void copyTo(Path target) {
     try (var from = reader();
@@ -218,7 +216,7 @@ final class Postgres implements Engine {
     }
   }
 
-  /// Puts what a SQLite file holds in place of everything here.
+  /// Replaces all data with that of a SQLite file.
   ///
   /// @param handle in a transaction that writes
   /// @param file open to be read
@@ -226,19 +224,19 @@ final class Postgres implements Engine {
     handle
         .select("SELECT tablename FROM pg_tables WHERE schemaname = 'lumeo'")
         .mapTo(String.class)
-        .filter(table -> !PostgresCharge.TABLES.contains(table))
+        .filter(table -> !PostgresOwnership.TABLES.contains(table))
         .list()
         .forEach(table -> handle.execute("DROP TABLE \"%s\" CASCADE".formatted(table)));
     handle.execute("DELETE FROM state_script");
     Rows.scripts(file).forEach(script -> run(handle, script));
     var tables = Rows.tables(file);
     tables.forEach(table -> Rows.copy(table, file, handle));
-    goOnCounting(handle);
+    advanceSequences(handle);
     return tables.size();
   }
 
-  /// Numbers that the server gives by itself begin behind those that came with the rows.
-  private static void goOnCounting(Handle handle) {
+  /// Advances the generated ids past those of the imported rows.
+  private static void advanceSequences(Handle handle) {
     handle
         .select(
             "SELECT table_name, column_name FROM information_schema.columns"
@@ -255,7 +253,7 @@ final class Postgres implements Engine {
   }
 
   @Override
-  public String complaint(String reason) {
+  public String errorMessage(String reason) {
     return "%s cannot be used: %s; see that the server runs, and that the database is there and yours"
         .formatted(place, reason);
   }

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Where a PostgreSQL database is, as `psql` is told it: `postgresql://user@host:port/database`.
+/// A PostgreSQL connection URL, as for `psql`: `postgresql://user@host:port/database`.
 ///
 /// @param port 5432 unless it was named
 /// @param user without one it is whoever runs the process
@@ -23,8 +23,8 @@ public record PostgresAddress(
 
   /// Text → address.
   ///
-  /// @throws IllegalArgumentException with what is wrong with it, and never any of it: people write
-  ///   passwords there
+  /// @throws IllegalArgumentException with the problem but never the text, which may hold a
+  ///   password
   public static PostgresAddress parse(String text) {
     URI uri;
     try {
@@ -63,7 +63,7 @@ public record PostgresAddress(
     return Map.copyOf(options);
   }
 
-  /// The address as Java's drivers are told it.
+  /// The JDBC URL.
   String forJdbc() {
     return "jdbc:postgresql://%s:%d/%s"
         .formatted(hostInAddress(), port, URLEncoder.encode(database, StandardCharsets.UTF_8));

@@ -2,17 +2,17 @@ package io.lumeo.state;
 
 import org.jdbi.v3.core.Handle;
 
-/// The advisory locks that keep processes apart in a database of PostgreSQL. They are the server's:
-/// it frees them when a session ends, however it ends.
+/// The PostgreSQL advisory locks that coordinate processes. The server frees them when a session
+/// ends, however it ends.
 enum PostgresLock {
-  /// Of the one process that is in charge.
-  RIGHT(1),
-  /// Of the same process, once it can be read which it is.
-  SHOWN(2),
-  /// Of the transaction that writes.
+  /// Held by the owner.
+  OWNER(1),
+  /// Held by the owner once its identity can be read.
+  OWNER_PUBLISHED(2),
+  /// Held by the writing transaction.
   WRITING(3);
 
-  /// Tells them from those of other programs: "Lume".
+  /// The key space, to avoid other programs' locks: "Lume".
   private static final int SPACE = 0x4C756D65;
 
   private final int number;
@@ -21,7 +21,7 @@ enum PostgresLock {
     this.number = number;
   }
 
-  /// Whether this session has it now.
+  /// Tries to take it for this session; returns whether it is held.
   boolean take(Handle handle) {
     return handle
         .select("SELECT pg_try_advisory_lock(?, ?)", SPACE, number)
@@ -29,7 +29,7 @@ enum PostgresLock {
         .one();
   }
 
-  /// Has it until the transaction ends.
+  /// Waits for it, and holds it until the transaction ends.
   void awaitInTransaction(Handle handle) {
     handle
         .select("SELECT 1 FROM pg_advisory_xact_lock(?, ?)", SPACE, number)

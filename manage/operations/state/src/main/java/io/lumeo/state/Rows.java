@@ -8,13 +8,13 @@ import java.util.StringJoiner;
 import org.jdbi.v3.core.Handle;
 import org.jdbi.v3.core.statement.UnableToExecuteStatementException;
 
-/// Carries what is in the tables of one database to the same tables of another.
+/// Copies table rows from one database to another.
 final class Rows {
   private static final int AT_ONCE = 1000;
 
   private Rows() {}
 
-  /// What made the tables and indexes of a SQLite file, in its order.
+  /// The DDL of a SQLite file's tables and indexes, in order.
   static List<String> scripts(Handle file) {
     return file.select(
             "SELECT sql FROM sqlite_schema WHERE sql IS NOT NULL AND name NOT LIKE 'sqlite%'"
@@ -23,7 +23,7 @@ final class Rows {
         .list();
   }
 
-  /// The tables of a SQLite file, each behind those that it refers to.
+  /// The tables of a SQLite file, each after those it references.
   static List<String> tables(Handle file) {
     return file.select(
             "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite%'"

@@ -14,8 +14,8 @@ import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteDataSource;
 import org.sqlite.SQLiteOpenMode;
 
-/// A file of SQLite in write-ahead mode, so that readers never wait for the writer and any SQLite
-/// tool can look at it.
+/// The SQLite backend, in write-ahead mode so that readers never wait for the writer. Any SQLite
+/// tool can read the file.
 final class Sqlite implements Engine {
   private final Path file;
   private final Jdbi ways;
@@ -27,9 +27,8 @@ final class Sqlite implements Engine {
     this.lock = lock;
   }
 
-  /// A file of which this process is in charge. It is made, readable by its owner only, when it is
-  /// not there.
-  static Sqlite inCharge(Path file) throws StateException {
+  /// A file that this process owns. If missing it is created, readable by its owner only.
+  static Sqlite owned(Path file) throws StateException {
     var lock = StateLock.take(file);
     try {
       if (Files.notExists(file)) {
@@ -44,7 +43,7 @@ final class Sqlite implements Engine {
     }
   }
 
-  /// A file of which perhaps another process is in charge.
+  /// A file that another process may own.
   static Sqlite beside(Path file, boolean readOnly) throws StateException {
     if (Files.notExists(file)) {
       throw new StateException(
@@ -88,15 +87,15 @@ final class Sqlite implements Engine {
     return inTransaction(handle, "BEGIN", query);
   }
 
-  /// A transaction that will write says so as it begins: if it read first, and another process
-  /// wrote meanwhile, SQLite would refuse its writing without waiting.
+  /// Takes the write lock at the start: a transaction that read first would fail without waiting if
+  /// another process wrote meanwhile.
   @Override
   public <T> T write(Handle handle, Function<Handle, T> change) {
     return inTransaction(handle, "BEGIN IMMEDIATE", change);
   }
 
-  /// In words, because the driver's own way begins a second transaction after each, only to end it.
-  /// One that fails ends with its [handle][#outlivesFailure].
+  /// Uses SQL statements, because the driver begins and ends an extra transaction after each. A
+  /// failed one ends with its [handle][#isReusableAfterFailure].
   private static <T> T inTransaction(Handle handle, String begin, Function<Handle, T> work) {
     say(handle, begin);
     var result = work.apply(handle);
@@ -118,7 +117,7 @@ final class Sqlite implements Engine {
   }
 
   @Override
-  public boolean outlivesFailure() {
+  public boolean isReusableAfterFailure() {
     return false;
   }
 
@@ -149,7 +148,7 @@ final class Sqlite implements Engine {
   }
 
   @Override
-  public String complaint(String reason) {
+  public String errorMessage(String reason) {
     return "%s is not a state file that can be read: %s; restore it from a backup or move it away"
         .formatted(file, reason);
   }

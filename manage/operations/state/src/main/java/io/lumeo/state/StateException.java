@@ -2,7 +2,7 @@ package io.lumeo.state;
 
 import java.io.IOException;
 
-/// The state file cannot be used: which, why, and what to do, in one line.
+/// Thrown when the state cannot be used; says which, why, and what to do, in one line.
 public final class StateException extends IOException {
   private static final long serialVersionUID = 1;
 

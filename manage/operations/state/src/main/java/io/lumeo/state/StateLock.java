@@ -12,13 +12,12 @@ import java.nio.file.StandardOpenOption;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/// The right to write a state file: a lock on a file beside it that holds the number of the process
-/// that has it. The kernel drops the lock when that process ends, however it ends.
+/// The writer's lock of a state file: a lock file beside it that holds the owner's pid. The kernel
+/// drops the lock when that process ends, however it ends.
 ///
-/// It is on two bytes. Who wants the right takes the second one, or is refused. Who has it writes
-/// its number and takes the first one too, which shows others that it is there: these try to share
-/// the first byte for a moment. So nobody who looks stands in the way of somebody who begins, nor
-/// of others who look, and the number is right whenever the byte is taken.
+/// It locks two bytes. A would-be owner takes the second, or is refused. It then writes its pid and
+/// takes the first, which others probe with a brief shared lock. So a probe blocks neither a new
+/// owner nor other probes, and the pid is right whenever the first byte is locked.
 final class StateLock implements AutoCloseable {
   private static final int SHOWN = 0;
   private static final int RIGHT = 1;
@@ -50,7 +49,7 @@ final class StateLock implements AutoCloseable {
           ByteBuffer.wrap(
               Long.toString(ProcessHandle.current().pid()).getBytes(StandardCharsets.US_ASCII)),
           0);
-      show(channel);
+      publish(channel);
       return new StateLock(channel);
     } catch (StateException e) {
       throw e;
@@ -70,8 +69,8 @@ final class StateLock implements AutoCloseable {
     }
   }
 
-  /// Waits for those who look at this moment, and for nobody else.
-  private static void show(FileChannel channel) throws IOException {
+  /// Waits only for probes in progress.
+  private static void publish(FileChannel channel) throws IOException {
     for (var isShown = false; !isShown; ) {
       try {
         isShown = channel.lock(SHOWN, 1, false).isValid();
@@ -81,7 +80,7 @@ final class StateLock implements AutoCloseable {
     }
   }
 
-  /// Whether a process has the right to write the state file at `state`, and which.
+  /// The pid of the process that owns the state file at `state`, if any.
   static OptionalLong holder(Path state) throws IOException {
     var file = lockOf(state);
     if (Files.notExists(file)) {

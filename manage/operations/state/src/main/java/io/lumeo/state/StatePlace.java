@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// Where operations remember. As text it is what messages call it, without any secret.
+/// The location of the state database. Its text form is for messages, and has no secrets.
 public sealed interface StatePlace {
 
   /// A SQLite file.
@@ -18,8 +18,7 @@ public sealed interface StatePlace {
   /// A PostgreSQL database.
   ///
   /// @param password is asked for whenever a connection is made
-  /// @param formerFile what was remembered before there was this database; the first process in
-  ///   charge takes it along
+  /// @param formerFile the SQLite file used before; the first owner imports it
   record PostgresDatabase(PostgresAddress address, Password password, Path formerFile)
       implements StatePlace {
     @Override

@@ -8,8 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/// Which chunks to give a thin pool, by what was measured: a pure function, so that the baseline
-/// database can be asked again.
+/// Recommends a thin pool's chunk size from measurements. Pure, so it also works on stored results.
 ///
 /// Small chunks waste less when writes are scattered and snapshots many; large ones need less
 /// metadata and are provisioned less often. Of the candidates within a tenth of the best, the
@@ -19,7 +18,7 @@ final class ChunkSizeAdvice {
   private static final int METADATA_BYTES_PER_CHUNK = 64;
   private static final double LARGEST_METADATA_BYTES = 15.81 * (1L << 30);
 
-  /// What somebody has a pool for.
+  /// A pool's intended workload.
   private enum Use {
     SNAPSHOTS(
         "random writes with snapshots (databases, virtual machines)",

@@ -1,6 +1,6 @@
 package io.lumeo.tuning;
 
-/// Whoever may say that a device or a group is used for scratch volumes.
+/// Asks for permission to use a device or group for scratch volumes.
 @FunctionalInterface
 public interface Consent {
 

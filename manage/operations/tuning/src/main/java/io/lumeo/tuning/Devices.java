@@ -8,14 +8,13 @@ import io.lumeo.storage.StorageFailure.Refused;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// The paths of devices, which become arguments of commands that write to them: nothing passes that
-/// does not look like one.
+/// Validates device paths, since they become arguments of commands that write to them.
 final class Devices {
   private static final Pattern PATH = Pattern.compile("/dev/[A-Za-z0-9_.:@/+-]+");
 
   private Devices() {}
 
-  /// Guards a path that somebody has given.
+  /// Checks a path given by the user.
   static void check(String path) throws Refused {
     if (!isPath(path)) {
       throw new Refused("'%s' is not the path of a device; name it as /dev/…".formatted(path));
@@ -26,7 +25,7 @@ final class Devices {
     return PATH.matcher(text).matches() && !text.contains("/../");
   }
 
-  /// Those of a group.
+  /// The devices of a group.
   static List<String> of(HostCommands host, String group) throws StorageFailure {
     var devices =
         host.expectSuccess(

@@ -2,7 +2,7 @@ package io.lumeo.tuning;
 
 import java.time.Duration;
 
-/// How much is measured.
+/// The size, time limit and rounds of a benchmark.
 ///
 /// @param regionBytes what each workload writes to or reads from, at least 1 MiB; far more than the
 ///   cache of a disk tells the truth

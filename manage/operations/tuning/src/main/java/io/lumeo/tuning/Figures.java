@@ -3,7 +3,7 @@ package io.lumeo.tuning;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// What a workload came to.
+/// The throughput and latency of one workload.
 ///
 /// @param iops requests per second
 /// @param bytesPerSecond all of them together

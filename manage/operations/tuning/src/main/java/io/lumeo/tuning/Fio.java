@@ -6,16 +6,16 @@ import io.lumeo.storage.StorageFailure;
 import java.time.Duration;
 import java.util.List;
 
-/// Has fio do a workload to a device. The page cache is left out, and what was written is made
-/// durable before the time is taken.
+/// Runs a workload on a device with fio. It bypasses the page cache, and the time includes the
+/// final flush.
 record Fio(HostCommands host) {
-  /// For starting, laying out its plan and making durable what was written.
+  /// Extra time for startup, setup and the final flush.
   private static final Duration SLACK = Duration.ofMinutes(2);
 
-  /// The same places each time: what is compared must have done the same.
+  /// A fixed seed, so that compared runs do the same I/O.
   private static final String SEED = "--randseed=20";
 
-  /// Guards that fio is there.
+  /// Checks that fio is installed.
   void check() throws StorageFailure {
     try {
       host.expectSuccess(Command.of("fio", "--version"));
@@ -26,7 +26,7 @@ record Fio(HostCommands host) {
     }
   }
 
-  /// What a workload came to.
+  /// Runs a workload and returns its figures.
   ///
   /// @param totalBytes how much is written or read, at most once each place
   Figures run(Workload workload, String device, long totalBytes, Effort effort)

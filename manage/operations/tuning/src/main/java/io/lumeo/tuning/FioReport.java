@@ -6,8 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// What fio says of a job, from its JSON. It forgives notes before and behind it, and latencies in
-/// microseconds as fio 2 gave them.
+/// Parses fio's JSON output. Tolerates notes around it, and fio 2's latencies in microseconds.
 final class FioReport {
   private static final double NANOS = 1e9;
   private static final double MICROS = 1e6;

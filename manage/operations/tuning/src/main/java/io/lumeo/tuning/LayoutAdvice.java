@@ -6,8 +6,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 
-/// How to lay out a volume, by what was measured: a pure function. What is not faster by more than
-/// a twentieth is not worth being less simple.
+/// Recommends a volume layout from measurements. Pure. A more complex layout must be more than 5 %
+/// faster.
 final class LayoutAdvice {
   private static final double WORTH_IT = 1.05;
 

@@ -10,8 +10,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// Something with the tag of a study: what a study has made, or one before it left when it was
-/// killed. The tag was put on by the command that made it.
+/// A scratch volume, pool or group with the tuning tag, from this study or a killed one. The
+/// command that created it set the tag.
 ///
 /// @param kind what it is, in the order in which they are removed
 /// @param name `group/volume`, or a group's name
@@ -22,7 +22,7 @@ record Leftover(Kind kind, String uuid, String name, List<String> devices) {
 
   private static final String SEPARATOR = "\t";
 
-  /// What is no row of a report, such as a message of LVM's, has no such words in front.
+  /// Only report rows start like this; LVM's messages do not.
   private static final Pattern UUID = Pattern.compile("[A-Za-z0-9-]+");
 
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9+_.][A-Za-z0-9+_./-]*");
@@ -84,8 +84,7 @@ record Leftover(Kind kind, String uuid, String name, List<String> devices) {
     return output.lines().map(String::strip).filter(line -> !line.isEmpty()).toList();
   }
 
-  /// Removes it, if it is still what it was: LVM is asked by its uuid and its tag, and refuses what
-  /// is open.
+  /// Removes it if it is unchanged: LVM selects by uuid and tag, and refuses open volumes.
   void remove(HostCommands host) throws StorageFailure {
     switch (kind) {
       case POOL -> {
@@ -112,7 +111,7 @@ record Leftover(Kind kind, String uuid, String name, List<String> devices) {
     run(host, "lvremove", "-y", "--select", "lv_uuid=%s && lv_tags={\"%s\"}".formatted(uuid, TAG));
   }
 
-  /// A pool goes with all that is in it: nothing may be there that somebody else has made.
+  /// Removing a pool removes its content, so it must hold nothing foreign.
   private void checkNobodyElse(HostCommands host) throws StorageFailure {
     var inside =
         lines(

@@ -3,7 +3,7 @@ package io.lumeo.tuning;
 import java.util.List;
 import java.util.Optional;
 
-/// Where scratch volumes are made.
+/// The location of scratch volumes: an existing group, or empty devices.
 public sealed interface Place {
 
   /// Free extents of a group that is there; nothing else in it is touched.

@@ -5,7 +5,7 @@ import io.lumeo.lvm.HostCommands;
 import io.lumeo.storage.StorageFailure;
 import java.util.regex.Pattern;
 
-/// How much of a scratch pool is in use, to the block, as the kernel says.
+/// The exact usage of a scratch pool, from the kernel.
 ///
 /// @param dataBytes of its data
 /// @param metadataBytes of its metadata

@@ -2,7 +2,7 @@ package io.lumeo.tuning;
 
 import java.util.List;
 
-/// What a study says to choose.
+/// A recommended setting, with its reasons.
 ///
 /// @param use what for: `sequential writes`
 /// @param choice what to choose: `256k`, `striped`

@@ -1,6 +1,6 @@
 package io.lumeo.tuning;
 
-/// A volume or pool that was made to be measured.
+/// A temporary volume or pool for a benchmark.
 ///
 /// @param group the name of its group
 /// @param name its own

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalDouble;
 
-/// What snapshots cost random writes, by what was measured: a pure function.
+/// Summarizes the measured cost of snapshots on random writes. Pure.
 final class SnapshotCostAdvice {
   private static final List<String> KINDS = List.of("classic", "thin");
 

@@ -3,7 +3,7 @@ package io.lumeo.tuning;
 import io.lumeo.forecasts.TuningResult;
 import java.util.List;
 
-/// What a study found, and what it says to choose.
+/// The results and recommendations of one benchmark study.
 ///
 /// @param kind `chunk-size`, `snapshot-cost`, `layout`
 /// @param results as they are kept in the baseline database

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// Measures what storage on one host is good for: makes scratch volumes, has fio write to them, and
-/// removes them again, whatever happens. What was measured is kept in the baseline database.
+/// Benchmarks a host's storage: creates scratch volumes, runs fio on them, and always removes them.
+/// What was measured is kept in the baseline database.
 ///
 /// One study at a time on a host: two would measure each other. Used by one thread; a [Progress]
 /// that says so stops a study after the measurement that is under way.
@@ -87,8 +87,8 @@ public final class Tuner {
     removeLeftovers();
   }
 
-  private Study end(Measuring measuring, String kind, Advice advice) {
-    var results = measuring.results(host.host(), clock.instant());
+  private Study end(StudyRun studyRun, String kind, Advice advice) {
+    var results = studyRun.results(host.host(), clock.instant());
     baseline.add(results);
     return new Study(kind, results, advice.of(results));
   }
@@ -129,17 +129,17 @@ public final class Tuner {
     long poolBytes = 3 * effort.regionBytes() + SLACK_BYTES;
     long smallest = chunkBytes.stream().min(Long::compare).orElseThrow();
     long needed = poolBytes + 2 * metadataBytes(poolBytes, smallest) + SLACK_BYTES;
-    var measuring =
-        new Measuring(CHUNK_SIZE, fio, effort, progress, effort.rounds() * chunkBytes.size() * 5);
-    try (var bench = Workbench.open(host, place, needed, consent)) {
+    var studyRun =
+        new StudyRun(CHUNK_SIZE, fio, effort, progress, effort.rounds() * chunkBytes.size() * 5);
+    try (var scratchGroup = ScratchGroup.open(host, place, needed, consent)) {
       for (int round = 0; round < effort.rounds(); round++) {
         for (var chunk : rotated(chunkBytes, round)) {
-          chunk(bench, measuring, chunk, poolBytes, effort);
-          bench.clear();
+          chunk(scratchGroup, studyRun, chunk, poolBytes, effort);
+          scratchGroup.clear();
         }
       }
     }
-    return end(measuring, CHUNK_SIZE, ChunkSizeAdvice::of);
+    return end(studyRun, CHUNK_SIZE, ChunkSizeAdvice::of);
   }
 
   private static void checkChunks(List<Long> chunkBytes) throws StorageFailure {
@@ -152,23 +152,23 @@ public final class Tuner {
   }
 
   private void chunk(
-      Workbench bench, Measuring measuring, long chunk, long poolBytes, Effort effort)
+      ScratchGroup scratchGroup, StudyRun studyRun, long chunk, long poolBytes, Effort effort)
       throws StorageFailure {
     var with = parameters("chunk", Words.chunk(chunk));
     long some = effort.regionBytes() / RANDOM_SHARE;
-    var pool = bench.pool(poolBytes, chunk, metadataBytes(poolBytes, chunk));
+    var pool = scratchGroup.pool(poolBytes, chunk, metadataBytes(poolBytes, chunk));
 
-    var sparse = bench.thin(pool, effort.regionBytes());
-    var first = measuring.run(with, Workload.FIRST_WRITE_RANDOM, sparse, some);
+    var sparse = scratchGroup.thin(pool, effort.regionBytes());
+    var first = studyRun.run(with, Workload.FIRST_WRITE_RANDOM, sparse, some);
     var written = Math.max(1, first.getOrDefault("done_bytes", 0.0));
     first.put("space_ratio", PoolUse.read(host, pool, chunk).dataBytes() / written);
 
-    var whole = bench.thin(pool, effort.regionBytes());
-    measuring.run(with, Workload.FIRST_WRITE_SEQUENTIAL, whole);
-    measuring.run(with, Workload.READ_RANDOM, whole, some);
-    measuring.run(with, Workload.OVERWRITE_RANDOM, whole, some);
-    bench.thinSnapshot(whole);
-    measuring.run(with, Workload.WRITE_AFTER_SNAPSHOT, whole, some);
+    var whole = scratchGroup.thin(pool, effort.regionBytes());
+    studyRun.run(with, Workload.FIRST_WRITE_SEQUENTIAL, whole);
+    studyRun.run(with, Workload.READ_RANDOM, whole, some);
+    studyRun.run(with, Workload.OVERWRITE_RANDOM, whole, some);
+    scratchGroup.thinSnapshot(whole);
+    studyRun.run(with, Workload.WRITE_AFTER_SNAPSHOT, whole, some);
   }
 
   // --- what snapshots cost
@@ -184,30 +184,33 @@ public final class Tuner {
     long needed =
         Math.max(region + 2 * store, poolBytes + 2 * metadataBytes(poolBytes, 64 << 10))
             + SLACK_BYTES;
-    var measuring =
-        new Measuring(SNAPSHOT_COST, fio, effort, progress, effort.rounds() * 2 * (1 + 3 * 2));
-    try (var bench = Workbench.open(host, place, needed, consent)) {
+    var studyRun =
+        new StudyRun(SNAPSHOT_COST, fio, effort, progress, effort.rounds() * 2 * (1 + 3 * 2));
+    try (var scratchGroup = ScratchGroup.open(host, place, needed, consent)) {
       for (int round = 0; round < effort.rounds(); round++) {
-        thickWithSnapshots(bench, measuring, region, store);
-        bench.clear();
-        thinWithSnapshots(bench, measuring, region, poolBytes);
-        bench.clear();
+        thickWithSnapshots(scratchGroup, studyRun, region, store);
+        scratchGroup.clear();
+        thinWithSnapshots(scratchGroup, studyRun, region, poolBytes);
+        scratchGroup.clear();
       }
     }
-    return end(measuring, SNAPSHOT_COST, SnapshotCostAdvice::of);
+    return end(studyRun, SNAPSHOT_COST, SnapshotCostAdvice::of);
   }
 
   private static void thickWithSnapshots(
-      Workbench bench, Measuring measuring, long region, long store) throws StorageFailure {
-    var volume = bench.linear(region);
-    writes(measuring, "classic", volume, region, () -> bench.classicSnapshot(volume, store));
+      ScratchGroup scratchGroup, StudyRun studyRun, long region, long store) throws StorageFailure {
+    var volume = scratchGroup.linear(region);
+    writes(studyRun, "classic", volume, region, () -> scratchGroup.classicSnapshot(volume, store));
   }
 
   private static void thinWithSnapshots(
-      Workbench bench, Measuring measuring, long region, long poolBytes) throws StorageFailure {
+      ScratchGroup scratchGroup, StudyRun studyRun, long region, long poolBytes)
+      throws StorageFailure {
     long chunk = 64 << 10;
-    var volume = bench.thin(bench.pool(poolBytes, chunk, metadataBytes(poolBytes, chunk)), region);
-    writes(measuring, "thin", volume, region, () -> bench.thinSnapshot(volume));
+    var volume =
+        scratchGroup.thin(
+            scratchGroup.pool(poolBytes, chunk, metadataBytes(poolBytes, chunk)), region);
+    writes(studyRun, "thin", volume, region, () -> scratchGroup.thinSnapshot(volume));
   }
 
   @FunctionalInterface
@@ -217,19 +220,19 @@ public final class Tuner {
 
   /// The volume is written to once before, so that no first write is among what is compared.
   private static void writes(
-      Measuring measuring, String kind, Scratch volume, long region, SnapshotMaker snapshot)
+      StudyRun studyRun, String kind, Scratch volume, long region, SnapshotMaker snapshot)
       throws StorageFailure {
     long some = region / RANDOM_SHARE;
     var with = parameters("snapshot", kind);
     with.put("snapshots", "0");
-    measuring.run(with, Workload.WRITE_SEQUENTIAL, volume);
+    studyRun.run(with, Workload.WRITE_SEQUENTIAL, volume);
     for (int snapshots = 0; snapshots <= 2; snapshots++) {
       if (snapshots > 0) {
         snapshot.make();
       }
       with.put("snapshots", Integer.toString(snapshots));
-      measuring.run(with, Workload.WRITE_AFTER_SNAPSHOT, volume, some);
-      measuring.run(with, Workload.WRITE_AGAIN, volume, some);
+      studyRun.run(with, Workload.WRITE_AFTER_SNAPSHOT, volume, some);
+      studyRun.run(with, Workload.WRITE_AGAIN, volume, some);
     }
   }
 
@@ -243,50 +246,54 @@ public final class Tuner {
     begin();
     long region = effort.regionBytes();
     long needed = 2 * region + 3 * LEAST_METADATA_BYTES + 3 * SLACK_BYTES;
-    try (var bench = Workbench.open(host, place, needed, consent)) {
-      var layouts = layouts(bench, region);
-      var measuring =
-          new Measuring(LAYOUT, fio, effort, progress, effort.rounds() * layouts.size() * 4);
+    try (var scratchGroup = ScratchGroup.open(host, place, needed, consent)) {
+      var layouts = layouts(scratchGroup, region);
+      var studyRun =
+          new StudyRun(LAYOUT, fio, effort, progress, effort.rounds() * layouts.size() * 4);
       for (int round = 0; round < effort.rounds(); round++) {
         for (var layout : rotated(layouts, round)) {
-          layout(measuring, layout, region / RANDOM_SHARE);
-          bench.clear();
+          layout(studyRun, layout, region / RANDOM_SHARE);
+          scratchGroup.clear();
         }
       }
-      return end(measuring, LAYOUT, LayoutAdvice::of);
+      return end(studyRun, LAYOUT, LayoutAdvice::of);
     }
   }
 
   /// A way to lay out a volume.
   private record Layout(String name, SnapshotMaker maker) {}
 
-  private static List<Layout> layouts(Workbench bench, long region) {
+  private static List<Layout> layouts(ScratchGroup scratchGroup, long region) {
     var layouts = new ArrayList<Layout>();
-    layouts.add(new Layout("linear", () -> bench.linear(region)));
-    if (bench.deviceCount() > 1) {
-      layouts.add(new Layout("striped", () -> bench.striped(region)));
-      layouts.add(new Layout("mirrored", () -> bench.mirrored(region)));
+    layouts.add(new Layout("linear", () -> scratchGroup.linear(region)));
+    if (scratchGroup.deviceCount() > 1) {
+      layouts.add(new Layout("striped", () -> scratchGroup.striped(region)));
+      layouts.add(new Layout("mirrored", () -> scratchGroup.mirrored(region)));
     }
     long chunk = 64 << 10;
     long poolBytes = region + SLACK_BYTES;
     long metadata = metadataBytes(poolBytes, chunk);
     layouts.add(
-        new Layout("thin", () -> bench.thin(bench.pool(poolBytes, chunk, metadata), region)));
-    if (bench.hasFastDevice()) {
+        new Layout(
+            "thin",
+            () -> scratchGroup.thin(scratchGroup.pool(poolBytes, chunk, metadata), region)));
+    if (scratchGroup.hasFastDevice()) {
       layouts.add(
           new Layout(
               "thin-fast-metadata",
-              () -> bench.thin(bench.poolWithFastMetadata(poolBytes, chunk, metadata), region)));
+              () ->
+                  scratchGroup.thin(
+                      scratchGroup.poolWithFastMetadata(poolBytes, chunk, metadata), region)));
     }
     return layouts;
   }
 
-  private static void layout(Measuring measuring, Layout layout, long some) throws StorageFailure {
+  private static void layout(StudyRun studyRun, Layout layout, long some) throws StorageFailure {
     var volume = layout.maker().make();
     var with = parameters("layout", layout.name());
-    measuring.run(with, Workload.WRITE_SEQUENTIAL, volume);
-    measuring.run(with, Workload.READ_SEQUENTIAL, volume);
-    measuring.run(with, Workload.OVERWRITE_RANDOM, volume, some);
-    measuring.run(with, Workload.READ_RANDOM, volume, some);
+    studyRun.run(with, Workload.WRITE_SEQUENTIAL, volume);
+    studyRun.run(with, Workload.READ_SEQUENTIAL, volume);
+    studyRun.run(with, Workload.OVERWRITE_RANDOM, volume, some);
+    studyRun.run(with, Workload.READ_RANDOM, volume, some);
   }
 }

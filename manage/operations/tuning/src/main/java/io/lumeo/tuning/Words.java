@@ -2,7 +2,7 @@ package io.lumeo.tuning;
 
 import java.util.Locale;
 
-/// Figures as people read them.
+/// Formats ratios, sizes and rates for people.
 final class Words {
   private Words() {}
 

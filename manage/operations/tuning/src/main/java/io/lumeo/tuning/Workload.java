@@ -1,6 +1,6 @@
 package io.lumeo.tuning;
 
-/// What is done to a volume while it is measured. The names are those of results and documents.
+/// The benchmark workloads. Their names appear in results and documents.
 enum Workload {
   /// 4 KiB writes all over a thin volume that has nothing yet: each new chunk is provisioned.
   FIRST_WRITE_RANDOM("first-write-random", "randwrite", 4096, 16),

@@ -178,7 +178,7 @@ class AdviceTest {
     assertThat(Words.chunk(1 << 20)).isEqualTo("1m");
     assertThat(Words.chunkBytes("1m")).isEqualTo(1 << 20);
     assertThat(Words.chunkBytes("192k")).isEqualTo(192 << 10);
-    assertThat(Measuring.median(new double[] {3, 1, 2})).isEqualTo(2);
-    assertThat(Measuring.median(new double[] {4, 1, 2, 3})).isEqualTo(2.5);
+    assertThat(StudyRun.median(new double[] {3, 1, 2})).isEqualTo(2);
+    assertThat(StudyRun.median(new double[] {4, 1, 2, 3})).isEqualTo(2.5);
   }
 }

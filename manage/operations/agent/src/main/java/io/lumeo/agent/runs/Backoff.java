@@ -7,8 +7,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// What has failed lately and is to be left alone for a while: a minute at first, then twice as
-/// long each time, and never for more than an hour.
+/// Exponential backoff for failed actions, per object: one minute, doubling up to an hour.
 final class Backoff {
   private static final Duration SHORTEST = Duration.ofMinutes(1);
   private static final Duration LONGEST = Duration.ofHours(1);
@@ -27,7 +26,7 @@ final class Backoff {
     this.time = time;
   }
 
-  /// How long to leave something alone yet; zero for not at all.
+  /// The remaining delay; zero for none.
   Duration pause(String what) {
     var failure = failures.get(what);
     if (failure == null) {
@@ -37,13 +36,13 @@ final class Backoff {
     return left.isNegative() ? Duration.ZERO : left;
   }
 
-  /// How often it has failed since it last went well.
+  /// The number of consecutive failures.
   int failures(String what) {
     var failure = failures.get(what);
     return failure == null ? 0 : failure.times();
   }
 
-  /// Why each that fails does.
+  /// The reason of each failing object.
   List<String> reasons() {
     return failures.values().stream().map(Failure::reason).distinct().toList();
   }
@@ -56,7 +55,7 @@ final class Backoff {
     failures.remove(what);
   }
 
-  /// Forgets whatever nobody wants to attempt any more.
+  /// Forgets objects that are no longer attempted.
   void keepOnly(Set<String> wanted) {
     failures.keySet().retainAll(wanted);
   }

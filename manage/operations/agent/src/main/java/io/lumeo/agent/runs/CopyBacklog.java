@@ -20,8 +20,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Which of a policy's snapshots are to be on another host and are not: those that the copies' own
-/// retention would keep if all were there. So nothing is carried to be deleted. Pure.
+/// The snapshots of a policy that still have to be copied to another host. Only those that the
+/// copies' retention would keep count, so nothing is copied just to be deleted. Pure.
 ///
 /// @param missing by the uuid of their volume, the oldest first
 record CopyBacklog(SortedMap<String, List<Volume>> missing) {
@@ -37,7 +37,7 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
     for (var snapshot : made(policy, here)) {
       var seen = Holdings.facts(snapshot, false);
       var created = seen.createdAt();
-      if (canBeCarried(snapshot)
+      if (canBeCopied(snapshot)
           && !present.contains(snapshot.uuid())
           && created != null
           && !created.isAfter(now)) {
@@ -58,7 +58,7 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
     return new CopyBacklog(missing);
   }
 
-  /// The uuids of the snapshots of which there is a whole copy, whoever made that.
+  /// The uuids of the snapshots that have a complete copy, whoever made it.
   private static Set<String> present(CopyTarget there) {
     return wholeCopies(there)
         .flatMap(copy -> OwnTags.copiedIn(copy.tags()).stream())
@@ -81,12 +81,12 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
         .toList();
   }
 
-  /// What is being merged is about to be gone.
-  static boolean canBeCarried(Volume snapshot) {
+  /// A merging snapshot is about to disappear.
+  static boolean canBeCopied(Volume snapshot) {
     return snapshot.kind() == Volume.Kind.THIN_SNAPSHOT && !snapshot.capabilities().isEmpty();
   }
 
-  /// Who holds a snapshot, or has it open, says nothing of its copy.
+  /// Holds and open handles of a snapshot do not apply to its copy.
   private static SnapshotFacts asCopy(SnapshotFacts snapshot, String id) {
     return new SnapshotFacts(
         snapshot.uuid(),
@@ -106,8 +106,8 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
         .anyMatch(snapshot -> snapshot.uuid().equals(uuid));
   }
 
-  /// Up to when all of some volumes is there: the time of the newest copy of that volume for which
-  /// it is the oldest. Empty if one has snapshots and no copy.
+  /// The time up to which these volumes are replicated: the oldest of their newest copies. Empty if
+  /// one has snapshots and no copy.
   ///
   /// @param volumes their uuids
   static Optional<Instant> reached(
@@ -122,7 +122,7 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
           }
         });
     return made(policy, here).stream()
-        .filter(CopyBacklog::canBeCarried)
+        .filter(CopyBacklog::canBeCopied)
         .map(snapshot -> Holdings.facts(snapshot, false).volume())
         .filter(volumes::contains)
         .distinct()

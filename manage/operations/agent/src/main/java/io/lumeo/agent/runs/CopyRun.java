@@ -24,8 +24,8 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// Carries snapshots to other hosts in somebody's name. Each change on either host is in the
-/// record, between a line that says what is copied and one that says what came of it.
+/// Copies a snapshot to another host on behalf of an author. Each change on either host is audited,
+/// between the copy's intent and outcome lines.
 public final class CopyRun {
   private static final String VERB = "snapshot.copy";
 
@@ -40,7 +40,7 @@ public final class CopyRun {
     this.author = author;
   }
 
-  /// One copy that is wanted.
+  /// A requested copy.
   ///
   /// @param name of the snapshot, for people: `vg0/home-monday`
   public record Job(HostSetup from, String name, CopyTarget to, CopyRequest request) {
@@ -84,7 +84,7 @@ public final class CopyRun {
     }
   }
 
-  /// Says what copying would take. What would be refused is refused.
+  /// A dry run: says what copying would take, and refuses what the copy would.
   ///
   /// @throws IOException if it cannot be recorded that this was asked
   public CopyProposal rehearse(Job job) throws StorageFailure, IOException {
@@ -119,7 +119,7 @@ public final class CopyRun {
             .orElse("%s: %s carried, all that it holds".formatted(place, bytes));
   }
 
-  /// Copies a snapshot, or goes on with it.
+  /// Copies a snapshot, or resumes its copy.
   ///
   /// @throws StorageFailure if it cannot be, with what to do; the next attempt goes on from there
   /// @throws IOException if it cannot be recorded

@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// How far the copies of one host's snapshots have come, for one policy and one other host.
+/// Replication progress of one policy from one host to another.
 ///
 /// @param from the host that has the snapshots
-/// @param begunAt when somebody first saw to it
+/// @param begunAt when replication was first attempted
 /// @param upTo all that is wanted up to then is there; null as long as a volume has no copy
 public record CopyStatus(
     CopySettings copies, String from, Instant begunAt, @Nullable Instant upTo) {
@@ -30,6 +30,6 @@ public record CopyStatus(
                 copies,
                 host,
                 begunAt,
-                runs.settledUpTo(task, host).filter(Copying::isReached).orElse(null)));
+                runs.settledUpTo(task, host).filter(Replicator::isReached).orElse(null)));
   }
 }

@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// Where copies of another host's snapshots go.
+/// The destination host and pool of snapshot copies.
 ///
 /// @param inventory of the host, with what is there already
 /// @param pool that holds them: one of LVM's thin pools, or one of Lumeo's own
 public record CopyTarget(HostSetup host, Inventory inventory, Pool pool) {
-  /// Finds it.
+  /// Finds the destination pool on a host.
   ///
   /// @param pool its name, `vg0/thin` or `thin`; empty for the only one that the host has
   /// @throws StorageFailure if the host cannot be looked at, or has no such pool
@@ -57,8 +57,7 @@ public record CopyTarget(HostSetup host, Inventory inventory, Pool pool) {
     return (slash < 0 ? pooled : pooled.substring(0, slash)) + "/" + volume;
   }
 
-  /// A name for a copy that nothing has there and that says where it came from:
-  /// `alpha.home-monday`.
+  /// An unused name for a copy that shows its source: `alpha.home-monday`.
   ///
   /// @param from the host's name
   public String freeName(String from, String snapshot) {

@@ -5,7 +5,7 @@ import io.lumeo.storage.Progress;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
-/// Stops something that takes too long, or is not wanted any more.
+/// Cancels an operation on timeout or shutdown.
 final class Deadline implements Progress {
   private static final Duration LEAST = Duration.ofSeconds(1);
 
@@ -22,10 +22,10 @@ final class Deadline implements Progress {
 
   @Override
   public void report(String what, long done, long total) {
-    // Nobody watches a scheduled run; what came of it is recorded.
+    // Nobody watches a scheduled run; its result is recorded.
   }
 
-  /// A command that is begun in its last moment is given one all the same.
+  /// A command started just before the deadline still gets some time.
   @Override
   public Duration atMost(Duration longest) {
     var left = Duration.ofNanos(endNanos - time.nanos());

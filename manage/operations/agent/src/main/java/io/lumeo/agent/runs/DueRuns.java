@@ -19,8 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 
-/// Which runs of a host are due, with their beginning noted before anybody hears of them: a run
-/// that was handed out once is never handed out again.
+/// Hands out a host's due runs, at most once each: the start is recorded first.
 final class DueRuns {
   private final RunHistory history;
   private final Ledger ledger;
@@ -88,8 +87,7 @@ final class DueRuns {
     }
   }
 
-  /// Whether a run that was interrupted is to be gone on with: it is the newest that is due, and
-  /// not later than its policy catches up.
+  /// Whether to resume an interrupted run: it is the newest due, and within its catch-up window.
   static boolean isStillDue(RunRecord run, Timetable timetable, Instant now) {
     if (!timetable.newestDue(now).equals(run.scheduledAt())) {
       return false;

@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// What is decided about one thing that may grow, in words.
+/// The growth decision for one object, in words.
 ///
 /// @param object as people name it
 /// @param decision `nothing`, `grow`, `add-devices`, `blocked` or `delegated`

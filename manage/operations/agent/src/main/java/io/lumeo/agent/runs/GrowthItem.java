@@ -23,8 +23,7 @@ import java.util.Locale;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Something that a rule of the configuration lets grow, and what is known of it. A value; all of
-/// it is pure.
+/// A pool, volume or snapshot store with its growth rule and current facts. Pure.
 ///
 /// @param settings the rule that holds for it
 /// @param uuid of the pool or volume
@@ -32,20 +31,20 @@ import org.jspecify.annotations.Nullable;
 public record GrowthItem(
     GrowthSettings settings, GrowthRule rule, String uuid, String group, GrowthFacts facts) {
 
-  /// A pool's metadata grows from here on unless its rule says otherwise.
+  /// The default threshold for pool metadata.
   private static final int METADATA_THRESHOLD_PERCENT = 70;
 
-  /// The step of metadata whose pool grows by so many bytes, which are too many for it.
+  /// The metadata step when the pool's step is in bytes, which would be too large.
   private static final Amount METADATA_STEP = new Amount.Percent(20);
 
-  /// What LVM's driver leaves free in a group for the metadata of its pools, whatever a rule says:
-  /// a step that it would refuse must not pass for one that there is room for.
+  /// The space that the LVM driver keeps free in a group for pool metadata, whatever the rule. It
+  /// would refuse a step into it.
   private static final Amount LEAST_RESERVE = new Amount.Percent(5);
 
-  /// The room of what takes nothing from a group: the pool under it has rules of its own.
+  /// The room of objects that take nothing from a group; their pool has its own rule.
   private static final long NO_LIMIT_BYTES = 1L << 60;
 
-  /// Everything on a host that a rule is for. Of several rules for one thing the first holds.
+  /// All objects on a host that have a rule. The first matching rule applies.
   public static List<GrowthItem> of(
       String host, Inventory inventory, List<GrowthSettings> settings, ForecastSource forecasts) {
     var items = new ArrayList<GrowthItem>();
@@ -149,8 +148,7 @@ public record GrowthItem(
         settings.leadTime());
   }
 
-  /// The reserve is kept for metadata above all: a pool that lacks these stops. So they alone may
-  /// grow into it.
+  /// Only metadata may grow into the reserve, since a pool without it stops.
   private static GrowthRule metadataRule(GrowthSettings settings) {
     var own = settings.metadata();
     var step = settings.step() instanceof Amount.Percent percent ? percent : METADATA_STEP;
@@ -178,7 +176,7 @@ public record GrowthItem(
         : room(group, layout, spareMetadataBytes);
   }
 
-  /// What is striped grows by whole stripes: else its system rounds up, perhaps past the maximum.
+  /// Striped volumes grow by whole stripes, or the system rounds up, perhaps past the maximum.
   private static GrowthFacts.Room room(Pool group, Layout layout, long spareMetadataBytes) {
     return new GrowthFacts.Room(
         group.data().sizeBytes(),
@@ -238,7 +236,7 @@ public record GrowthItem(
       var rule = first(host, name, settings, target -> target instanceof GrowthSettings.Stores);
       var store = volume.data();
       if (rule != null && store != null) {
-        // A table of what was copied comes on top of the origin's size.
+        // The exception table comes on top of the origin's size.
         var limit = volume.sizeBytes() + volume.sizeBytes() / 100 + pool.get().unitBytes();
         items.add(
             item(
@@ -346,7 +344,7 @@ public record GrowthItem(
         : GrowthPolicy.roomForNextStep(facts, rule);
   }
 
-  /// The same, knowing when it last grew and what its group can be given.
+  /// The same, with its last growth and its group's spare devices.
   GrowthItem knowing(@Nullable Instant lastGrownAt, List<GrowthFacts.SpareDevice> spares) {
     var room = facts.room();
     var wider =
@@ -393,7 +391,7 @@ public record GrowthItem(
         : Change.WithFileSystem.LEAVE;
   }
 
-  /// What the record calls its growth: `grow.pool-metadata`.
+  /// The audit verb: `grow.pool-metadata`.
   String verb() {
     return "grow." + facts.target().name().toLowerCase(Locale.ROOT).replace('_', '-');
   }

@@ -40,13 +40,13 @@ public final class GrowthRun {
   private static final Duration FIRST_PAUSE = Duration.ofMinutes(1);
   private static final Duration LONGEST_PAUSE = Duration.ofMinutes(10);
 
-  /// A file system that is smaller than its volume by more than this part of it may have been left
-  /// so by a growth that was cut. File systems use less than that for themselves.
+  /// A file system smaller than its volume by more than this part suggests an interrupted growth.
+  /// File system overhead is less than that.
   private static final int SUSPICIOUS_PART = 10;
 
   private static final String DELEGATE = "grow.delegate";
 
-  /// What can be wrong with growth.
+  /// The trouble kinds of growth.
   private static final Set<Trouble.Kind> TROUBLES =
       Set.of(
           Trouble.Kind.EXTENSION_FAILED,
@@ -65,19 +65,19 @@ public final class GrowthRun {
   private final Throttle recorded = new Throttle();
   private final Throttle suspected = new Throttle();
 
-  /// Telling a pool's system to extend it, by the pool's uuid.
+  /// Limits how often self-extension is configured, by the pool's uuid.
   private final Throttle told = new Throttle();
 
   /// The uuids of the stores that are known to be left to their system.
   private final Set<String> left = new HashSet<>();
 
-  /// What is larger than its file system, and could not be finished yet.
+  /// Volumes whose file system could not be grown yet.
   private final Set<String> halfGrown = new HashSet<>();
 
-  /// How much the last run would not let grow though there is room.
+  /// How many objects the last run refused to grow although there was room.
   private int forbidden;
 
-  /// How long something that has failed is left alone.
+  /// The backoff after a failure.
   private record Pause(Instant until, Duration length) {}
 
   public GrowthRun(
@@ -114,9 +114,8 @@ public final class GrowthRun {
     return report.build();
   }
 
-  /// Whether something in the last run's report may grow as soon as somebody makes room on the
-  /// host, which is worth a closer look at it than usual. What a rule forbids does not wait for
-  /// that.
+  /// Whether growth in the last run was blocked only by lack of space, which is worth more frequent
+  /// polls. Growth that a rule forbids does not count.
   public boolean isWaiting(RunReport lastReport) {
     return lastReport.lines().size() > forbidden;
   }
@@ -145,7 +144,7 @@ public final class GrowthRun {
           report.add(item.name(), new ActionResult.Failed(failure.getMessage(), false));
           return;
         }
-        // It goes on with the poll's figures: its plan then says in the record what is wrong.
+        // Continue with the poll's figures: the plan then records what is wrong.
       }
     }
     if (found.isPresent()) {
@@ -206,8 +205,8 @@ public final class GrowthRun {
         .findFirst();
   }
 
-  /// What its file system does not fill yet is not extended: a file system that cannot grow would
-  /// else be given one step of its group after the other, and use none.
+  /// A volume is not extended until its file system fills it. Otherwise one that cannot grow would
+  /// use up the group step by step.
   private void extend(
       GrowthItem item, GrowthDecision.Grow grow, Instant now, RunReport.Builder report)
       throws IOException {
@@ -309,18 +308,18 @@ public final class GrowthRun {
     return help.isEmpty() ? reason : reason + "; " + String.join(", or ", help);
   }
 
-  /// What its system extends is only looked after, once that system was told how.
+  /// Configures the system's own extension, then only monitors it.
   private void delegated(
       GrowthItem item, GrowthDecision.Delegated delegated, Instant now, RunReport.Builder report)
       throws IOException {
-    // Since it is left to its system, what Lumeo could not extend before is no concern of Lumeo's.
+    // The system extends it now, so Lumeo's earlier failure no longer matters.
     troubles.clear(host.name(), Trouble.Kind.EXTENSION_FAILED, item.name());
     troubles.clear(host.name(), Trouble.Kind.GROUP_CANNOT_EXTEND, item.name());
     if (item.facts().target() == GrowthTarget.SNAPSHOT_STORE) {
       leave(item, delegated);
       return;
     }
-    // A system that does not seem to have heard is told again, but not at every poll.
+    // If the setting did not take effect, repeat it, but not at every poll.
     if (delegated.tell() != null && told.tryAcquire(item.uuid(), now)) {
       tell(item, delegated, delegated.tell(), now, report);
       return;
@@ -338,7 +337,7 @@ public final class GrowthRun {
     }
   }
 
-  /// There is nobody to be told, and nothing to be judged: that is decided once.
+  /// Nothing to configure or check, so this is decided once.
   private void leave(GrowthItem item, GrowthDecision.Delegated delegated) throws IOException {
     if (left.add(item.uuid()) && lastDone(item, DELEGATE).isEmpty()) {
       changes.skip(intent(item, DELEGATE), delegated.reason());
@@ -389,7 +388,7 @@ public final class GrowthRun {
     return "%s: %s".formatted(delegated.reason(), String.join("; ", wrong));
   }
 
-  /// Says before it is needed that the next step would not fit.
+  /// Warns early that the next step would not fit.
   private void judgeRoom(GrowthItem item, Instant now) {
     if (item.decideWhenFull(now) instanceof GrowthDecision.Blocked blocked
         && blocked.missingBytes() > 0
@@ -406,7 +405,7 @@ public final class GrowthRun {
     }
   }
 
-  /// A volume that is larger than its file system is a growth to be finished.
+  /// Finishes the growth of a volume that is larger than its file system.
   private void finishFileSystem(GrowthItem item, Instant now, RunReport.Builder report)
       throws IOException {
     if (!isSuspicious(item)) {

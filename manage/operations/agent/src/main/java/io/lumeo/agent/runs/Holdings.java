@@ -21,7 +21,7 @@ public final class Holdings {
 
   private Holdings() {}
 
-  /// The names of the pool that a volume draws from, and of those that one draws from in turn.
+  /// The names of a volume's pool and that pool's ancestors.
   public static List<String> poolNames(Inventory inventory, Volume volume) {
     var names = new ArrayList<String>();
     for (var pool = inventory.pool(volume.pool()); pool.isPresent(); ) {
@@ -35,19 +35,19 @@ public final class Holdings {
     return pool.parent() == null ? Optional.empty() : inventory.pool(pool.parent());
   }
 
-  /// The volumes that any of `selectors` means and none of `except` does, by their names: what
-  /// people have, and neither snapshots nor what Lumeo keeps for a while.
+  /// The volumes that match any of `selectors` and none of `except`, by name. Snapshots and Lumeo's
+  /// temporary volumes are left out.
   public static List<Volume> selected(
       String host, Inventory inventory, List<Selector> selectors, List<Selector> except) {
     return inventory.volumes().stream()
-        .filter(Holdings::isPeoples)
+        .filter(Holdings::isUserVolume)
         .filter(volume ->
             anyMatches(host, inventory, volume, selectors)
                 && !anyMatches(host, inventory, volume, except))
         .toList();
   }
 
-  private static boolean isPeoples(Volume volume) {
+  private static boolean isUserVolume(Volume volume) {
     return (volume.kind() == Volume.Kind.THICK || volume.kind() == Volume.Kind.THIN)
         && !OwnTags.isInTrash(volume.tags())
         && !OwnTags.isArriving(volume.tags())
@@ -85,7 +85,7 @@ public final class Holdings {
                 && !volume.tags().contains(OwnTags.VERIFY));
   }
 
-  /// What nothing can be done with belongs to a merge, or to a group that takes no changes.
+  /// A snapshot that allows no operation is merging, or in a read-only group.
   static SnapshotFacts facts(Volume snapshot, boolean inspected) {
     return SnapshotTags.read(snapshot, snapshot.capabilities().isEmpty(), inspected);
   }

@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Runs the commands that a policy wants before and after its snapshots, on the host that has the
-/// volumes, each with its deadline, and records each.
+/// Runs and records a policy's pre- and post-snapshot hooks on the volumes' host, each with its
+/// deadline.
 final class Hooks {
   private final Ledger ledger;
 
@@ -27,9 +27,9 @@ final class Hooks {
     this.ledger = ledger;
   }
 
-  /// Runs the hooks of a policy that come before, in order, up to the first that fails.
+  /// Runs the pre-snapshot hooks in order, stopping at the first failure.
   ///
-  /// @return what came of the last one
+  /// @return the result of the last one
   ActionResult before(HostSetup host, PolicyTerms terms, RunKey key)
       throws IOException, InterruptedException {
     for (var hook : terms.settings().before()) {
@@ -43,9 +43,9 @@ final class Hooks {
     return good("all hooks ran");
   }
 
-  /// Runs all hooks of a policy that come after, whatever becomes of one.
+  /// Runs all post-snapshot hooks, even if one fails.
   ///
-  /// @return what came of the first that failed, or of all
+  /// @return the first failure, or the overall result
   ActionResult after(HostSetup host, PolicyTerms terms, RunKey key)
       throws IOException, InterruptedException {
     var first = good("all hooks ran");
@@ -66,7 +66,7 @@ final class Hooks {
     return first;
   }
 
-  /// Records what came of a hook.
+  /// Records a hook's outcome.
   @FunctionalInterface
   private interface Ending {
     void record(AuditEntry outcome) throws IOException;

@@ -12,15 +12,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// The snapshots of a host that are not in the trash, by the volume they are of. Each is read once,
-/// for whoever asks about one volume after the other.
+/// An index of a host's snapshots by origin volume, without the trash. Each is read once.
 final class HostSnapshots {
   private final Map<String, List<Taken>> byVolume = new HashMap<>();
 
   private record Taken(Volume volume, SnapshotFacts facts) {}
 
-  /// How many classic snapshots each volume has, those in the trash too: until they are gone they
-  /// cost each of its writes.
+  /// Classic snapshots per volume, including the trash: those still slow every write.
   private final Map<String, Integer> classic = new HashMap<>();
 
   private HostSnapshots(Inventory inventory, Function<Volume, SnapshotFacts> reader) {

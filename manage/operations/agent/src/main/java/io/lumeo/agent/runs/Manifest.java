@@ -14,8 +14,8 @@ final class Manifest {
 
   /// Path → sum.
   ///
-  /// @throws IllegalArgumentException if there is a line that is none of a manifest's, or no line
-  ///   at all: what proves nothing must not pass
+  /// @throws IllegalArgumentException if a line is malformed or there is none: an empty manifest
+  ///   must not pass
   static Map<String, String> read(String text) {
     var sums = new TreeMap<String, String>();
     var number = 0;

@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A run that is to come.
+/// An upcoming scheduled run.
 ///
 /// @param scheduled what it is known by
 /// @param due when it begins: later than `scheduled` by the policy's jitter

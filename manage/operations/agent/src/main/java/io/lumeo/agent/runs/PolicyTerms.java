@@ -16,7 +16,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/// A policy as the configuration has it, in the terms of those that decide.
+/// A configured policy, converted to the types of the decision functions.
 ///
 /// @param timetable of its snapshots
 public record PolicyTerms(PolicySettings settings, Timetable timetable, RetentionPolicy retention) {
@@ -58,17 +58,17 @@ public record PolicyTerms(PolicySettings settings, Timetable timetable, Retentio
     return settings.id();
   }
 
-  /// Who acts when this policy does.
+  /// The policy's actor name in the audit log.
   String actor() {
     return "policy:" + id();
   }
 
-  /// The volumes of a host that it is for.
+  /// The volumes that it selects on a host.
   public List<Volume> volumes(String host, Inventory inventory) {
     return Holdings.selected(host, inventory, settings.volumes(), settings.except());
   }
 
-  /// Whether it is for what came from other hosts: it makes nothing.
+  /// Whether it manages copies from other hosts, and so creates no snapshots.
   boolean isOfCopies() {
     return settings.volumes().isEmpty();
   }

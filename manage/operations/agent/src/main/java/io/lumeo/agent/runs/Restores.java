@@ -26,8 +26,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// What a person does with a snapshot: goes back to it, makes a volume of it, takes files out of
-/// it, holds it. Each is recorded in that person's name.
+/// Manual snapshot operations: rollback, clone, file restore and holds. Each is audited under the
+/// caller's name.
 public final class Restores {
   private static final DateTimeFormatter UTC =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
@@ -46,14 +46,14 @@ public final class Restores {
     this.source = source;
   }
 
-  /// What the snapshot is called that is taken of a volume before it becomes what it once was.
+  /// The name of the safety snapshot taken before a rollback.
   public static String safetyName(Inventory inventory, Volume volume, Instant now) {
     return inventory
         .snapshotNames(volume.pool())
         .safe("%s-before-restore-%s".formatted(volume.name(), UTC.format(now)));
   }
 
-  /// Makes a volume what a snapshot of it is. Its present content is kept in a snapshot first.
+  /// Rolls a volume back to a snapshot, after a safety snapshot of its present content.
   ///
   /// @param keepSnapshot whether the snapshot is still wanted afterwards
   /// @return what came of it; when the volume is in use, that says when it takes effect

@@ -15,13 +15,13 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// What becomes of every snapshot of a host, and why: by the same function that [RetentionRun]
-/// deletes by.
+/// The retention verdict and reasons for every snapshot of a host, from the same function that
+/// [RetentionRun] uses.
 ///
 /// @param warnings what is odd about them, such as snapshots of the future
 public record RetentionExplanation(List<Line> lines, List<String> warnings) {
 
-  /// What becomes of one snapshot.
+  /// The verdict on one snapshot.
   ///
   /// @param volume as people name it
   /// @param policy whose it is, or null when it is no policy's
@@ -54,7 +54,7 @@ public record RetentionExplanation(List<Line> lines, List<String> warnings) {
       }
     }
     for (var verdict : others) {
-      // Every policy says of what is not its own that it is kept, and why.
+      // Each policy also reports other owners' snapshots as kept, with the reason.
       if (told.add(verdict.snapshot().uuid())) {
         lines.add(line(inventory, verdict));
       }
@@ -80,7 +80,7 @@ public record RetentionExplanation(List<Line> lines, List<String> warnings) {
         verdict.reasons());
   }
 
-  /// A copy says itself what it is of.
+  /// A copy names its source volume itself.
   private static Optional<String> volumeElsewhere(Inventory inventory, SnapshotFacts copy) {
     return inventory.volume(copy.uuid()).map(Volume::tags).map(SnapshotTags::from);
   }

@@ -25,8 +25,8 @@ import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/// Deletes what a policy no longer keeps. What it deletes is what [#plan] says, and a dry run and
-/// an explanation show that same plan.
+/// Deletes the snapshots that a policy no longer keeps, following [#plan]. Dry runs and
+/// explanations show the same plan.
 public final class RetentionRun {
   private static final Set<SnapshotFacts.State> LOST = Set.of(SnapshotFacts.State.INVALID);
 
@@ -46,7 +46,7 @@ public final class RetentionRun {
     this.stopping = stopping;
   }
 
-  /// What becomes of each snapshot of a host, by one policy, and why.
+  /// One policy's verdict on each snapshot of a host, with reasons.
   ///
   /// @param inspected the uuids of those that a verification is looking into
   /// @param clockMoved by how much the clock was set lately
@@ -60,8 +60,8 @@ public final class RetentionRun {
         Holdings.snapshots(inventory, inspected), terms.retention(), now, clockMoved);
   }
 
-  /// What policies have left on a host that are no longer there, by their ids: no retention ever
-  /// deletes it. What somebody holds is not among it.
+  /// Snapshots orphaned by removed policies, by policy id; no retention deletes them. Held ones are
+  /// left out.
   ///
   /// @param known the ids of the policies that there are
   public static SortedMap<String, List<SnapshotFacts>> leftBehind(
@@ -80,7 +80,7 @@ public final class RetentionRun {
     return left;
   }
 
-  /// Deletes what a policy that is no longer there has left, but for what is in use.
+  /// Deletes the orphaned snapshots of a removed policy, except those in use.
   ///
   /// @param left of it, from [#leftBehind]
   /// @throws IOException if it cannot be recorded; nothing more is deleted then
@@ -97,8 +97,8 @@ public final class RetentionRun {
     return report.build();
   }
 
-  /// Deletes what is not kept now that the snapshots of `made` are there. Of a dry run they are
-  /// not: they count all the same, or it would not say what the real run deletes because of them.
+  /// Applies retention after the snapshots of `made`. They count in a dry run too, so that it shows
+  /// what the real run would delete.
   ///
   /// @param made what came of the policy's snapshots just before
   /// @throws StorageFailure if the host cannot be looked at

@@ -22,11 +22,10 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/// A policy that runs because a person wants it now, and not because it is due: its hooks and
-/// snapshots, and then its retention. What is decided is what the agent would decide.
+/// A manual run of a policy: hooks and snapshots, then retention. It decides as the agent would.
 ///
 /// @param changes a dry one decides the same and does nothing
-/// @param forecasts what is known of the future of a host that was just looked at
+/// @param forecasts forecasts for a freshly polled host
 /// @param trash how long what is deleted can be taken back
 public record RunNow(
     ChangeService changes,
@@ -36,13 +35,13 @@ public record RunNow(
     Supplier<TrashSettings> trash,
     InstantSource clock) {
 
-  /// Looks ahead by a look at a host.
+  /// Builds forecasts from a poll.
   @FunctionalInterface
   public interface Foreseeing {
     ForecastSource of(HostSetup host, Inventory inventory, Instant now);
   }
 
-  /// What came of it on one host.
+  /// The result on one host.
   ///
   /// @param selected how many volumes the policy is for there
   /// @param made what came of its hooks and snapshots

@@ -5,10 +5,10 @@ import io.lumeo.agent.RunRecord;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What came of a run, line by line.
+/// The results of a run, one line per action.
 public record RunReport(List<Line> lines) {
 
-  /// One thing that was to be done.
+  /// The result of one action.
   ///
   /// @param object what it is about, as people name it
   public record Line(String object, ActionResult result) {}

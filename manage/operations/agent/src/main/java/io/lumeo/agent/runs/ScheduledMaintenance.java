@@ -24,11 +24,11 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.function.BooleanSupplier;
 
-/// What is done to one host by schedule and takes its time: verifications and trims. For one
-/// thread, beside that of [Protection].
+/// Runs one host's slow scheduled tasks: verifications and trims. For one thread, separate from
+/// that of [SnapshotScheduler].
 public final class ScheduledMaintenance {
-  /// How long after it is due a snapshot may still be in the making.
-  private static final Duration MAKING = Duration.ofMinutes(10);
+  /// How long after its due time a snapshot may still be in progress.
+  private static final Duration SNAPSHOT_GRACE = Duration.ofMinutes(10);
 
   private final HostSetup host;
   private final Ledger ledger;
@@ -90,7 +90,7 @@ public final class ScheduledMaintenance {
     return one.isBefore(other) ? one : other;
   }
 
-  /// These change nothing that must be gone on with; the next of them is as good.
+  /// Interrupted verifications and trims need no resuming; the next run is as good.
   private void giveUpInterrupted() throws IOException {
     for (var run : history.underWay(host.name())) {
       switch (run.task().kind()) {
@@ -102,7 +102,7 @@ public final class ScheduledMaintenance {
           end(run, RunRecord.Result.INTERRUPTED, "it was interrupted");
         }
         case SNAPSHOT, RETENTION, COPY -> {
-          // These are Protection's and Copying's.
+          // SnapshotScheduler and Replicator handle these.
         }
       }
     }
@@ -121,7 +121,7 @@ public final class ScheduledMaintenance {
             task,
             terms.actor(),
             settings.timetable().of(terms.id()),
-            toBeProven(terms, inventory, volumes));
+            toVerify(terms, inventory, volumes));
     if (due.run().isPresent()) {
       var deadline = new Deadline(time, settings.deadline(), stopping);
       var report = verification.run(host, terms, settings, due.volumes(), deadline);
@@ -130,15 +130,13 @@ public final class ScheduledMaintenance {
     return due.lookAgainAt();
   }
 
-  /// Those volumes that have snapshots, or should have: that one has none which is younger than the
-  /// policy's last run, or whose policy has not run yet, is no failure. Of copies, those volumes of
-  /// other hosts that have any.
-  private SortedSet<String> toBeProven(
-      PolicyTerms terms, Inventory inventory, List<Volume> volumes) {
+  /// The volumes that have snapshots or should have. A volume newer than the policy's last run, or
+  /// whose policy has not run yet, needs none. For copies: the source volumes that have any.
+  private SortedSet<String> toVerify(PolicyTerms terms, Inventory inventory, List<Volume> volumes) {
     if (terms.isOfCopies()) {
       return terms.ownVolumes(inventory);
     }
-    var made = terms.timetable().newestDue(time.instant().minus(MAKING));
+    var made = terms.timetable().newestDue(time.instant().minus(SNAPSHOT_GRACE));
     var hasRun =
         history.firstSeen(Task.snapshot(terms.id()), host.name()).filter(made::isBefore).isEmpty();
     return Holdings.uuids(
@@ -154,7 +152,7 @@ public final class ScheduledMaintenance {
     return created != null && created.isAfter(made);
   }
 
-  /// A verification that was cut because the agent ends says nothing of any snapshot.
+  /// A verification cancelled by shutdown says nothing about any snapshot.
   private RunRecord.Result result(RunReport report) {
     return report.result() != RunRecord.Result.DONE && stopping.getAsBoolean()
         ? RunRecord.Result.INTERRUPTED

@@ -25,23 +25,23 @@ import java.util.OptionalLong;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// What a run's snapshot of one volume is to be.
+/// The decision whether and how a run snapshots one volume.
 sealed interface SnapshotChoice {
 
-  /// Make it.
+  /// Create the snapshot.
   record Make(Change.CreateSnapshot change, String reason) implements SnapshotChoice {}
 
-  /// The run has made it already, before it was interrupted. One in the trash is on its way out:
-  /// its group was not complete.
+  /// The run created it before it was interrupted. One in the trash belongs to an incomplete group
+  /// and is being removed.
   record Made(Volume snapshot) implements SnapshotChoice {}
 
-  /// Do not.
+  /// Do not create it.
   record Refused(String reason) implements SnapshotChoice {}
 
-  /// Delete this one for good, look again, and ask again.
+  /// Purge this snapshot, read the inventory, and decide again.
   record DeleteFirst(SnapshotFacts snapshot, String reason) implements SnapshotChoice {}
 
-  /// What is needed to choose.
+  /// The inputs of the decision.
   ///
   /// @param snapshots of the host, for all questions about the same inventory
   /// @param promisedBytes what snapshots that are to be made before it take of the same group
@@ -65,10 +65,10 @@ sealed interface SnapshotChoice {
 
   /// The choice for one volume.
   final class Chooser {
-    /// How much of what is expected to change a store has room for, in percent.
+    /// Store size as a percentage of the expected changes.
     private static final int SAFETY_PERCENT = 200;
 
-    /// A store as long as nobody knows what changes.
+    /// The store size while the change rate is unknown.
     private static final Amount USUAL_STORE = new Amount.Percent(20);
 
     /// What a classic snapshot leaves free in its group.
@@ -134,7 +134,8 @@ sealed interface SnapshotChoice {
       if (!(admission instanceof Admission.Admitted)) {
         return notNow(admission);
       }
-      var scarce = terms.settings().minimumFree().isPresent() ? null : scarcity(pool);
+      var scarce =
+          terms.settings().minimumFree().isPresent() ? null : overProvisioningRefusal(pool);
       if (scarce == null) {
         return make(null, "as configured");
       }
@@ -144,8 +145,8 @@ sealed interface SnapshotChoice {
       };
     }
 
-    /// Why another snapshot is one too many by the limits for all pools, or null when it is not.
-    private @Nullable String scarcity(Pool pool) {
+    /// Why the over-provisioning limits forbid another snapshot, or null.
+    private @Nullable String overProvisioningRefusal(Pool pool) {
       var free = new Amount.Percent(terms.settings().overProvisioning().freePercent());
       return SnapshotAdmission.minimumFree(
                   pool.data(),
@@ -196,8 +197,8 @@ sealed interface SnapshotChoice {
           .orElse(new Admission.Admitted());
     }
 
-    /// What draws from the same pool and policies have thrown away: it holds its space until it has
-    /// had its time there.
+    /// Snapshots of the same pool that policies moved to the trash; they take space until they
+    /// expire.
     private List<SnapshotFacts> trashed() {
       return question.inventory().volumes().stream()
           .filter(other ->
@@ -216,8 +217,8 @@ sealed interface SnapshotChoice {
       };
     }
 
-    /// A store as the policy wants it, or for what is expected to change until the snapshots after
-    /// it have taken its place.
+    /// The store size that the policy sets, or enough for the changes expected until later
+    /// snapshots replace this one.
     private StoreSizing storeSize(long unitBytes) {
       var life =
           terms.timetable().period(question.key().scheduledAt()).multipliedBy(settings.perOrigin());
@@ -256,7 +257,7 @@ sealed interface SnapshotChoice {
       var classes =
           Retention.classesAt(snapshots, terms.retention(), volume.uuid(), question.now());
       var tags = new TreeSet<>(SnapshotTags.of(question.key(), volume.uuid(), classes));
-      // The system puts this one on by itself, and lets nobody else do so.
+      // The system adds this tag itself and rejects it from callers.
       tags.remove(SnapshotTags.MANAGED);
       return new Make(
           new Change.CreateSnapshot(

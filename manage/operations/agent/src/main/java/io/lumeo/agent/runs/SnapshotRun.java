@@ -24,10 +24,10 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/// The snapshots of one policy on one host, at one scheduled instant.
+/// Creates the snapshots of one policy on one host for one scheduled instant.
 ///
-/// Whatever would be refused is found before a hook has stopped anybody's work. After the hooks
-/// that come before were begun, those that come after run, whatever happened.
+/// Refusals are found before any hook pauses an application. Once the pre-snapshot hooks have
+/// started, the post-snapshot hooks always run.
 public final class SnapshotRun {
   private final ChangeService changes;
   private final ForecastSource forecasts;
@@ -51,7 +51,7 @@ public final class SnapshotRun {
 
   /// A snapshot that is to be made.
   private record Wanted(Volume volume, SnapshotChoice.Make choice) {
-    /// The same as one of so many that are taken together.
+    /// The same as a member of a consistency group.
     Wanted ofGroup(int size) {
       var change = choice.change();
       var tags = new TreeSet<>(change.tags());
@@ -95,14 +95,14 @@ public final class SnapshotRun {
       inventory = changes.isDry() ? inventory : without(made, host, terms, inventory, report);
     }
     List<Wanted> wanted = new ArrayList<>();
-    var sight = Sight.of(inventory);
+    var indexed = IndexedInventory.of(inventory);
     for (var uuid : volumes) {
-      var volume = sight.volumes().get(uuid);
+      var volume = indexed.volumes().get(uuid);
       if (volume != null) {
-        sight = choose(host, terms, key, volume, sight, wanted, report);
+        indexed = choose(host, terms, key, volume, indexed, wanted, report);
       }
     }
-    inventory = sight.inventory();
+    inventory = indexed.inventory();
     if (terms.settings().together()) {
       int size = wanted.size();
       wanted = wanted.stream().map(one -> one.ofGroup(size)).toList();
@@ -122,10 +122,11 @@ public final class SnapshotRun {
     return report.build();
   }
 
-  /// A look at a host, with what many questions are asked of.
-  private record Sight(Inventory inventory, Map<String, Volume> volumes, HostSnapshots snapshots) {
-    static Sight of(Inventory inventory) {
-      return new Sight(
+  /// An inventory with its snapshot index.
+  private record IndexedInventory(
+      Inventory inventory, Map<String, Volume> volumes, HostSnapshots snapshots) {
+    static IndexedInventory of(Inventory inventory) {
+      return new IndexedInventory(
           inventory,
           inventory.volumes().stream().collect(Collectors.toMap(Volume::uuid, v -> v, (a, _) -> a)),
           HostSnapshots.of(inventory));
@@ -138,8 +139,8 @@ public final class SnapshotRun {
         .toList();
   }
 
-  /// What an interrupted run had made of a group is of another moment than the rest would be. So
-  /// all of it is made anew.
+  /// Removes the partial group of an interrupted run: it would be inconsistent with the rest, so
+  /// the whole group is taken again.
   ///
   /// @return the host as it is then
   private Inventory without(
@@ -170,37 +171,37 @@ public final class SnapshotRun {
   /// Decides about one volume, and deletes what has to go first.
   ///
   /// @return the host as it is then
-  private Sight choose(
+  private IndexedInventory choose(
       HostSetup host,
       PolicyTerms terms,
       RunKey key,
       Volume volume,
-      Sight before,
+      IndexedInventory before,
       List<Wanted> wanted,
       RunReport.Builder report)
       throws StorageFailure, IOException {
-    var sight = before;
+    var indexed = before;
     while (true) {
-      var name = sight.inventory().nameOf(volume);
-      switch (choice(host, terms, key, sight, volume, wanted)) {
+      var name = indexed.inventory().nameOf(volume);
+      switch (choice(host, terms, key, indexed, volume, wanted)) {
         case SnapshotChoice.Make make -> {
           wanted.add(new Wanted(volume, make));
-          return sight;
+          return indexed;
         }
         case SnapshotChoice.Made _ -> {
-          return sight;
+          return indexed;
         }
         case SnapshotChoice.Refused(var reason) -> {
           report.add(name, refuse(host, terms, volume, reason));
-          return sight;
+          return indexed;
         }
         case SnapshotChoice.DeleteFirst(var snapshot, var reason) -> {
           var removed = TrashRun.removeNow(changes, host, terms.actor(), snapshot.uuid(), reason);
           if (changes.isDry() || !removed.isGood()) {
             report.add(name, removed);
-            return sight;
+            return indexed;
           }
-          sight = Sight.of(host.system().outline());
+          indexed = IndexedInventory.of(host.system().outline());
         }
       }
     }
@@ -210,15 +211,15 @@ public final class SnapshotRun {
       HostSetup host,
       PolicyTerms terms,
       RunKey key,
-      Sight sight,
+      IndexedInventory indexed,
       Volume volume,
       List<Wanted> wanted) {
     return SnapshotChoice.of(
         new SnapshotChoice.Question(
             terms,
             key,
-            sight.inventory(),
-            sight.snapshots(),
+            indexed.inventory(),
+            indexed.snapshots(),
             volume,
             wanted.stream()
                 .filter(other -> other.volume().pool().equals(volume.pool()))
@@ -238,7 +239,7 @@ public final class SnapshotRun {
     return Intent.scheduled(terms.actor(), verb, host.name(), uuid);
   }
 
-  /// One of a group cannot be taken, so none is.
+  /// Skips the whole group because one member cannot be taken.
   private void leaveAll(
       HostSetup host,
       PolicyTerms terms,
@@ -278,7 +279,7 @@ public final class SnapshotRun {
     }
   }
 
-  /// An interrupted agent still lets a database go on that it has stopped.
+  /// Even an interrupted agent resumes a database that it paused.
   private void afterwards(HostSetup host, PolicyTerms terms, RunKey key, RunReport.Builder report)
       throws IOException, InterruptedException {
     var interrupted = Thread.interrupted();
@@ -294,7 +295,7 @@ public final class SnapshotRun {
     }
   }
 
-  /// Runs only the hooks that come after: for a run that a crash ended between the two.
+  /// Runs only the post-snapshot hooks, for a run that crashed between the hooks.
   public ActionResult runHooksAfter(HostSetup host, PolicyTerms terms, RunKey key)
       throws IOException, InterruptedException {
     return hooks.after(host, terms, key);
@@ -330,7 +331,7 @@ public final class SnapshotRun {
     }
   }
 
-  /// A group of which one is missing is worth nothing: what was made of it goes at once.
+  /// An incomplete group is useless, so its snapshots are deleted at once.
   private void takeBack(
       HostSetup host,
       PolicyTerms terms,

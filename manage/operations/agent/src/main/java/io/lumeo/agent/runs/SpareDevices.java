@@ -19,15 +19,15 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Decides about growth with the spare devices that a rule names. For one thread.
+/// Makes growth decisions that take a rule's spare devices into account. For one thread.
 final class SpareDevices {
-  /// How long it is believed that a spare cannot be taken.
+  /// How long a spare's rejection is cached.
   private static final Duration OBSTACLES_FOR = Duration.ofMinutes(1);
 
   private final HostSetup host;
   private final Map<String, Obstacle> obstacles = new HashMap<>();
 
-  /// Why a spare could not be taken then.
+  /// Why a spare was rejected, and when.
   private record Obstacle(String why, Instant seenAt) {
     boolean stillHolds(Instant now) {
       return !now.isBefore(seenAt) && now.isBefore(seenAt.plus(OBSTACLES_FOR));
@@ -81,7 +81,7 @@ final class SpareDevices {
       return Optional.of(
           "its spare %s cannot be taken: %s".formatted(device, refusal.getMessage()));
     } catch (StorageFailure unanswered) {
-      // What fails now may do when it is taken, and is told of then if it does not.
+      // It may work when the device is added; if not, the failure is reported then.
       return Optional.empty();
     }
   }
@@ -126,7 +126,7 @@ final class SpareDevices {
           ? Optional.of(Long.valueOf(size))
           : Optional.empty();
     } catch (CommandFailure notThere) {
-      // A spare that cannot be looked at is none; what is missing is then said in its place.
+      // An unreadable spare does not count; the missing space is reported instead.
       return Optional.empty();
     }
   }

@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Lets something happen once an hour for each key. For one thread.
+/// A rate limit of once an hour per key. For one thread.
 final class Throttle {
   private static final Duration PERIOD = Duration.ofHours(1);
 

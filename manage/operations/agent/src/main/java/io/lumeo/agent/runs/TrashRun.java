@@ -24,26 +24,26 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Empties the trash of what has had its time, on one host, and of what a pool that is nearly full
-/// cannot wait for. For one thread.
+/// Purges expired volumes from one host's trash, and others early when their pool is nearly full.
+/// For one thread.
 ///
-/// It is asked every few minutes, so what cannot be removed is recorded when that is first met,
-/// when the reason is another one, and once a day from then on.
+/// It runs every few minutes, so a failed purge is recorded only the first time, when its reason
+/// changes, and then once a day.
 public final class TrashRun {
   private static final Duration RECORD_EVERY = Duration.ofDays(1);
 
-  /// From here on a pool has no room for what policies have thrown away.
-  private static final double CROWDED = 0.95;
+  /// The usage from which policies' snapshots are purged early.
+  private static final double NEARLY_FULL = 0.95;
 
   private final ChangeService changes;
   private final Supplier<TrashSettings> given;
   private final BooleanSupplier stopping;
 
   /// What could not be removed, by its uuid.
-  private final Map<String, Stuck> stuck = new HashMap<>();
+  private final Map<String, FailedPurge> failedPurges = new HashMap<>();
 
-  /// What came of it, and when that was recorded.
-  private record Stuck(ActionResult result, Instant recordedAt) {
+  /// The result of a failed purge, and when it was recorded.
+  private record FailedPurge(ActionResult result, Instant recordedAt) {
     boolean isRecent(Instant now) {
       return !now.isBefore(recordedAt) && now.isBefore(recordedAt.plus(RECORD_EVERY));
     }
@@ -69,20 +69,20 @@ public final class TrashRun {
         .toList();
   }
 
-  /// What policies have put in the trash of pools that are nearly full, and nobody holds: what may
-  /// leave first comes first. What people put there has its time.
-  List<Volume> inTheWay(Inventory inventory, Instant now) {
+  /// Unheld snapshots that policies moved to the trash of nearly full pools, earliest expiry first.
+  /// What people deleted is never purged early.
+  List<Volume> purgeableEarly(Inventory inventory, Instant now) {
     return inventory.volumes().stream()
         .filter(volume ->
             isOfPolicy(volume, given.get(), now)
                 && !OwnTags.isHeld(volume.tags())
-                && isCrowded(inventory, volume))
+                && isNearlyFull(inventory, volume))
         .sorted(Comparator.comparing(volume -> OwnTags.trashedUntilIn(volume.tags()).orElseThrow()))
         .toList();
   }
 
-  /// Whether a policy has put it in the trash, so that it may go early when room is needed. What a
-  /// person has deleted stays longer than policies allow, and that person was promised the time.
+  /// Whether a policy put it in the trash, so that it may be purged early. What a person deleted
+  /// stays longer than policies allow, and that time is guaranteed.
   static boolean isOfPolicy(Volume volume, TrashSettings given, Instant now) {
     var longest = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT ? given.classic() : given.thin();
     return OwnTags.isInTrash(volume.tags())
@@ -92,20 +92,19 @@ public final class TrashRun {
             .isPresent();
   }
 
-  private static boolean isCrowded(Inventory inventory, Volume volume) {
+  private static boolean isNearlyFull(Inventory inventory, Volume volume) {
     return inventory
         .pool(volume.pool())
         .filter(Pool::isThin) // these may well be given out
-        .filter(pool -> isCrowded(pool.data()) || isCrowded(pool.metadata()))
+        .filter(pool -> isNearlyFull(pool.data()) || isNearlyFull(pool.metadata()))
         .isPresent();
   }
 
-  private static boolean isCrowded(@Nullable Usage usage) {
-    return usage != null && usage.ratio() >= CROWDED;
+  private static boolean isNearlyFull(@Nullable Usage usage) {
+    return usage != null && usage.ratio() >= NEARLY_FULL;
   }
 
-  /// Removes what has had its time for good, and then, one after the other, what is in the way of a
-  /// pool for as long as that is nearly full.
+  /// Purges what has expired, then more, one at a time, while a pool is nearly full.
   ///
   /// @throws StorageFailure if the host cannot be looked at
   /// @throws IOException if it cannot be recorded
@@ -113,18 +112,19 @@ public final class TrashRun {
       throws StorageFailure, IOException {
     var report = new RunReport.Builder();
     var expired = expired(inventory, now);
-    var inTheWay = inTheWay(inventory, now);
-    stuck
+    var purgeableEarly = purgeableEarly(inventory, now);
+    failedPurges
         .keySet()
-        .retainAll(Holdings.uuids(Stream.of(expired, inTheWay).flatMap(List::stream).toList()));
+        .retainAll(
+            Holdings.uuids(Stream.of(expired, purgeableEarly).flatMap(List::stream).toList()));
     for (var volume : expired) {
       if (!stopping.getAsBoolean()) {
         report.add(inventory.nameOf(volume), remove(host, volume, now));
       }
     }
-    var seen = expired.isEmpty() || inTheWay.isEmpty() ? inventory : host.system().outline();
-    for (var volume : inTheWay) {
-      if (!stopping.getAsBoolean() && !expired.contains(volume) && isCrowded(seen, volume)) {
+    var seen = expired.isEmpty() || purgeableEarly.isEmpty() ? inventory : host.system().outline();
+    for (var volume : purgeableEarly) {
+      if (!stopping.getAsBoolean() && !expired.contains(volume) && isNearlyFull(seen, volume)) {
         report.add(inventory.nameOf(volume), removeEarly(host, volume, now));
         seen = host.system().outline();
       }
@@ -133,7 +133,7 @@ public final class TrashRun {
   }
 
   private ActionResult remove(HostSetup host, Volume volume, Instant now) throws IOException {
-    var known = stuck.get(volume.uuid());
+    var known = failedPurges.get(volume.uuid());
     if (known != null && known.isRecent(now) && known.result().equals(obstacle(host, volume))) {
       return known.result();
     }
@@ -149,7 +149,7 @@ public final class TrashRun {
   }
 
   private ActionResult removeEarly(HostSetup host, Volume volume, Instant now) throws IOException {
-    var known = stuck.get(volume.uuid());
+    var known = failedPurges.get(volume.uuid());
     return known != null && known.isRecent(now)
         ? known.result()
         : noted(
@@ -186,14 +186,14 @@ public final class TrashRun {
 
   private ActionResult noted(Volume volume, Instant now, ActionResult result) {
     if (result.isGood()) {
-      stuck.remove(volume.uuid());
+      failedPurges.remove(volume.uuid());
     } else {
-      stuck.put(volume.uuid(), new Stuck(result, now));
+      failedPurges.put(volume.uuid(), new FailedPurge(result, now));
     }
     return result;
   }
 
-  /// What still stands in the way, or null when nothing does. It is only asked, and not recorded.
+  /// Why a purge would still fail, or null. Nothing is changed or recorded.
   private static @Nullable ActionResult obstacle(HostSetup host, Volume volume) {
     try {
       host.system().plan(new Change.Purge(volume.uuid()));

@@ -21,8 +21,7 @@ import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/// Returns the blocks that file systems have freed to their pools, one volume after the other, and
-/// says how many bytes that gave back.
+/// Trims file systems one volume at a time, and reports the bytes returned to their pools.
 public final class TrimRun {
   private final ChangeService changes;
   private final TimeSource time;
@@ -34,7 +33,7 @@ public final class TrimRun {
     this.stopping = stopping;
   }
 
-  /// What a trim gave back.
+  /// The result of a trim run.
   ///
   /// @param reclaimedBytes what the trimmed volumes use less than before, each at least 0; empty
   ///   when nobody can say of any
@@ -86,7 +85,7 @@ public final class TrimRun {
     return new Gain(done, reclaimed(done));
   }
 
-  /// What has lost a copy, or is making one anew, gets no more work than it must: a trim can wait.
+  /// A degraded or rebuilding volume gets no extra load: a trim can wait.
   private static Optional<Health> degraded(Inventory inventory, Volume volume) {
     var pool = inventory.pool(volume.pool());
     return Stream.concat(Stream.of(volume.health()), pool.map(Pool::health).stream())

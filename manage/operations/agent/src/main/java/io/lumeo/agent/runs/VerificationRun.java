@@ -31,8 +31,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/// Proves that snapshots can be read: the newest that a policy made of each volume is looked into,
-/// its file system checked, its sentinels looked for, its sums compared.
+/// Verifies a policy's newest snapshot of each volume: checks its file system, sentinel files and
+/// checksums.
 public final class VerificationRun {
   private static final String FOLDER = "lumeo-manifest-";
   private static final Pattern OWN_FOLDER =
@@ -48,7 +48,7 @@ public final class VerificationRun {
     this.inspected = inspected;
   }
 
-  /// The newest snapshot that a policy made of a volume and that can be counted on.
+  /// A policy's newest usable snapshot of a volume.
   public static Optional<SnapshotFacts> newest(
       Inventory inventory, PolicyTerms terms, String volume) {
     return Holdings.snapshots(inventory, Set.of()).stream()
@@ -69,7 +69,7 @@ public final class VerificationRun {
     return Objects.requireNonNull(snapshot.createdAt());
   }
 
-  /// Looks into the newest snapshot of each volume.
+  /// Verifies the newest snapshot of each volume.
   ///
   /// @throws StorageFailure if the host cannot be looked at
   /// @throws IOException if it cannot be recorded
@@ -111,7 +111,7 @@ public final class VerificationRun {
     return report.build();
   }
 
-  /// Looks into one snapshot.
+  /// Verifies one snapshot.
   ///
   /// @param actor who wants it
   /// @throws IOException if it cannot be recorded
@@ -177,8 +177,8 @@ public final class VerificationRun {
     return judged(name, new Inspection(findings, List.of()));
   }
 
-  /// Raw data and a destroyed signature look alike, but not if the volume had a signature before.
-  /// The snapshot before this one tells, and the oldest for damage that several have by now.
+  /// Tells a destroyed signature from raw data by earlier snapshots: the previous one, and the
+  /// oldest in case several are damaged.
   private Optional<Finding> lostSinceEarlier(HostSetup host, String uuid, Progress progress)
       throws StorageFailure {
     var earlier = earlier(host.system().outline(), uuid);
@@ -224,7 +224,7 @@ public final class VerificationRun {
     } catch (StorageFailure.Cancelled e) {
       throw e;
     } catch (StorageFailure noWitness) {
-      // That an earlier snapshot cannot be looked at says nothing against this one.
+      // An unreadable earlier snapshot says nothing against this one.
       return false;
     } finally {
       if (isNotedHere) {
@@ -265,7 +265,7 @@ public final class VerificationRun {
         .collect(Collectors.joining("; "));
   }
 
-  /// The text of a file in the snapshot. It lies in a folder of its own on the host meanwhile.
+  /// Reads a file of the snapshot through a temporary folder on the host.
   private static String copiedOut(HostSetup host, String uuid, Path file, Progress progress)
       throws StorageFailure, InterruptedException {
     var folder = answer(host, Command.of("mktemp", "-d", "-t", FOLDER + "XXXXXXXXXX")).strip();

@@ -1,5 +1,5 @@
-/// What an agent does to storage: runs of snapshots, retention, verification, growth and trim, and
-/// what a person asks for by hand. Each turns a pure decision into changes that are recorded.
+/// Runs that change storage: snapshots, retention, verification, growth, trim and manual
+/// operations. Each turns a pure decision into audited changes.
 @NullMarked
 package io.lumeo.agent.runs;
 

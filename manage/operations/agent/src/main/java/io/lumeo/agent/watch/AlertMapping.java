@@ -25,7 +25,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// What the configuration says of alerts, as the rules and silences that are looked at. Pure.
+/// Converts alert settings to rules and silences. Pure.
 final class AlertMapping {
   private static final Duration GROUPED_FOR = Duration.ofMinutes(1);
 
@@ -83,8 +83,8 @@ final class AlertMapping {
     return said.holdsFor().map(mapped::withHold).orElse(mapped);
   }
 
-  /// The steps with the levels that the file says. What stands between and beyond them by itself
-  /// stays, as far as it still does.
+  /// The steps with the configured levels. Built-in steps between and beyond them stay where they
+  /// still fit.
   private static List<Step> steps(Rule rule, io.lumeo.configuration.AlertSettings.Rule said) {
     var critical = level(rule, Severity.CRITICAL, said.critical());
     var warning =
@@ -218,7 +218,7 @@ final class AlertMapping {
     return silences;
   }
 
-  /// At least one, since a silence without any silences nothing.
+  /// At least one matcher, since a silence without any matches nothing.
   private static List<LabelMatcher> matchers(io.lumeo.configuration.AlertSettings.Silence silence) {
     var rules =
         AlertRule.all().stream()

@@ -25,9 +25,9 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/// Looks for what is wrong as often as hosts are polled, by the configuration that is in force
-/// then; tells people, signals the policies' life, and keeps the page for Prometheus. Alerts and
-/// messages that wait are in the state file: a restart loses none.
+/// Evaluates the alert rules at the poll interval with the current configuration, sends
+/// notifications and policy pings, and updates the Prometheus page. Alerts and messages that wait
+/// are in the state file: a restart loses none.
 ///
 /// Safe for use by several threads, of which one at a time performs.
 final class AlertRound implements PeriodicJob {
@@ -42,7 +42,7 @@ final class AlertRound implements PeriodicJob {
   private final Supplier<Configuration> configuration;
   private final ReentrantLock evaluating = new ReentrantLock();
 
-  /// All that a round looks at beside the configuration.
+  /// The inputs of a round besides the configuration.
   record Sight(
       Monitors monitors,
       ForecastRound forecasts,

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// What the record of what was done says to forecasts: steps that will not happen again. Pure.
+/// Derives forecast events (one-time steps in usage) from the audit log. Pure.
 final class AuditEvents {
   private AuditEvents() {}
 
@@ -39,7 +39,7 @@ final class AuditEvents {
     return result == AuditResult.DONE || result == AuditResult.PARTIAL;
   }
 
-  /// What a verb does to what is used; the line that is written before a change does nothing.
+  /// The event kind of an audit verb; intent lines have none.
   private static Optional<Event.Kind> kind(String verb) {
     return switch (verb) {
       case "grow.delegate" -> Optional.empty(); // it only says who is to extend
@@ -51,9 +51,9 @@ final class AuditEvents {
     };
   }
 
-  /// Whose use it changed: what it was done to, and what that draws its space from. An extension is
-  /// how a group fills, and no event of it. What is gone by now may have drawn from any pool of its
-  /// host; a step that a series does not have is not taken out of it.
+  /// The objects whose usage changed: the target and its pools. Extensions are a group's normal
+  /// growth, not events. A deleted target counts for every pool of its host; a series without the
+  /// step is not adjusted.
   private static Set<String> concerned(AuditEntry entry, Event.Kind kind, Inventory inventory) {
     var uuids = new HashSet<>(entry.targets());
     if (kind == Event.Kind.EXTENSION) {

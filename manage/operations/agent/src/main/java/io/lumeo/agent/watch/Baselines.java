@@ -19,16 +19,16 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// How many operations are usual for each volume at each hour of the week: learnt once a day from
-/// what was measured. Safe for use by several threads, of which one at a time performs.
+/// Learns each volume's usual IOPS per hour of the week, once a day. Safe for use by several
+/// threads, of which one at a time performs.
 final class Baselines implements PeriodicJob {
   private static final Duration EVERY = Duration.ofDays(1);
   private static final Duration SOON = Duration.ofMinutes(10);
 
-  /// As far back as quarters of an hour are read at once.
+  /// As far back as quarter-hour samples are read at once.
   private static final Duration HISTORY = Duration.ofDays(20);
 
-  /// Nothing is usual yet of what was measured for less.
+  /// The least history needed for a baseline.
   private static final Duration LEAST = Duration.ofDays(1);
 
   private static final int VOLUMES_AT_ONCE = 50;
@@ -108,7 +108,7 @@ final class Baselines implements PeriodicJob {
         .toList();
   }
 
-  /// What is usual for a volume at a moment; null when too little is known.
+  /// A volume's baseline at a moment; null with too little data.
   @Nullable Usual usual(String host, String uuid, Instant at) {
     var baseline = learnt.getOrDefault(host, Map.of()).get(uuid);
     return baseline == null ? null : baseline.at(at);

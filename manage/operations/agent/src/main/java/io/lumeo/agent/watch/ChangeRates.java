@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 
-/// How much of a volume is overwritten for the first time in an hour, as the stores of its classic
-/// snapshots have shown: what the next store is sized by. Kept in the state file, since there is
-/// often no snapshot left when the next is made. Safe for use by several threads.
+/// Hourly change rates of volumes, measured from their classic snapshots' stores and used to size
+/// the next store. Kept in the state file, since there is often no snapshot left when the next is
+/// made. Safe for use by several threads.
 final class ChangeRates {
   private static final String COMPONENT = "change-rates";
   private static final List<String> SCRIPTS =
@@ -46,12 +46,12 @@ final class ChangeRates {
     return new ChangeRates(database);
   }
 
-  /// The rates in a state file that is open to be read only, where perhaps nobody has kept any.
+  /// The rates in a read-only state file, which may have none.
   static ChangeRates view(Database database) {
     return new ChangeRates(database);
   }
 
-  /// Takes what the snapshots of a host show now.
+  /// Records the rates that a host's snapshots show now.
   void note(Inventory inventory, Instant now) {
     var rates = of(inventory, now);
     if (rates.isEmpty()) {
@@ -71,8 +71,8 @@ final class ChangeRates {
     });
   }
 
-  /// The rate of each origin with a classic snapshot, by its uuid. Of several snapshots the fastest
-  /// counts: what is overwritten twice, an older one has seen once.
+  /// The rate of each origin with a classic snapshot, by uuid. The highest counts, since an older
+  /// snapshot sees repeated overwrites only once.
   static Map<String, Long> of(Inventory inventory, Instant now) {
     var rates = new HashMap<String, Long>();
     for (var volume : inventory.volumes()) {
@@ -92,7 +92,7 @@ final class ChangeRates {
     return rates;
   }
 
-  /// The last that was seen of a volume; empty when nothing was.
+  /// A volume's last known rate; empty if none.
   OptionalLong bytesPerHour(String system, String uuid) {
     if (!database.knows(COMPONENT)) {
       return OptionalLong.empty();

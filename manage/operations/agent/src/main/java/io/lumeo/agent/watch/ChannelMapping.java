@@ -28,8 +28,8 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// What the configuration says of channels, as channels. Their secrets are read each time that one
-/// is used: a changed password needs no reload, and a missing one keeps nothing else from starting.
+/// Builds notification channels from their settings. Secrets are read at each use, so a changed
+/// password needs no reload and a missing one blocks nothing else.
 ///
 /// @param secrets where secrets are read from
 /// @param programs runs the programs of command channels
@@ -58,7 +58,7 @@ record ChannelMapping(Secrets secrets, ProgramRunner programs, InstantSource clo
     }
   }
 
-  /// All channels, each with the rules whose alerts it is told of: of none, where only reports go.
+  /// All channels, each with the rules routed to it; none for channels that only get reports.
   List<Route> routes(Configuration configuration) {
     return configuration.channels().stream()
         .map(channel ->
@@ -93,7 +93,7 @@ record ChannelMapping(Secrets secrets, ProgramRunner programs, InstantSource clo
     };
   }
 
-  /// The mail of a channel that sends some, for letters that are no alerts.
+  /// The mail client of an SMTP channel, for messages other than alerts.
   ///
   /// @throws DeliveryFailure if its password cannot be read
   SmtpChannel mail(ChannelSettings.Smtp settings) throws DeliveryFailure {
@@ -152,7 +152,7 @@ record ChannelMapping(Secrets secrets, ProgramRunner programs, InstantSource clo
         HttpSender.within(manager.timeout(), AddressRule.ANY));
   }
 
-  /// The addresses that policies signal their life to, by policy.
+  /// The ping addresses, by policy.
   Map<String, Ping.Address> pings(Configuration configuration) {
     var pings = new HashMap<String, Ping.Address>();
     for (var policy : configuration.policies()) {
@@ -174,7 +174,7 @@ record ChannelMapping(Secrets secrets, ProgramRunner programs, InstantSource clo
     return source.isPresent() ? secrets.read(source.get()) : null;
   }
 
-  /// Nothing of the address gets into a message, nor its cause: it is a secret in itself.
+  /// The address is a secret, so it appears neither in a message nor in its cause.
   private URI address(SecretSource source) throws IOException {
     try {
       return URI.create(secrets.read(source).reveal());

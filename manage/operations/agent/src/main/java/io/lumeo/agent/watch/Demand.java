@@ -7,11 +7,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 
-/// What a volume is asked for, beside what one of its kind could do when `lumeo tune layout`
-/// measured it on the same machine. A value.
+/// A volume's I/O load relative to the limit that `lumeo tune layout` measured for its layout on
+/// the same machine. A value.
 ///
-/// Asked for is what was kept up through the busiest quarter of an hour of a day: a burst of a
-/// moment fills a queue and no more.
+/// The load is that of the day's busiest quarter of an hour, since a short burst only fills a
+/// queue.
 ///
 /// @param layout its kind, as the study calls it: `thin`
 /// @param share of what such a volume could do, in the last day; at 1 requests wait for the devices
@@ -20,12 +20,12 @@ public record Demand(String uuid, String layout, double share, Outlook outlook) 
   private static final double PRESSING = 0.7;
   private static final Duration SOON = Duration.ofDays(90);
 
-  /// When it is asked for all that it can do.
+  /// When the load reaches the limit.
   public Crossing reachesLimit() {
     return outlook.reaches(1);
   }
 
-  /// Whether somebody should think of faster devices, or of another place for it.
+  /// Whether faster devices or another placement should be considered.
   public boolean isPressing(Instant now) {
     return share >= PRESSING || reachesLimit().mayComeWithin(SOON, now);
   }

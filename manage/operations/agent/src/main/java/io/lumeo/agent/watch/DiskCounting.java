@@ -8,7 +8,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 
-/// What the kernel has counted of each volume's requests.
+/// Reads the kernel's I/O counters of each volume.
 @FunctionalInterface
 interface DiskCounting {
 
@@ -19,7 +19,7 @@ interface DiskCounting {
   /// @throws StorageFailure if the host does not say
   Map<String, DiskCounters> read(HostSetup host, Instant inventoryAt) throws StorageFailure;
 
-  /// What it asks a host for that.
+  /// The commands that reading them runs on the host.
   ///
   /// @param anew whether the host was read again since
   default List<Command> questions(HostSetup host, boolean anew) {

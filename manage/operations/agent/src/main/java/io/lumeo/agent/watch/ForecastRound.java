@@ -21,7 +21,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Looks ahead on all that can be full, every hour, and at what is new at once. Safe for use by
+/// Forecasts everything that can fill up: hourly, and at once for new objects. Safe for use by
 /// several threads, of which one at a time performs.
 final class ForecastRound implements PeriodicJob {
   private static final Duration EVERY = Duration.ofHours(1);
@@ -78,13 +78,13 @@ final class ForecastRound implements PeriodicJob {
     return now.plus(isBeginning(now) ? AT_FIRST : SOON);
   }
 
-  /// Looks ahead out of turn, after sizes have changed.
+  /// Forecasts out of turn, after sizes have changed.
   void renew(Inventory inventory, Instant now) {
     var growth = configuration.get().growth();
     outlooks.put(inventory.system(), look(inventory, samples, audit, rules, spaces, growth, now));
   }
 
-  /// The first look at a host takes a moment, and whoever has just started this waits for it.
+  /// The first poll takes a moment, and whoever just started the agent is waiting for it.
   private boolean isBeginning(Instant now) {
     if (began == null) {
       began = now;
@@ -92,7 +92,7 @@ final class ForecastRound implements PeriodicJob {
     return outlooks.isEmpty() && now.isBefore(began.plus(SOON));
   }
 
-  /// Other rules make another future.
+  /// Changed rules invalidate the forecast.
   private boolean isDue(String host, List<GrowthSettings> growth, Instant now) {
     var last = outlooks.get(host);
     return last == null
@@ -101,7 +101,7 @@ final class ForecastRound implements PeriodicJob {
         || !last.at().plus(EVERY).isAfter(now);
   }
 
-  /// Looks ahead on one host, for whoever wants to know.
+  /// Forecasts one host on request.
   static HostOutlook look(
       Inventory inventory,
       Samples samples,
@@ -146,7 +146,7 @@ final class ForecastRound implements PeriodicJob {
         MOST_RECORDS);
   }
 
-  /// What is foreseen of a host, if anything yet.
+  /// A host's latest forecast, if any.
   Optional<HostOutlook> outlook(String host) {
     return Optional.ofNullable(outlooks.get(host));
   }

@@ -20,11 +20,10 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// What growth is to know of the future: the forecast, and the burst that no forecast sees. Safe
-/// for use by several threads.
+/// Forecasts for growth decisions, combining the long-term trend with current bursts. Safe for use
+/// by several threads.
 final class GrowthForecasts implements ForecastSource {
-  /// What is full this soon at the rate of the last minutes is a burst; at a longer span that rate
-  /// says nothing.
+  /// Filling within this time at the recent rate is a burst; further ahead that rate means nothing.
   private static final Duration BURST = Duration.ofHours(1);
 
   private final Function<String, Optional<HostStatus>> hosts;
@@ -32,10 +31,10 @@ final class GrowthForecasts implements ForecastSource {
   private final ChangeRates changes;
   private final InstantSource clock;
 
-  /// Those of the last question: a host's pools are asked about one after the other.
+  /// Cached, since a host's pools are queried one after the other.
   private volatile @Nullable Burns lastBurns;
 
-  /// How fast all of a host fills.
+  /// The recent fill rates of one host.
   private record Burns(HostStatus host, Map<SeriesKey, FastBurn> rates) {}
 
   /// @param hosts what is known of a host, by its name

@@ -18,9 +18,9 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// How a pool grew and will, as a report shows it. Pure.
+/// Builds a pool's usage history and forecast for a report. Pure.
 final class GrowthReport {
-  /// More points than a picture can show are left out evenly.
+  /// The most points in a chart; more are thinned out evenly.
   private static final int MOST_POINTS = 240;
 
   private static final Duration AHEAD = Duration.ofDays(30);

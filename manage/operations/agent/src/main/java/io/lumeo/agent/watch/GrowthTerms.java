@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// What the growth rules mean for a pool, to those who only look ahead. Pure.
+/// The growth rules as forecasts need them: what gets extended, and how far. Pure.
 ///
 /// @param growth the first that matches holds
 record GrowthTerms(List<GrowthSettings> growth) {
@@ -44,7 +44,7 @@ record GrowthTerms(List<GrowthSettings> growth) {
     return rule.filter(any -> any.mode() == GrowthSettings.Mode.MANAGED).isPresent();
   }
 
-  /// The size that a pool reaches if nobody interferes: its own, when nothing extends it.
+  /// The size a pool can reach by automatic extension; its current size without one.
   long reachableBytes(Inventory inventory, Pool pool) {
     var size = pool.data().sizeBytes();
     if (!isExtended(inventory, pool)) {
@@ -59,7 +59,7 @@ record GrowthTerms(List<GrowthSettings> growth) {
             : itself == null ? null : itself.maximumBytes();
     var group = group(inventory, pool);
     if (group == null) {
-      // What its files lie on is not known: without a cap nothing can be promised.
+      // The space under its files is unknown, so only a cap gives a limit.
       return cap == null ? size : Math.max(size, cap);
     }
     var groupBytes = group.data().sizeBytes();
@@ -80,8 +80,8 @@ record GrowthTerms(List<GrowthSettings> growth) {
         .collect(Collectors.toUnmodifiableSet());
   }
 
-  /// What has to be free in each group, by its uuid, for the largest next step that Lumeo makes in
-  /// it; what is left alone in it is part of that.
+  /// The free space each group needs, by uuid, for Lumeo's largest next step, including the
+  /// reserve.
   Map<String, Long> roomForNextSteps(Inventory inventory) {
     var rooms = new HashMap<String, Long>();
     for (var item : GrowthItem.of(inventory.system(), inventory, growth, ForecastSource.none())) {
@@ -92,9 +92,8 @@ record GrowthTerms(List<GrowthSettings> growth) {
     return rooms;
   }
 
-  /// How many things each rule lets grow, on all hosts together. Of a rule that lets none, as far
-  /// as is known, it is only said that nobody knows until every host that it may mean was looked
-  /// at. The stores of snapshots come and go, and their rules may well wait for them.
+  /// How many objects each rule matches on all hosts. Zero counts as unknown until every host it
+  /// may match was polled. Snapshot stores come and go, so their rules may match none.
   ///
   /// @param inventories of the hosts that were looked at, by name
   List<Observation> selections(List<String> hosts, Map<String, Inventory> inventories) {

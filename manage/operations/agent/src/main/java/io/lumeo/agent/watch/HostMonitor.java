@@ -24,10 +24,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Turns the looks at one host into what is measured: usage, and rates between two readings of the
-/// kernel's counters. Remembers the last minutes of what rules and bursts are seen by.
+/// Turns one host's polls into usage samples and I/O rates. Keeps the last minutes in memory for
+/// burst and performance rules.
 ///
-/// Safe for use by several threads, of which one at a time looks.
+/// Safe for use by several threads, of which one at a time polls.
 final class HostMonitor {
   /// As far back as rules on bursts and performance look, and a little.
   static final Duration REMEMBERED = Duration.ofMinutes(12);
@@ -45,12 +45,12 @@ final class HostMonitor {
     this.disks = disks;
   }
 
-  /// All that is known now; null before the first look.
+  /// The current status; null before the first poll.
   @Nullable HostStatus watched() {
     return watched;
   }
 
-  /// Takes a look at the host, and says what was measured by it.
+  /// Takes a poll result and returns its measurements.
   synchronized Poll note(PollResult look) {
     return switch (look) {
       case PollResult.Seen seen -> note(seen);
@@ -71,7 +71,7 @@ final class HostMonitor {
     try {
       values.putAll(rates(seen));
     } catch (StorageFailure e) {
-      // The rest of the look is as good without: the sentence goes into the report.
+      // The rest of the poll is still valid; the problem goes into the report.
       problem = String.valueOf(e.getMessage());
       loads.clear();
       counters = Map.of();
@@ -90,7 +90,7 @@ final class HostMonitor {
     return uuids;
   }
 
-  /// Of what was measured, how full these are.
+  /// The usage values of these objects.
   static Map<SeriesKey, Double> fills(Map<SeriesKey, Double> values, Inventory inventory) {
     var filling = filling(inventory);
     var fills = new HashMap<SeriesKey, Double>();
@@ -113,8 +113,8 @@ final class HostMonitor {
     used.values().forEach(samples -> samples.removeIf(sample -> !span.has(sample.at())));
   }
 
-  /// These are looked at with the inventory only, which is older than most looks: what it says
-  /// counts once, for its own moment.
+  /// File system usage comes only with the inventory, so it is recorded once, at the inventory's
+  /// time.
   private void rememberFileSystems(Map<SeriesKey, Double> values, Inventory inventory) {
     var at = inventory.takenAt();
     values.forEach((key, value) -> {
@@ -127,7 +127,7 @@ final class HostMonitor {
     });
   }
 
-  /// What is remembered. Nothing that is later: the clock was set back since.
+  /// The time window kept. Later samples are dropped: the clock was set back.
   private record Span(Instant from, Instant to) {
     static Span until(Instant now) {
       return new Span(now.minus(REMEMBERED), now);

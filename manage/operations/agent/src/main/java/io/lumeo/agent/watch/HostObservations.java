@@ -29,8 +29,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// All that is known of one host now, as observations: what it says of itself, what was measured,
-/// what is foreseen, and what could not be done. A pure reading of values.
+/// Converts one host's status, measurements, forecasts and troubles to alert observations. Pure.
 final class HostObservations {
   private static final IopsFall IOPS = IopsFall.standard();
   private static final double NEVER = Double.POSITIVE_INFINITY;
@@ -124,7 +123,7 @@ final class HostObservations {
     seen.add(Observation.of(metric, labels, room).about(group));
   }
 
-  /// What is extended before it is full needs nobody's care.
+  /// Metadata that is extended automatically needs no alert.
   private void metadataNeeds(Inventory inventory) {
     for (var pool : inventory.pools()) {
       if (pool.isThin() && pool.metadata() != null && !terms.isExtended(inventory, pool)) {
@@ -186,8 +185,7 @@ final class HostObservations {
     return Optional.of(new Filling("filesystem", labels));
   }
 
-  /// A date that something averts is none: that the pool is full as it is now, while it is extended
-  /// before.
+  /// Skips dates that an automatic extension averts.
   private void dates(Inventory inventory, HostOutlook foreseen) {
     var volumes =
         inventory.volumes().stream()
@@ -237,7 +235,7 @@ final class HostObservations {
     see(uuid, metric + "_time_to_full_seconds", all, seconds);
   }
 
-  /// Whoever is told that a pool fills is told what its snapshots hold of it.
+  /// Adds to a pool's alerts how much space its snapshots take.
   private void relief(HostOutlook foreseen, Pool pool) {
     OnDemand.relief(foreseen, pool)
         .map(help -> "its snapshots take room: " + help)

@@ -26,7 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// What is foreseen of one host. A value.
+/// The capacity forecast of one host. A value.
 ///
 /// @param host its name
 /// @param at when it was looked ahead
@@ -57,7 +57,7 @@ public record HostOutlook(
     growth = List.copyOf(growth);
   }
 
-  /// What must be looked at to foresee a host: the use of all that can be full.
+  /// The series needed for a host's forecast: the usage of everything that can fill up.
   public static List<SeriesKey> series(Inventory inventory) {
     var keys = new ArrayList<SeriesKey>();
     for (var pool : inventory.pools()) {
@@ -77,7 +77,7 @@ public record HostOutlook(
     return keys;
   }
 
-  /// Looks ahead.
+  /// Computes the forecast.
   ///
   /// @param histories of [#series]; what is missing has none
   /// @param events what is known to have changed things at once, by uuid
@@ -206,8 +206,7 @@ public record HostOutlook(
     return dates.stream().filter(date -> date.uuid().equals(uuid)).toList();
   }
 
-  /// What a change that frees space would do to the day on which a pool is full, with all that it
-  /// can be extended by.
+  /// How freeing space would move a pool's full date, counting all possible extensions.
   ///
   /// @param change for people: `without 3 snapshots`
   /// @param freedBytes negative for what is taken
@@ -223,8 +222,8 @@ public record HostOutlook(
             .map(used -> WhatIf.freed(change, freedBytes, used, limit.getAsDouble()));
   }
 
-  /// How large a group, or a pool that draws from none, must be at `day`, so that it suffices in
-  /// nine of ten cases and a fifth of all that fills in it stays free.
+  /// The size a group or standalone pool needs at `day` (P90), with a fifth of each filling object
+  /// free.
   ///
   /// @param inventory of the same host
   public Purchase purchase(Inventory inventory, Pool group, Instant day) {

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// All that is known of one host at one moment. A value.
+/// The latest poll, inventory and recent measurements of one host. A value.
 ///
 /// @param look the latest
 /// @param inventory the latest there is, or null if there never was one

@@ -17,8 +17,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
-/// The counters of volumes, from `/proc/diskstats`. Which device is which volume is asked anew only
-/// when other devices have come, or the host was read again: a poll is one short command.
+/// Reads volume I/O counters from `/proc/diskstats`. Which device is which volume is asked anew
+/// only when other devices have come, or the host was read again: a poll is one short command.
 ///
 /// Safe for use by several threads.
 final class KernelDisks implements DiskCounting {

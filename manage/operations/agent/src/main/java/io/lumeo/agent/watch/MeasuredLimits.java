@@ -18,8 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// How many random reads and writes a volume of each kind can do on one machine, as `lumeo tune
-/// layout` has measured it: what the load of its volumes is compared with.
+/// The random IOPS limit of each volume layout on one machine, as measured by `lumeo tune layout`.
 ///
 /// @param results the newest of each, of that study and machine
 record MeasuredLimits(List<TuningResult> results) {
@@ -38,8 +37,7 @@ record MeasuredLimits(List<TuningResult> results) {
             .toList());
   }
 
-  /// What the volumes of the machine were asked for and will be; nothing of those that nobody used,
-  /// and of kinds that were not measured.
+  /// The past and forecast load of the machine's volumes, without idle ones and unmeasured layouts.
   List<Demand> demands(Inventory inventory, Samples samples, Instant now) {
     var demands = new ArrayList<Demand>();
     for (var volume : inventory.volumes()) {
@@ -83,7 +81,7 @@ record MeasuredLimits(List<TuningResult> results) {
 
   private static Optional<Demand> demand(
       String system, Volume volume, Limit limit, Samples samples, Instant now) {
-    // A device has one time for both: half of the reads it can do leave half of the writes.
+    // Reads and writes share the device: half its read limit leaves half its write limit.
     var shares = new TreeMap<Instant, Double>();
     for (var quarter : quarters(samples, system, volume, Measure.READ_IOPS, now)) {
       shares.merge(quarter.start(), quarter.minimum() / limit.reads(), Double::sum);

@@ -10,8 +10,8 @@ import java.time.InstantSource;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Serves the page for Prometheus on the port that is configured, and moves with it. A port that is
-/// taken is tried again, and keeps nothing else from going on.
+/// Runs the Prometheus endpoint on the configured port, and follows port changes. A busy port is
+/// retried and blocks nothing else.
 ///
 /// Safe for use by several threads, of which one at a time performs.
 final class MetricsDuty implements PeriodicJob, AutoCloseable {

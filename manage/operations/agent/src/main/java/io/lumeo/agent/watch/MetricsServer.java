@@ -17,8 +17,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// Serves the page for Prometheus, and `/health`, on the loopback address only. What it answers was
-/// collected before: nobody can make the agent look at storage by asking.
+/// HTTP server for Prometheus metrics and `/health`, on loopback only. It serves collected data, so
+/// a request never makes the agent access storage.
 final class MetricsServer implements AutoCloseable {
   static final int MOST_SCRAPES = 4;
 

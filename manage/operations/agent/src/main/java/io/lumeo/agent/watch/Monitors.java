@@ -23,8 +23,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Measures every host at each of its polls, and keeps what was measured. Safe for use by several
-/// threads.
+/// Collects and stores the metrics of every host at each poll. Safe for use by several threads.
 final class Monitors implements PollListener {
   private static final Map<Measure, Measure> USED_OF =
       Map.of(
@@ -62,7 +61,7 @@ final class Monitors implements PollListener {
     return new Prefetch(disks.questions(host, anew));
   }
 
-  /// What is known of each host that was looked at, by name.
+  /// The status of each polled host, by name.
   List<HostStatus> watched() {
     return hosts.values().stream()
         .map(HostMonitor::watched)
@@ -76,7 +75,7 @@ final class Monitors implements PollListener {
     return monitor == null ? Optional.empty() : Optional.ofNullable(monitor.watched());
   }
 
-  /// How fast everything that can be full suddenly fills now.
+  /// The current fill rate of everything that can fill up suddenly.
   static Map<SeriesKey, FastBurn> burns(HostStatus host) {
     var inventory = host.inventory();
     if (inventory == null) {
@@ -114,8 +113,7 @@ final class Monitors implements PollListener {
     return limits;
   }
 
-  /// The limits of a volume: of the first entry that selects it, and for what that leaves out, of
-  /// all.
+  /// A volume's limits: from the first entry that selects it, else the defaults.
   static Limits limits(MonitorSettings settings, Inventory inventory, Volume volume) {
     var pools = Names.pools(inventory, volume);
     var own =
@@ -130,6 +128,6 @@ final class Monitors implements PollListener {
         own.flatMap(MonitorSettings.Limits::latency).orElse(settings.latency()));
   }
 
-  /// How slow a volume may be.
+  /// The performance limits of a volume.
   record Limits(int iopsDropPercent, Duration latency) {}
 }

@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// What pools and volumes are called: by people, in selectors and in labels.
+/// Display names, selector names and metric labels of pools and volumes.
 final class Names {
   private Names() {}
 
-  /// The names of the pool that a volume draws from, and of those that one draws from in turn.
+  /// The names of a volume's pool and that pool's ancestors.
   static List<String> pools(Inventory inventory, Volume volume) {
     var names = new ArrayList<String>();
     for (var pool = inventory.pool(volume.pool()); pool.isPresent(); ) {

@@ -36,8 +36,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// The same answers for a person at a terminal, beside a running agent or without one: by looks at
-/// the hosts that the person just took, and what the agent remembers. Nothing is written.
+/// Forecasts, reports and alerts for the command line, from fresh polls and the stored state. Works
+/// with or without a running agent, and writes nothing.
 ///
 /// @param database the state file, open for reading at least
 /// @param looks at the hosts, one of each
@@ -52,7 +52,7 @@ public record OnDemand(Configuration configuration, Database database, List<Poll
     return AlertMapping.settings(configuration, List.of()).rules();
   }
 
-  /// What is foreseen of a host.
+  /// A host's forecast.
   ///
   /// @return nothing if the host is none of those looked at, or did never answer
   public Optional<HostOutlook> forecast(String host, Instant now) {
@@ -68,7 +68,7 @@ public record OnDemand(Configuration configuration, Database database, List<Poll
                 now));
   }
 
-  /// All that fills on a host, what is full first before the others.
+  /// The usage forecasts of a host, first to be full first.
   ///
   /// @param foreseen what [#forecast] says of it
   public List<UsageForecast> fillings(HostOutlook foreseen) {
@@ -79,7 +79,7 @@ public record OnDemand(Configuration configuration, Database database, List<Poll
         .toList();
   }
 
-  /// What something would do to the day on which a pool is full.
+  /// How a scenario would move a pool's full date.
   ///
   /// @param foreseen what [#forecast] says of its host
   /// @return nothing if the host has no such pool
@@ -95,8 +95,8 @@ public record OnDemand(Configuration configuration, Database database, List<Poll
     return Optional.ofNullable(foreseen.relief().get(pool.uuid())).map(Scenarios::text);
   }
 
-  /// What the volumes of a host are asked for, beside what such volumes could do on its machine;
-  /// nothing where `lumeo tune layout` has not measured that.
+  /// The load of a host's volumes relative to their limits; empty unless `lumeo tune layout` has
+  /// measured these.
   public List<Demand> demands(String host, Instant now) {
     var meant = watched().stream().filter(any -> any.host().equals(host)).toList();
     return ReportSources.demands(
@@ -124,8 +124,8 @@ public record OnDemand(Configuration configuration, Database database, List<Poll
         .toList();
   }
 
-  /// What growth and snapshots are to know of the future, as the agent would foresee it. What it
-  /// remembers of the last minutes comes from the state file here, minute by minute.
+  /// The forecasts that the agent would give growth and snapshots. Recent usage comes from the
+  /// state file here, by the minute.
   public ForecastSource foresight(Instant now) {
     var samples = Samples.openToRead(database);
     var hosts = new HashMap<String, HostStatus>();
@@ -181,7 +181,7 @@ public record OnDemand(Configuration configuration, Database database, List<Poll
     return ReportBuilder.of(settings, facts.of(configuration, from, now), from, now);
   }
 
-  /// All that fires, is about to, or did lately, as the agent saw it last.
+  /// The firing, pending and recent alerts, as the agent last saw them.
   public List<Alert> alerts() {
     return StoredAlerts.view(database).alerts();
   }

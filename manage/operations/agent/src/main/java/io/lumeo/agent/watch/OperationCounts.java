@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/// How many operations there were since the agent began, how they ended, how long they took and
-/// what trims gave back, by the record of what was done. For one thread at a time.
+/// Metrics of operations since the agent started (counts, results, durations, trimmed bytes), read
+/// from the audit log. For one thread at a time.
 final class OperationCounts {
   private static final List<Duration> BOUNDS =
       List.of(
@@ -35,7 +35,7 @@ final class OperationCounts {
 
   private record Key(String verb, String result) {}
 
-  /// Counts up to each bound, of all, and the sum.
+  /// A histogram: counts up to each bound, the total count, and the sum.
   private record Durations(List<Long> upTo, long count, double seconds) {
     static final Durations NONE = new Durations(BOUNDS.stream().map(any -> 0L).toList(), 0, 0);
 

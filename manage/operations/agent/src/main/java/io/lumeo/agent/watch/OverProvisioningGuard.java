@@ -17,20 +17,20 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// Whether a pool may promise another volume its size, or one of them more, by the owner's limits.
+/// Checks new and growing thin volumes against the over-provisioning limits.
 ///
 /// @param state what the agent has measured, if it has
 public record OverProvisioningGuard(Configuration configuration, Optional<Database> state) {
   private static final Duration HISTORY = Duration.ofDays(60);
 
-  /// Whether a change may promise something, so that there is something to be asked.
+  /// Whether a change can add provisioned space, and so needs the check.
   public static boolean concern(Change change) {
     return change instanceof Change.CreateVolume
         || change instanceof Change.CreateClone
         || change instanceof Change.ExtendVolume;
   }
 
-  /// What stands against a change.
+  /// Checks a change.
   public Gate.Verdict judge(Inventory inventory, Change change, Instant now) {
     return switch (change) {
       case Change.CreateVolume volume ->
@@ -79,7 +79,7 @@ public record OverProvisioningGuard(Configuration configuration, Optional<Databa
     };
   }
 
-  /// What a day may add in nine of ten cases; 0 when nobody knows.
+  /// One day's growth at P90; 0 if unknown.
   private double dayGrowthBytes(String system, Pool pool, Instant now) {
     var key = new SeriesKey(system, pool.uuid(), Measure.DATA_USED);
     return state

@@ -30,16 +30,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// How the policies are doing on one host, by the runs that are remembered.
+/// Converts the run history of one host's policies to alert observations.
 ///
 /// @param runs which runs were made, and how they ended
 /// @param policies the configured ones
 record PolicyObservations(RunHistory runs, List<PolicySettings> policies) {
-  /// A run may take this long before it is missed.
+  /// How long a run may take before it is overdue.
   static final Duration GRACE = Duration.ofMinutes(10);
 
-  /// How long a policy is missed on a host where it selects nothing any more. Its volumes may be
-  /// gone by mistake, so people are told; then it was meant so, and nobody can mend it.
+  /// How long a policy that no longer selects anything on a host counts as overdue. Its volumes may
+  /// be gone by mistake; after this it is taken as intended.
   private static final Duration MISSED_FOR = Duration.ofDays(7);
 
   /// One policy on one host.
@@ -62,8 +62,8 @@ record PolicyObservations(RunHistory runs, List<PolicySettings> policies) {
     }
   }
 
-  /// How each policy that is in force on a host stands there, and what has come to it of others'
-  /// snapshots: that is kept and verified like a policy's own, and never overdue.
+  /// The status of each active policy on a host, and of copies from other hosts. Copies are kept
+  /// and verified like snapshots, but are never overdue.
   ///
   /// @param inventory what is known of the host, or null
   List<Standing> standings(String host, @Nullable Inventory inventory, Instant now) {
@@ -255,8 +255,8 @@ record PolicyObservations(RunHistory runs, List<PolicySettings> policies) {
     return runs.lastEnded(task, host).filter(run -> !run.succeeded()).isPresent();
   }
 
-  /// How many volumes each policy in force selects, on all hosts together. Of a policy that selects
-  /// none as far as is known, nothing is said until every host that it may mean was looked at.
+  /// How many volumes each active policy selects on all hosts. Zero is not reported until every
+  /// host it may match was polled.
   List<Observation> selections(List<HostSettings> hosts) {
     var seen = new ArrayList<Observation>();
     for (var policy : policies.stream().filter(PolicySettings::enabled).toList()) {

@@ -14,9 +14,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// Signals the life of policies that have an address for it: that a run began, and how it ended.
-/// What was signalled is in the state file: a restart signals nothing twice, and what ended while
-/// nobody looked is signalled then. For one thread at a time.
+/// Sends dead man's switch pings at the start and end of policy runs. Sent pings are in the state
+/// file, so a restart neither repeats nor misses one. For one thread at a time.
 final class PolicyPings {
   private static final List<String> SCRIPTS =
       List.of(
@@ -36,7 +35,7 @@ final class PolicyPings {
   private final RunHistory runs;
   private final Consumer<Ping> pinger;
 
-  /// What was signalled and is not in the state file, as that took no writes.
+  /// Sent pings that the state file failed to store.
   private final Map<List<String>, Signalled> unwritten = new HashMap<>();
 
   /// How far a policy's runs on a host were signalled.
@@ -59,7 +58,7 @@ final class PolicyPings {
     return new PolicyPings(database, runs, pinger);
   }
 
-  /// Signals what has happened since the last time.
+  /// Sends the pings due since the last call.
   void signal(Configuration configuration, Instant now) {
     for (var policy : configuration.policies()) {
       if (policy.ping().isPresent()) {
@@ -92,8 +91,8 @@ final class PolicyPings {
     }
   }
 
-  /// All hosts have one address, where a success ends the alarm of a failure: that of another host,
-  /// for the same instant, must not.
+  /// All hosts share one address, so one host's success must not clear another's failure for the
+  /// same instant.
   private static Optional<RunRecord> failedElsewhere(RunRecord run, List<RunRecord> latest) {
     return latest.stream()
         .filter(other -> other.scheduledAt().equals(run.scheduledAt()))

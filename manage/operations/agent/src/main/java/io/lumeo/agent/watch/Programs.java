@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 
-/// Runs the programs of command channels as all other commands are run.
+/// Runs the programs of command channels through the usual command runner.
 record Programs(Commands commands) implements ProgramRunner {
   private static final int OUTPUT_LIMIT_BYTES = 64 << 10;
 

@@ -18,17 +18,17 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// What deleting snapshots would give back to a pool. Pure.
+/// Estimates the space that deleting snapshots would free in a pool. Pure.
 ///
 /// @param spaces what each thin snapshot holds alone, by its uuid
 record ReclaimableSpace(Inventory inventory, Map<String, SnapshotSpace> spaces) {
   /// The newest of each volume are not offered.
   private static final int KEPT = 2;
 
-  /// Snapshots that could go, and what they would give back.
+  /// Deletable snapshots and the space they would free.
   record Spare(int count, long bytes) {}
 
-  /// What nobody holds or has open, but for the newest two of each volume.
+  /// The snapshots neither held nor open, except the newest two of each volume.
   Spare in(Pool pool) {
     var spare = new HashSet<String>();
     for (var line : lines(pool).values()) {
@@ -50,8 +50,8 @@ record ReclaimableSpace(Inventory inventory, Map<String, SnapshotSpace> spaces) 
         .collect(Collectors.toUnmodifiableSet());
   }
 
-  /// What a pool gets back when these are deleted. What several of them share goes with the last of
-  /// them: of the oldest of a volume that is known, of others only what is theirs alone is counted.
+  /// The bytes that deleting these frees. Shared blocks count only for a volume's oldest snapshots,
+  /// where they are known; for others only exclusive blocks do.
   long freedBytes(Pool pool, Set<String> deleted) {
     var volumes = new HashMap<String, Volume>();
     inventory.volumes().forEach(volume -> volumes.put(volume.uuid(), volume));

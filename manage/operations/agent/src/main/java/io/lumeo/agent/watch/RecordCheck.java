@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 
-/// Checks the record of what was done, at the start and then every day: a chain that nobody looks
-/// at proves nothing. Safe for use by several threads, of which one at a time performs.
+/// Verifies the audit log's hash chain at startup and then daily. Safe for use by several threads,
+/// of which one at a time performs.
 final class RecordCheck implements PeriodicJob {
   private static final Duration EVERY = Duration.ofDays(1);
 
@@ -43,7 +43,7 @@ final class RecordCheck implements PeriodicJob {
     return next;
   }
 
-  /// Whether the last check found that the record is not as it was written.
+  /// Whether the last check found the audit log altered.
   boolean isBroken() {
     return isBroken;
   }

@@ -18,12 +18,12 @@ import io.lumeo.forecasts.Purchase;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.reports.CapacityPlan;
 import io.lumeo.reports.Concern;
-import io.lumeo.reports.Deed;
 import io.lumeo.reports.Growth;
 import io.lumeo.reports.HostReport;
 import io.lumeo.reports.Measured;
 import io.lumeo.reports.PolicyReport;
 import io.lumeo.reports.ReportData;
+import io.lumeo.reports.ReportedAction;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import java.time.Duration;
@@ -39,7 +39,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Puts a report together: every configured host that it is about, whether it answers or not. Pure.
+/// Assembles a report's data for every host it covers, reachable or not. Pure.
 final class ReportBuilder {
   private static final List<Integer> PLANNED_MONTHS = List.of(3, 6, 12);
   private static final Duration MONTH = Duration.ofDays(365).dividedBy(12);
@@ -47,7 +47,7 @@ final class ReportBuilder {
   private static final Duration LATENCY_LASTING = LatencyOver.standard().lasting();
   private static final Duration IOPS_WINDOW = IopsFall.standard().window();
 
-  /// What the line before a change is marked with: the one after it tells how it went.
+  /// The prefix of an intent line; the outcome line has the result.
 
   private final ReportSettings settings;
 
@@ -78,14 +78,14 @@ final class ReportBuilder {
             .map(this::host)
             .toList(),
         holds(Content.ATTENTION) ? concerns() : List.of(),
-        holds(Content.ACTIONS) ? deeds() : List.of(),
+        holds(Content.ACTIONS) ? actions() : List.of(),
         holds(Content.FORECASTS) ? plans() : List.of(),
         holds(Content.PERFORMANCE)
             ? facts.measured().stream().map(this::measured).toList()
             : List.of());
   }
 
-  /// What each group must become, and all of them together where there are several.
+  /// The capacity plan of each group, and their total if there are several.
   private List<CapacityPlan> plans() {
     var plans = new ArrayList<CapacityPlan>();
     var all = new TreeMap<Integer, List<Purchase>>();
@@ -203,8 +203,8 @@ final class ReportBuilder {
         inventory == null ? List.of() : verdicts(PolicyTerms.of(policy), inventory));
   }
 
-  /// What retention would say now. What is being verified, and a clock that was set, it spares
-  /// besides.
+  /// Retention's current verdicts. A real run also spares snapshots under verification, and allows
+  /// for clock jumps.
   private List<PolicyReport.Verdict> verdicts(PolicyTerms terms, Inventory inventory) {
     return RetentionRun.plan(terms, inventory, Set.of(), now, Duration.ZERO).verdicts().stream()
         .filter(verdict -> terms.id().equals(verdict.snapshot().owner()))
@@ -319,7 +319,7 @@ final class ReportBuilder {
         .toList();
   }
 
-  /// What is no host's concerns every report.
+  /// A problem without a host belongs in every report.
   private boolean concerns(Notice notice) {
     var host = notice.alert().labels().getOrDefault("host", "");
     return host.isEmpty() || isAbout(host);
@@ -336,7 +336,7 @@ final class ReportBuilder {
                     && trouble.object().equals(labels.get("policy")));
   }
 
-  /// Of all other troubles an alert tells.
+  /// Alerts cover all other troubles.
   private static Concern concern(Trouble trouble) {
     return new Concern(
         Severity.WARNING,
@@ -348,19 +348,19 @@ final class ReportBuilder {
         trouble.since());
   }
 
-  private List<Deed> deeds() {
+  private List<ReportedAction> actions() {
     return facts.records().stream()
         .filter(record -> !record.entry().isIntent())
-        .map(this::deed)
-        .filter(deed -> deed.host().isEmpty() || isAbout(deed.host()))
+        .map(this::action)
+        .filter(action -> action.host().isEmpty() || isAbout(action.host()))
         .limit(MOST_DEEDS)
         .toList();
   }
 
-  private Deed deed(AuditRecord record) {
+  private ReportedAction action(AuditRecord record) {
     var entry = record.entry();
     var host = hostOf(entry);
-    return new Deed(
+    return new ReportedAction(
         record.time(),
         host,
         entry.actor(),

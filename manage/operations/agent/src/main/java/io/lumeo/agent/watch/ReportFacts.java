@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// All that a report is made of. A value.
+/// The inputs of a report. A value.
 ///
 /// @param hosts what is known of each host that was looked at
 /// @param outlooks what is foreseen, by host
@@ -38,11 +38,11 @@ record ReportFacts(
     List<AuditRecord> records,
     List<TuningResult> measured,
     Map<String, List<Demand>> demands,
-    Habits habits) {
+    BaselineSource habits) {
 
-  /// What is usual for a volume.
+  /// Looks up a volume's baseline.
   @FunctionalInterface
-  interface Habits {
+  interface BaselineSource {
     Baseline.@Nullable Usual usual(String host, String uuid, Instant at);
   }
 
@@ -50,7 +50,7 @@ record ReportFacts(
     return hosts.stream().filter(host -> host.host().equals(name)).findFirst();
   }
 
-  /// The name that people know a uuid by; the uuid itself of what is gone.
+  /// The display name of a uuid; the uuid itself if the object is gone.
   String name(String uuid) {
     for (var host : hosts) {
       var inventory = host.inventory();

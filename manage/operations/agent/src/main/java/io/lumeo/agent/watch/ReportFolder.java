@@ -12,7 +12,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 
-/// Where reports are kept: `reports` in the state folder, readable by its owner and group.
+/// The folder of generated reports: `reports` in the state folder, readable by owner and group.
 record ReportFolder(Path folder) {
 
   /// Keeps a report; one of the same name is replaced as a whole.

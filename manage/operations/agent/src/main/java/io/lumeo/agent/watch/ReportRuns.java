@@ -1,7 +1,7 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.agent.PeriodicJob;
-import io.lumeo.agent.watch.ReportStore.Post;
+import io.lumeo.agent.watch.ReportStore.PendingDelivery;
 import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.AlertText;
 import io.lumeo.alerts.Delivery;
@@ -39,9 +39,8 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Makes reports by their schedules, keeps them with the state, and sends them to their channels
-/// until each has taken them; what waits for a channel that is no more is dropped. What was missed
-/// while the agent was down is made up for as its timetable says.
+/// Generates, stores and sends scheduled reports, retrying until each channel accepts or is
+/// removed. Reports missed during downtime are caught up as their timetable says.
 ///
 /// Safe for use by several threads, of which one at a time performs.
 final class ReportRuns implements PeriodicJob {
@@ -64,7 +63,7 @@ final class ReportRuns implements PeriodicJob {
   private final Consumer<Delivery> log;
   private final Supplier<Configuration> configuration;
 
-  /// Finds what a report is made of.
+  /// Collects the inputs of a report.
   @FunctionalInterface
   interface Facts {
     ReportFacts of(Configuration configuration, Instant from, Instant now);
@@ -141,10 +140,11 @@ final class ReportRuns implements PeriodicJob {
           case MARKDOWN -> markdown;
         };
     var file = folder(current).write(run, report.format(), text).toString();
-    var posts = new ArrayList<Post>();
+    var posts = new ArrayList<PendingDelivery>();
     for (var channel : report.channels()) {
       posts.add(
-          new Post(0, channel, run.toString(), subject(data), file, markdown, html, 0, now, now));
+          new PendingDelivery(
+              0, channel, run.toString(), subject(data), file, markdown, html, 0, now, now));
     }
     store.made(report.name(), run.scheduledAt(), file, handledUpTo, posts);
     forgetOld(report.name());
@@ -161,8 +161,7 @@ final class ReportRuns implements PeriodicJob {
     return store.made(FIRST_PERIOD);
   }
 
-  /// Makes a page of this moment for somebody who asks for it, and keeps it. Nobody else is sent
-  /// it.
+  /// Generates and stores a report on request, without sending it.
   ///
   /// @param name of a report of the configuration; all of everything if there is none
   /// @throws IllegalArgumentException if the configuration has no such report
@@ -216,7 +215,7 @@ final class ReportRuns implements PeriodicJob {
   /// Sends what is due.
   ///
   /// @return when it is due again; nothing when it is done with
-  private Optional<Instant> send(Configuration current, Post post, Instant now) {
+  private Optional<Instant> send(Configuration current, PendingDelivery post, Instant now) {
     if (post.due().isAfter(now) && !post.made().isAfter(now)) {
       return Optional.of(post.due());
     }
@@ -238,7 +237,8 @@ final class ReportRuns implements PeriodicJob {
     }
   }
 
-  private void send(ChannelSettings channel, Post post, Instant now) throws DeliveryFailure {
+  private void send(ChannelSettings channel, PendingDelivery post, Instant now)
+      throws DeliveryFailure {
     switch (channel) {
       case ChannelSettings.Smtp smtp ->
           channels
@@ -251,8 +251,8 @@ final class ReportRuns implements PeriodicJob {
     }
   }
 
-  /// What those are told who take no letters: that there is a report, and where.
-  private static Message message(Post post, Instant now) {
+  /// The message for channels other than mail: that a report exists, and where.
+  private static Message message(PendingDelivery post, Instant now) {
     var labels = new TreeMap<>(Map.of("report", post.message()));
     var alert =
         new Alert("Report", labels, 1, 0, null, null, post.made(), List.of(post.made()), null);
@@ -262,7 +262,10 @@ final class ReportRuns implements PeriodicJob {
   }
 
   private Optional<Instant> fail(
-      Optional<ChannelSettings> channel, Post post, Instant now, DeliveryFailure failure) {
+      Optional<ChannelSettings> channel,
+      PendingDelivery post,
+      Instant now,
+      DeliveryFailure failure) {
     var reason = String.valueOf(failure.getMessage());
     var wait =
         channel
@@ -278,7 +281,7 @@ final class ReportRuns implements PeriodicJob {
     return Optional.of(now.plus(wait.get()));
   }
 
-  private void report(Post post, Instant now, Delivery.Result result, String reason) {
+  private void report(PendingDelivery post, Instant now, Delivery.Result result, String reason) {
     log.accept(
         new Delivery(post.channel(), post.message(), post.attempts() + 1, now, result, reason));
   }

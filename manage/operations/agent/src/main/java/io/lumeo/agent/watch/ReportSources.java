@@ -27,8 +27,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// Where what a report is made of comes from, in the agent and beside it: the state file may be
-/// open for reading only.
+/// Collects the inputs of reports, inside or outside the agent; the state file may be read-only.
 ///
 /// @param hosts what is known of each host
 /// @param outlooks what is foreseen of a host
@@ -40,9 +39,9 @@ record ReportSources(
     Samples samples,
     Supplier<List<HostStatus>> hosts,
     Function<String, Optional<HostOutlook>> outlooks,
-    ReportFacts.Habits habits)
+    ReportFacts.BaselineSource habits)
     implements ReportRuns.Facts {
-  /// As far back as a picture of growth reaches.
+  /// How far back a growth chart reaches.
   private static final Duration HISTORY = Duration.ofDays(90);
 
   private static final List<String> STUDIES = List.of("chunk-size", "snapshot-cost", "layout");
@@ -82,7 +81,7 @@ record ReportSources(
         habits);
   }
 
-  /// What volumes were asked for, by host.
+  /// The load of volumes, by host.
   static Map<String, List<Demand>> demands(
       List<HostStatus> hosts, List<TuningResult> measured, Samples samples, Instant now) {
     var demands = new HashMap<String, List<Demand>>();

@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Optional;
 import org.jdbi.v3.core.Handle;
 
-/// Which reports were made, and what of them is still to be sent, in the state file. That a report
-/// was made and that it is to be sent is written in one transaction: after a crash it is made once
-/// more, under the same name, or sent. Safe for use by several threads.
+/// Persistent list of generated reports and their pending deliveries. That a report was made and
+/// that it is to be sent is written in one transaction: after a crash it is made once more, under
+/// the same name, or sent. Safe for use by several threads.
 final class ReportStore {
   private static final List<String> SCRIPTS =
       List.of(
@@ -43,11 +43,11 @@ final class ReportStore {
 
   private final Database database;
 
-  /// A report that is to be sent.
+  /// A pending delivery of a report.
   ///
   /// @param message the same for each attempt and channel
   /// @param file where it lies
-  record Post(
+  record PendingDelivery(
       long id,
       String channel,
       String message,
@@ -69,7 +69,7 @@ final class ReportStore {
     return new ReportStore(database);
   }
 
-  /// Up to when everything scheduled is settled. A report that is new begins at `now`.
+  /// The time up to which the schedule is handled. A new report starts at `now`.
   Instant handledUpTo(String report, Instant now) {
     return database
         .<Optional<Long>>read(handle ->
@@ -146,7 +146,12 @@ final class ReportStore {
 
   /// Notes that a report was made, that everything scheduled up to `handledUpTo` is settled by
   /// that, and what is to be sent.
-  void made(String report, Instant scheduled, String file, Instant handledUpTo, List<Post> posts) {
+  void made(
+      String report,
+      Instant scheduled,
+      String file,
+      Instant handledUpTo,
+      List<PendingDelivery> posts) {
     database.write(handle -> {
       handled(handle, report, handledUpTo);
       handle.execute(
@@ -173,7 +178,7 @@ final class ReportStore {
     });
   }
 
-  /// The files of a report, without its newest `kept`: they are forgotten.
+  /// Forgets all but the newest `kept` files of a report, and returns them.
   List<String> forgetAllBut(String report, int kept) {
     return database.write(handle -> {
       var old =
@@ -190,12 +195,12 @@ final class ReportStore {
   }
 
   /// All that is still to be sent, the oldest first.
-  List<Post> posts() {
+  List<PendingDelivery> posts() {
     return database.read(handle ->
         handle
             .select("SELECT * FROM report_post ORDER BY id")
             .map((row, context) ->
-                new Post(
+                new PendingDelivery(
                     row.getLong("id"),
                     row.getString("channel"),
                     row.getString("message"),
@@ -209,11 +214,11 @@ final class ReportStore {
             .list());
   }
 
-  void remove(Post post) {
+  void remove(PendingDelivery post) {
     database.write(handle -> handle.execute("DELETE FROM report_post WHERE id = ?", post.id()));
   }
 
-  void delay(Post post, Duration wait, Instant now) {
+  void delay(PendingDelivery post, Duration wait, Instant now) {
     database.write(handle ->
         handle.execute(
             "UPDATE report_post SET attempts = attempts + 1, due = ? WHERE id = ?",

@@ -25,18 +25,15 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
-/// When the rules changed by which pools fill, by the history of the configuration: a policy with
-/// another schedule, retention or choice of volumes, one that is new or gone. Safe for use by
-/// several threads.
+/// Finds policy changes that affect pool growth in the configuration history: added or removed
+/// policies, and changed schedules, retention or volumes. Safe for use by several threads.
 final class RuleChanges {
   private final Database database;
 
-  /// What was read of each version, as versions never change; nothing of one that this program does
-  /// not take.
+  /// Cache of parsed versions, which never change; empty for one that this program rejects.
   private final Map<Integer, Optional<Map<String, Rules>>> known = new ConcurrentHashMap<>();
 
-  /// What of a policy decides how many snapshots there are. What people call it, whom it tells and
-  /// how it is verified does not.
+  /// The settings that decide a policy's number of snapshots; not its name, pings or verification.
   private record Rules(
       List<Selector> volumes,
       List<Selector> except,

@@ -5,7 +5,7 @@ import io.lumeo.forecasts.Samples;
 import java.time.Duration;
 import java.time.Instant;
 
-/// Rolls up what was measured, every quarter of an hour.
+/// Rolls up samples every quarter of an hour.
 final class SamplesRound implements PeriodicJob {
   private static final Duration EVERY = Duration.ofMinutes(15);
 

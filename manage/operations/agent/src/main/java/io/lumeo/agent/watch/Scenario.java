@@ -2,7 +2,7 @@ package io.lumeo.agent.watch;
 
 import io.lumeo.policies.Bucket;
 
-/// Something that could be done to a pool, to see first what comes of it.
+/// A hypothetical change to a pool, for what-if forecasts.
 public sealed interface Scenario {
 
   /// A new volume, written to its last byte.

@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// Says what comes of what is supposed. Pure.
+/// Evaluates what-if scenarios. Pure.
 record Scenarios(
     Configuration configuration, Inventory inventory, HostOutlook foreseen, Instant now) {
 
@@ -95,7 +95,7 @@ record Scenarios(
         rules.zone(),
         buckets,
         rules.pick(),
-        // What keeps nothing is no rule; the newest stay in any case.
+        // A retention must keep something; the newest stay in any case.
         buckets.isEmpty() ? Math.max(1, rules.last()) : rules.last(),
         rules.within(),
         rules.minimum(),

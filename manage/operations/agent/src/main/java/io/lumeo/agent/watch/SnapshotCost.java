@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// What classic snapshots cost the volumes that they were taken of, by what `lumeo tune
-/// snapshot-cost` has measured on the same machine. Pure.
+/// Estimates the write penalty of classic snapshots, from `lumeo tune snapshot-cost` results of the
+/// same machine. Pure.
 ///
 /// @param results the newest of each, of one machine
 record SnapshotCost(List<TuningResult> results) {
@@ -40,7 +40,7 @@ record SnapshotCost(List<TuningResult> results) {
     return notes;
   }
 
-  /// The share of its writes that a volume keeps with so many.
+  /// The share of its write rate that a volume keeps with so many snapshots.
   private Optional<Double> kept(int snapshots) {
     var without = iops(0);
     var with = iops(snapshots);

@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/// Reads what snapshots hold alone, four times a day. It takes minutes where there is much, so a
-/// thread of its own does it, one pool after the other, while alerts go on.
+/// Measures the exclusive space of snapshots four times a day. That can take minutes, so it runs on
+/// its own thread, one pool at a time.
 final class SnapshotSpaceRound implements PeriodicJob, AutoCloseable {
   private static final Duration EVERY = Duration.ofHours(6);
   private static final Duration SOON = Duration.ofMinutes(10);
@@ -70,7 +70,7 @@ final class SnapshotSpaceRound implements PeriodicJob, AutoCloseable {
     }
   }
 
-  /// Ends. What is being read is told to stop, and lets go of the pool's metadata first.
+  /// Cancels a running measurement, which first releases the pool's metadata.
   @Override
   public void close() {
     thread.shutdownNow();

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/// What snapshots hold alone, as it was read last: it takes too long to be read whenever somebody
-/// asks. Safe for use by several threads.
+/// Persistent cache of snapshots' exclusive space, which is too slow to measure on demand. Safe for
+/// use by several threads.
 final class SnapshotSpaces {
   private static final String COMPONENT = "snapshot-space";
   private static final List<String> SCRIPTS =
@@ -43,12 +43,12 @@ final class SnapshotSpaces {
     return new SnapshotSpaces(database);
   }
 
-  /// Those in a state file that is open to be read only, where perhaps nobody has kept any.
+  /// The cache in a read-only state file, which may have none.
   static SnapshotSpaces view(Database database) {
     return new SnapshotSpaces(database);
   }
 
-  /// Keeps what was read of a pool, in place of what was known of it.
+  /// Replaces the measurements of a pool.
   void keep(String system, String pool, List<SnapshotSpace> spaces) {
     database.write(handle -> {
       handle.execute(

@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// One thing that fills, and all that is foreseen of it. A value.
+/// The usage and forecast of one pool or volume. A value.
 ///
 /// @param uuid of the pool or volume
 /// @param usedBytes as it was looked at last
@@ -37,13 +37,13 @@ public record UsageForecast(
     levels = List.copyOf(levels);
   }
 
-  /// Something that is passed on the way to being full.
+  /// A usage threshold.
   ///
   /// @param name as people call it: `warning`, `critical`, `full`
   /// @param share of the limit, 0 to 1
   public record Level(String name, double share, Crossing when) {}
 
-  /// All that fills on a host, what is full first before the others.
+  /// The usage forecasts of a host, first to be full first.
   ///
   /// @param rules by which people are told
   public static List<UsageForecast> of(Inventory inventory, HostOutlook outlook, List<Rule> rules) {
@@ -130,7 +130,7 @@ public record UsageForecast(
     return new Level(step.severity().word(), share, used.reaches(share * date.limitBytes()));
   }
 
-  /// How that was found, for whoever wonders: the method, what it rests on and its error.
+  /// The forecast's method, data and error, in words.
   public String basis() {
     return GrowthReport.basis(outlook);
   }

@@ -13,7 +13,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// How full everything of one system is, as values of series: a pure reading.
+/// Extracts one system's usage as series values. Pure.
 final class UsageValues {
   private final Inventory inventory;
   private final Map<String, UsageSample> fresher;
@@ -40,7 +40,7 @@ final class UsageValues {
     return Map.copyOf(reading.values);
   }
 
-  /// A snapshot that is lost fills no more: what it says is not how it filled.
+  /// An invalid snapshot no longer fills, and its usage is meaningless.
   private void volume(Volume volume) {
     var fresh = fresher.get(volume.uuid());
     var health = fresh == null ? volume.health() : fresh.health();

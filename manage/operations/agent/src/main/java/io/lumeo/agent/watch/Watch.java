@@ -42,9 +42,8 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/// All that watches: measures at every look of the agent, and beside it looks ahead, tells people
-/// what is wrong, makes reports and answers Prometheus. What the configuration says holds from the
-/// next round on.
+/// The agent's monitoring: collects metrics at each poll, and runs forecasts, alerts, reports and
+/// the Prometheus endpoint. Configuration changes apply from the next round.
 ///
 /// Safe for use by several threads.
 public final class Watch implements Monitoring {
@@ -66,7 +65,7 @@ public final class Watch implements Monitoring {
   private final Supplier<Configuration> configuration;
   private final List<PeriodicJob> duties;
 
-  /// What differs between a machine and a test.
+  /// The dependencies that tests replace.
   ///
   /// @param disks reads the kernel's counters
   /// @param programs runs the programs of command channels
@@ -156,7 +155,7 @@ public final class Watch implements Monitoring {
             metrics);
   }
 
-  /// Makes the lookouts of agents.
+  /// The factory for an agent's monitoring.
   ///
   /// @param version of this program
   public static Monitoring.Factory factory(String version) {
@@ -186,7 +185,7 @@ public final class Watch implements Monitoring {
     return found;
   }
 
-  /// What was given up is in the record: nobody else will tell of it.
+  /// Records abandoned deliveries in the audit log, since nothing else reports them.
   private record GivenUp(AuditLog audit) {
     void note(Delivery delivery) {
       if (delivery.result() != Delivery.Result.GIVEN_UP) {
@@ -206,7 +205,7 @@ public final class Watch implements Monitoring {
                         delivery.attempt(),
                         delivery.reason())));
       } catch (IOException e) {
-        // Other messages are to be sent all the same, among them that nothing can be recorded.
+        // Other messages must still be sent, including the alert about the audit log.
         LOG.log(System.Logger.Level.WARNING, "what was given up could not be recorded", e);
       }
     }
@@ -231,8 +230,8 @@ public final class Watch implements Monitoring {
     }
   }
 
-  /// Evaluates the alerts now, so that those which a person has mended end without a wait. Call it
-  /// once a look has seen the change.
+  /// Evaluates the alerts now, so that resolved ones end at once. Call it after a poll has seen the
+  /// change.
   public void recheck(String host) {
     var firing =
         alerting.alerts().stream()
@@ -241,7 +240,7 @@ public final class Watch implements Monitoring {
     if (firing.isEmpty()) {
       return;
     }
-    // A forecast is dear: it is renewed only where an alert rests on it.
+    // Forecasts are expensive: renew only those that an alert depends on.
     if (firing.stream().anyMatch(alert -> alert.labels().containsKey("quantile"))) {
       monitors
           .watched(host)
@@ -276,13 +275,12 @@ public final class Watch implements Monitoring {
     return foresight.changedBytesPerHour(system, uuid);
   }
 
-  /// The latest look at each host that was looked at, by name.
+  /// The latest poll result of each host, by name.
   public List<PollResult> looks() {
     return monitors.watched().stream().map(HostStatus::look).toList();
   }
 
-  /// All that fills on a host, what is full first before the others; nothing before it was looked
-  /// at and ahead.
+  /// The usage forecasts of a host, first to be full first; empty before its first forecast.
   public List<UsageForecast> fillings(String host) {
     var inventory = monitors.watched(host).map(HostStatus::inventory);
     var outlook = forecasts.outlook(host);
@@ -293,8 +291,7 @@ public final class Watch implements Monitoring {
     return UsageForecast.of(inventory.get(), outlook.get(), rules);
   }
 
-  /// All that fires, is about to, or did lately, with what people are to know of each; what fires
-  /// first.
+  /// The firing, pending and recent alerts with their details, firing ones first.
   public List<KnownAlert> alerts() {
     return alerting.known();
   }
@@ -314,7 +311,7 @@ public final class Watch implements Monitoring {
     return reports.made();
   }
 
-  /// Makes a page of this moment, and keeps it.
+  /// Generates and stores a report now.
   ///
   /// @param name of a report of the configuration; all of everything if there is none
   /// @throws IllegalArgumentException if the configuration has no such report
@@ -324,7 +321,7 @@ public final class Watch implements Monitoring {
     return reports.makeNow(name, period, now);
   }
 
-  /// Writes what Prometheus is told, in its text format.
+  /// Writes the metrics in Prometheus text format.
   ///
   /// @param told the metrics that somebody else tells on the same page
   public void metrics(OutputStream out, Set<String> told) throws IOException {
@@ -355,14 +352,14 @@ public final class Watch implements Monitoring {
     return alerting.endSilence(id);
   }
 
-  /// What is foreseen of each host that was looked at, by name.
+  /// The forecast of each polled host, by name.
   public Map<String, HostOutlook> outlooks() {
     return monitors.watched().stream()
         .flatMap(host -> forecasts.outlook(host.host()).stream())
         .collect(Collectors.toUnmodifiableMap(HostOutlook::host, outlook -> outlook));
   }
 
-  /// Ends: what was measured and not written yet is written. The state file stays open.
+  /// Flushes pending samples. The state file stays open.
   @Override
   public void close() {
     metrics.close();

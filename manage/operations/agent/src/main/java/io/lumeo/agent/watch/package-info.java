@@ -1,5 +1,4 @@
-/// What the agent sees of storage, what it foresees, and whom it tells: monitors, forecasts,
-/// alerts, reports and the page for Prometheus.
+/// The agent's monitoring: metrics, forecasts, alerts, reports and the Prometheus endpoint.
 @NullMarked
 package io.lumeo.agent.watch;
 

@@ -121,7 +121,7 @@ class ScheduledMaintenanceTest {
   /// Until four in the morning after the policy has made its snapshot at one.
   private void untilVerification(Configuration configuration) throws Exception {
     var protection =
-        new Protection(
+        new SnapshotScheduler(
             host(),
             place.changes(),
             place.ledger(),

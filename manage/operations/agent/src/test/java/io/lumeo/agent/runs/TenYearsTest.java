@@ -61,7 +61,7 @@ class TenYearsTest {
     private final PolicyTerms terms;
     private final ZoneId zone;
     private ClockWatch clock;
-    private Protection protection;
+    private SnapshotScheduler protection;
 
     History(String schedule, String zone) throws IOException {
       // A folder in memory, where there is one: each of some ten thousand records is synced.
@@ -100,8 +100,8 @@ class TenYearsTest {
       protection = protection();
     }
 
-    private Protection protection() {
-      return new Protection(
+    private SnapshotScheduler protection() {
+      return new SnapshotScheduler(
           host,
           place.changes(),
           place.ledger(),

@@ -7,19 +7,19 @@ import java.util.Optional;
 import java.util.Set;
 import org.jdbi.v3.core.Handle;
 
-/// The right to be in charge of a state in PostgreSQL: a lock of the session that writes, and a row
-/// that says whose it is. Each who gets it has a turn of its own: one who lost it for a moment
-/// knows by that whether somebody else had it meanwhile, and what it remembers is no longer so.
+/// Exclusive ownership of a state in PostgreSQL: a session lock and a row that names the owner.
+/// Each owner gets a new turn number, so one that briefly lost the lock can tell whether another
+/// had it meanwhile, which makes its caches stale.
 ///
 /// For one thread at a time.
-final class PostgresCharge {
-  /// Tables that are about the database itself, and in no copy.
+final class PostgresOwnership {
+  /// Bookkeeping tables, left out of copies.
   static final Set<String> TABLES = Set.of("state_charge", "state_script");
 
   private final StatePlace.PostgresDatabase place;
   private long turn;
 
-  /// A process that was in charge last, or is.
+  /// The current or last owner.
   record Holder(long turn, long process, String host) {
     boolean isHere() throws StateException {
       return host.equals(thisHost());
@@ -31,15 +31,15 @@ final class PostgresCharge {
     }
   }
 
-  PostgresCharge(StatePlace.PostgresDatabase place) {
+  PostgresOwnership(StatePlace.PostgresDatabase place) {
     this.place = place;
   }
 
-  /// Takes the right for as long as the session lasts.
+  /// Takes ownership until the session ends.
   ///
   /// @throws StateException if another process has it, or had it since this one lost it
   void take(Handle handle) throws StateException {
-    if (!PostgresLock.RIGHT.take(handle)) {
+    if (!PostgresLock.OWNER.take(handle)) {
       var other = isPrepared(handle) ? last(handle) : Optional.<Holder>empty();
       throw new StateException(
           "%s is in use by %s; stop that one first, or give this one another database"
@@ -60,7 +60,7 @@ final class PostgresCharge {
           "%s was lost for a moment, and %s was in charge of it meanwhile; start this one anew"
               .formatted(place, name(last)));
     }
-    PostgresLock.SHOWN.take(handle);
+    PostgresLock.OWNER_PUBLISHED.take(handle);
   }
 
   private static String name(Optional<Holder> holder) {
@@ -97,9 +97,9 @@ final class PostgresCharge {
         .findOne();
   }
 
-  /// Who is in charge now.
+  /// The current owner.
   static Optional<Holder> holder(Handle handle) {
-    return isPrepared(handle) && PostgresLock.SHOWN.isTaken(handle)
+    return isPrepared(handle) && PostgresLock.OWNER_PUBLISHED.isTaken(handle)
         ? last(handle)
         : Optional.empty();
   }

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A policy's snapshots are kept on another host too, whatever happens to the line between them.
-class CopyingTest {
+class ReplicatorTest {
   private static final String ID = "p.on.backup";
   private static final String HELD = "lumeo.hold=" + ID;
   private static final String BACKUP =
@@ -75,10 +75,10 @@ class CopyingTest {
   private MemorySystem source;
   private MemorySystem backup;
   private String home;
-  private Copying copying;
-  private Copying copyingOfBackup;
-  private Protection protection;
-  private Protection protectionOfBackup;
+  private Replicator copying;
+  private Replicator copyingOfBackup;
+  private SnapshotScheduler protection;
+  private SnapshotScheduler protectionOfBackup;
 
   @BeforeEach
   void begin() throws IOException {
@@ -109,8 +109,8 @@ class CopyingTest {
     protectionOfBackup = protection(backup);
   }
 
-  private Copying copying(MemorySystem system) {
-    return new Copying(
+  private Replicator copying(MemorySystem system) {
+    return new Replicator(
         Workplace.host(system),
         name -> Optional.of(name).filter("backup"::equals).map(_ -> Workplace.host(backup)),
         place.changes(),
@@ -123,9 +123,9 @@ class CopyingTest {
         () -> {});
   }
 
-  private Protection protection(MemorySystem system) throws IOException {
+  private SnapshotScheduler protection(MemorySystem system) throws IOException {
     var clock = ClockWatch.open(place.time, place.state().database());
-    return new Protection(
+    return new SnapshotScheduler(
         Workplace.host(system),
         place.changes(),
         place.ledger(),

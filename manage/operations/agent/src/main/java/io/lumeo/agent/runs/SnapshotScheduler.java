@@ -29,10 +29,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Keeps one host's snapshots as its policies want them: makes what is due, deletes what is no
-/// longer kept, empties the trash. For one thread.
-public final class Protection {
-  /// How often what is kept is looked at when nothing else gives an occasion.
+/// Runs one host's snapshot policies: creates due snapshots, applies retention, empties the trash.
+/// For one thread.
+public final class SnapshotScheduler {
+  /// How often retention runs without another trigger.
   private static final Duration RETENTION_EVERY = Duration.ofHours(1);
 
   /// When the clock has jumped by more, the trash is not emptied.
@@ -50,19 +50,19 @@ public final class Protection {
   private final TrashRun trash;
   private final Map<String, Instant> retainedAt = new HashMap<>();
 
-  /// The interrupted runs whose hooks that come after have run already.
+  /// The interrupted runs whose post-snapshot hooks have already run.
   private final Set<RunKey> released = new HashSet<>();
 
-  /// The look that this round began with, until the round changes something.
+  /// The inventory at the start of this round, until the round changes something.
   private @Nullable Inventory current;
 
-  /// The snapshots of one host.
+  /// Creates the scheduler of one host.
   ///
   /// @param clockMoved by how much the clock was set lately
   /// @param inspected the uuids of snapshots that a verification is looking into; others change it
   /// @param trashed how long what is deleted can be taken back
   /// @param stopping whether the agent is about to end: what need not be done now is left
-  public Protection(
+  public SnapshotScheduler(
       HostSetup host,
       ChangeService changes,
       Ledger ledger,
@@ -103,13 +103,12 @@ public final class Protection {
     }
   }
 
-  /// The same for whoever has just looked at the host. Before anything is made or deleted it is
-  /// looked at again.
+  /// The same with a fresh inventory. It is read again before anything is created or deleted.
   ///
-  /// @param seen what that showed
+  /// @param seen that inventory
   public Instant round(List<PolicyTerms> policies, Inventory seen)
       throws StorageFailure, IOException, InterruptedException {
-    var inventory = goOn(policies) ? host.system().outline() : seen;
+    var inventory = resumeInterrupted(policies) ? host.system().outline() : seen;
     var next = Instant.MAX;
     for (var terms : policies) {
       if (terms.settings().enabled()) {
@@ -122,7 +121,7 @@ public final class Protection {
     return next;
   }
 
-  /// Nobody can mend what a policy could not do that is off or gone.
+  /// Clears the troubles of paused or removed policies, which nobody could resolve.
   private void forgetTroublesOfOthers(List<PolicyTerms> policies) {
     var objects = new HashSet<String>();
     for (var terms : policies) {
@@ -135,21 +134,20 @@ public final class Protection {
         host.name(), Set.of(Trouble.Kind.SNAPSHOT_FAILED, Trouble.Kind.CLEAN_UP_FAILED), objects);
   }
 
-  /// Nothing brings back what is removed from there, so it must have had its time by a clock that
-  /// is right.
+  /// Purging is irreversible, so it needs a trusted clock.
   private void emptyTrash(List<PolicyTerms> policies, Inventory seen)
       throws StorageFailure, IOException {
     if (clockMoved.get().abs().compareTo(CLOCK_LIMIT) > 0) {
       return;
     }
     var now = clock.instant();
-    var isIdle = TrashRun.expired(seen, now).isEmpty() && trash.inTheWay(seen, now).isEmpty();
+    var isIdle = TrashRun.expired(seen, now).isEmpty() && trash.purgeableEarly(seen, now).isEmpty();
     var inventory = isIdle ? seen : host.system().outline();
-    judge(trash.run(host, inventory, now), inventory, policies);
+    reportUnpurged(trash.run(host, inventory, now), inventory, policies);
   }
 
-  /// What cannot be removed from the trash holds its space on: whose snapshot it was is told of it.
-  private void judge(RunReport emptied, Inventory inventory, List<PolicyTerms> policies) {
+  /// A snapshot that cannot be purged still takes space: reports that to its policy.
+  private void reportUnpurged(RunReport emptied, Inventory inventory, List<PolicyTerms> policies) {
     var stuck = new HashMap<String, String>();
     for (var line : emptied.lines()) {
       if (!line.result().isGood()) {
@@ -175,10 +173,10 @@ public final class Protection {
     }
   }
 
-  /// Goes on with the runs that a crash, or a record that could not be written, has interrupted.
+  /// Resumes runs interrupted by a crash or an audit log failure.
   ///
   /// @return whether there were any
-  private boolean goOn(List<PolicyTerms> policies)
+  private boolean resumeInterrupted(List<PolicyTerms> policies)
       throws StorageFailure, IOException, InterruptedException {
     var any = false;
     for (var run : history.underWay(host.name())) {
@@ -186,7 +184,7 @@ public final class Protection {
         var terms =
             policies.stream().filter(policy -> policy.id().equals(run.task().id())).findFirst();
         if (terms.isPresent()) {
-          goOn(run, terms.get());
+          resumeInterrupted(run, terms.get());
         } else {
           end(run, RunRecord.Result.FAILED, "it was interrupted, and its policy is gone");
         }
@@ -196,10 +194,10 @@ public final class Protection {
     return any;
   }
 
-  private void goOn(RunRecord run, PolicyTerms terms)
+  private void resumeInterrupted(RunRecord run, PolicyTerms terms)
       throws StorageFailure, IOException, InterruptedException {
     current = null;
-    // Whoever was stopped for this run is still waiting, whether the host's storage answers or not.
+    // The application paused for this run is still waiting, even if the storage is unreachable.
     if (!released.contains(key(run)) && snapshots.runHooksAfter(host, terms, key(run)).isGood()) {
       released.add(key(run));
     }
@@ -222,7 +220,7 @@ public final class Protection {
     var task = Task.snapshot(terms.id());
     history.selected(task, host.name(), volumes.size());
     if (volumes.isEmpty()) {
-      retainWhatIsLeft(terms, inventory);
+      retainOrphans(terms, inventory);
       return Instant.MAX;
     }
     var due =
@@ -238,9 +236,9 @@ public final class Protection {
     return due.lookAgainAt();
   }
 
-  /// Its volumes are gone, or called otherwise. What was made of them goes by the same rules still:
-  /// else it would hold its space for ever.
-  private void retainWhatIsLeft(PolicyTerms terms, Inventory inventory)
+  /// Retention still applies when the volumes are gone or renamed, or their snapshots would take
+  /// space for ever.
+  private void retainOrphans(PolicyTerms terms, Inventory inventory)
       throws StorageFailure, IOException {
     var owns =
         Holdings.snapshots(inventory, inspected).stream()
@@ -279,7 +277,7 @@ public final class Protection {
     return last == null || last.isAfter(now) || !now.isBefore(last.plus(RETENTION_EVERY));
   }
 
-  /// Looks at the host for what is to be deleted only when a look of before shows something.
+  /// Reads a fresh inventory only if the last one shows something to delete.
   private void retain(PolicyTerms terms, Inventory seen) throws StorageFailure, IOException {
     var now = clock.instant();
     if (RetentionRun.plan(terms, seen, inspected, now, clockMoved.get()).deletions().isEmpty()) {

@@ -2,13 +2,12 @@ package io.lumeo.agent;
 
 import org.jspecify.annotations.Nullable;
 
-/// Remembers that a reload was asked for while there is no agent yet to do it. Safe for use by
-/// several threads.
-final class Reloads {
+/// Holds a reload request until the agent exists. Safe for use by several threads.
+final class PendingReload {
   private @Nullable Runnable agent;
   private boolean missed;
 
-  /// Has the agent reload, as soon as there is one.
+  /// Requests a reload, now or once the agent exists.
   synchronized void ask() {
     if (agent == null) {
       missed = true;
@@ -17,7 +16,7 @@ final class Reloads {
     }
   }
 
-  /// From now on there is one.
+  /// Connects the agent.
   ///
   /// @param reload has it reload, and returns at once
   synchronized void to(Runnable reload) {

@@ -48,7 +48,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Snapshots and retention of one host, from the configuration to what is on the host.
-class ProtectionTest {
+class SnapshotSchedulerTest {
   @TempDir Path folder;
   private Workplace place;
   private MemorySystem system;
@@ -87,7 +87,7 @@ class ProtectionTest {
   private TrashSettings trashed = TrashSettings.standard();
 
   /// From the first of March on.
-  private void runNightly(Protection protection, List<PolicyTerms> terms, int lastDay)
+  private void runNightly(SnapshotScheduler protection, List<PolicyTerms> terms, int lastDay)
       throws Exception {
     protection.round(terms);
     for (var day = 2; day <= lastDay; day++) {
@@ -96,12 +96,12 @@ class ProtectionTest {
     }
   }
 
-  private Protection protection() {
+  private SnapshotScheduler protection() {
     return protection(host());
   }
 
-  private Protection protection(HostSetup host) {
-    return new Protection(
+  private SnapshotScheduler protection(HostSetup host) {
+    return new SnapshotScheduler(
         host,
         place.changes(),
         place.ledger(),

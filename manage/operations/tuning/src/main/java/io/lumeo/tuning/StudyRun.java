@@ -12,9 +12,9 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// One study while it measures: runs workloads, says how far it has come, stops when asked, and
-/// keeps what came out by what it was measured with. Used by one thread.
-final class Measuring {
+/// Runs the workloads of one study, reports progress, honours cancellation, and collects results by
+/// parameters. Used by one thread.
+final class StudyRun {
   private final String kind;
   private final Fio fio;
   private final Effort effort;
@@ -25,7 +25,7 @@ final class Measuring {
   private int done;
 
   /// @param total how many workloads there will be
-  Measuring(String kind, Fio fio, Effort effort, Progress progress, int total) {
+  StudyRun(String kind, Fio fio, Effort effort, Progress progress, int total) {
     this.kind = kind;
     this.fio = fio;
     this.effort = effort;

@@ -18,11 +18,11 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
-/// A group in which scratch volumes are made and from which all of them are gone when it is closed,
-/// also after a failure. What a killed process leaves is found by its tag at the next start.
+/// A volume group for scratch volumes, which are all removed on close, also after a failure. What a
+/// killed process leaves is found by its tag at the next start.
 ///
 /// Used by one thread.
-final class Workbench implements AutoCloseable {
+final class ScratchGroup implements AutoCloseable {
   private static final Pattern GROUP = Pattern.compile("[A-Za-z0-9+_.][A-Za-z0-9+_.-]*");
   private static final String OWN_GROUP = "lumeo_tune";
 
@@ -37,23 +37,24 @@ final class Workbench implements AutoCloseable {
   private final List<String> devices;
   private final Optional<String> fast;
 
-  /// What is certainly there: made, and not removed yet.
+  /// The volumes created and not yet removed.
   private final Set<String> there = new LinkedHashSet<>();
 
   private int named;
 
-  private Workbench(HostCommands host, String group, List<String> devices, Optional<String> fast) {
+  private ScratchGroup(
+      HostCommands host, String group, List<String> devices, Optional<String> fast) {
     this.host = host;
     this.group = group;
     this.devices = devices;
     this.fast = fast;
   }
 
-  /// Makes ready to work, if whoever is asked agrees.
+  /// Prepares the group, if the user consents.
   ///
   /// @param neededBytes what the study takes at most at one time
   /// @throws Refused if a device is not empty
-  static Workbench open(HostCommands host, Place place, long neededBytes, Consent consent)
+  static ScratchGroup open(HostCommands host, Place place, long neededBytes, Consent consent)
       throws StorageFailure {
     return switch (place) {
       case Place.Group(var name) -> in(host, name, neededBytes, consent);
@@ -63,7 +64,7 @@ final class Workbench implements AutoCloseable {
 
   // --- in a group that is there
 
-  private static Workbench in(HostCommands host, String name, long neededBytes, Consent consent)
+  private static ScratchGroup in(HostCommands host, String name, long neededBytes, Consent consent)
       throws StorageFailure {
     if (!GROUP.matcher(name).matches()) {
       throw new Refused("'%s' is not the name of a group".formatted(name));
@@ -87,7 +88,7 @@ final class Workbench implements AutoCloseable {
         consent,
         "make scratch volumes of up to %s in group %s on %s and write to them as fast as they go"
             .formatted(roughBytes(neededBytes), name, host.host()));
-    return new Workbench(host, name, Devices.of(host, name), Optional.empty());
+    return new ScratchGroup(host, name, Devices.of(host, name), Optional.empty());
   }
 
   private static void checkRoom(String name, long size, long free, long needed) throws OutOfSpace {
@@ -102,7 +103,7 @@ final class Workbench implements AutoCloseable {
 
   // --- on devices of its own
 
-  private static Workbench on(
+  private static ScratchGroup on(
       HostCommands host,
       List<String> paths,
       Optional<String> fast,
@@ -121,7 +122,7 @@ final class Workbench implements AutoCloseable {
     var create = new ArrayList<>(List.of("-y", "--addtag", Leftover.TAG, OWN_GROUP));
     create.addAll(all);
     host.expectSuccess(Command.of(LvmCommand.of("vgcreate", create)));
-    var bench = new Workbench(host, OWN_GROUP, List.copyOf(paths), fast);
+    var bench = new ScratchGroup(host, OWN_GROUP, List.copyOf(paths), fast);
     bench.there.add(OWN_GROUP);
     try {
       bench.checkRoomOnDevices(neededBytes);
@@ -151,7 +152,7 @@ final class Workbench implements AutoCloseable {
     }
   }
 
-  /// A device on which a probe finds nothing at all: no file system, no table, no volume of LVM's.
+  /// Checks that a device has no file system, partition table or LVM signature.
   private static void checkEmpty(HostCommands host, String device) throws StorageFailure {
     Devices.check(device);
     if (!host.run(Command.of("test", "-b", device)).succeeded()) {
@@ -197,8 +198,7 @@ final class Workbench implements AutoCloseable {
         devices);
   }
 
-  /// On two devices, both with all of it. What they hold now is not made the same first: nobody
-  /// reads what was not written.
+  /// A mirror on two devices. The initial sync is skipped, since only written data is read.
   Scratch mirrored(long bytes) throws StorageFailure {
     return create(
         "mirrored", List.of("--type", "raid1", "-m", "1", "--nosync", "-L", size(bytes)), devices);
@@ -353,7 +353,7 @@ final class Workbench implements AutoCloseable {
     }
   }
 
-  /// We know what the group was made of; LVM's word is for those who do not.
+  /// Uses the devices we know; LVM's list is only for leftovers.
   private Leftover withItsDevices(Leftover leftover) {
     if (leftover.kind() != Leftover.Kind.GROUP) {
       return leftover;
@@ -363,8 +363,8 @@ final class Workbench implements AutoCloseable {
     return new Leftover(leftover.kind(), leftover.uuid(), leftover.name(), all);
   }
 
-  /// What LVM lists of ours. An answer that lacks what was made is no answer: it must not pass for
-  /// nothing being left.
+  /// Our volumes as LVM lists them. A list that lacks one we created is an error, not proof that
+  /// nothing is left.
   private List<Leftover> ours() throws StorageFailure {
     var found =
         Leftover.find(host).stream()

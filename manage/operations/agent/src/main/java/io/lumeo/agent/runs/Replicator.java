@@ -40,16 +40,16 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/// Carries one host's snapshots to where their policies want them too, one at a time, and tidies up
-/// what copying has left when it is no longer wanted. For one thread.
+/// Replicates one host's snapshots to other hosts by policy, one at a time, and cleans up what
+/// copying no longer needs. For one thread.
 ///
-/// Nothing is remembered of what is there: each round looks at both hosts. So what was missed, cut
-/// short or deleted is made up for without anybody knowing why it is missing.
-public final class Copying {
-  private static final System.Logger LOG = System.getLogger(Copying.class.getName());
+/// It keeps no record of what was copied: each round compares both hosts, so missed, interrupted
+/// and deleted copies are all made up for alike.
+public final class Replicator {
+  private static final System.Logger LOG = System.getLogger(Replicator.class.getName());
 
-  /// What fails when the other host cannot be looked at.
-  private static final String WAY = "";
+  /// The backoff key for an unreachable destination.
+  private static final String DESTINATION = "";
 
   private static final int ATTEMPTS_IN_A_ROW = 3;
 
@@ -74,7 +74,7 @@ public final class Copying {
     return !upTo.equals(NEVER);
   }
 
-  /// The hosts that are looked after now.
+  /// The currently managed hosts.
   @FunctionalInterface
   public interface Hosts {
     Optional<HostSetup> named(String name);
@@ -83,8 +83,8 @@ public final class Copying {
   /// @param host that has the snapshots
   /// @param configuration as it is then: what it no longer wants is not gone on with
   /// @param stopping whether the agent is about to end
-  /// @param alive is told again and again that a long copy goes on
-  public Copying(
+  /// @param alive called repeatedly during a long copy
+  public Replicator(
       HostSetup host,
       Hosts hosts,
       ChangeService changes,
@@ -107,7 +107,7 @@ public final class Copying {
     this.alive = alive;
   }
 
-  /// Copies, of each volume and to each place, the oldest snapshot that is missing there.
+  /// Copies the oldest missing snapshot of each volume to each destination.
   ///
   /// @return when to look again: at once if more is missing
   /// @throws StorageFailure if the host cannot be looked at
@@ -116,9 +116,9 @@ public final class Copying {
     return round(host.system().outline());
   }
 
-  /// The same for whoever has just looked at the host.
+  /// The same with a fresh inventory.
   ///
-  /// @param here what that showed
+  /// @param here that inventory
   public Instant round(Inventory here) throws StorageFailure, IOException {
     var rules = configuration.get();
     releaseForgotten(rules, here);
@@ -141,8 +141,8 @@ public final class Copying {
 
   // --- what is no longer wanted
 
-  /// The last snapshot that was copied is held for the next. Where no next will come, nobody else
-  /// would ever release it.
+  /// The last copied snapshot is held as the base of the next copy. If none will come, nothing else
+  /// would release it.
   private void releaseForgotten(Configuration rules, Inventory here) throws IOException {
     var wanted = rules.policyIds();
     for (var snapshot : Holdings.snapshotVolumes(here).toList()) {
@@ -171,7 +171,7 @@ public final class Copying {
     return "policy:" + copies;
   }
 
-  /// Half of a copy that came to this host, and whose other half will never come.
+  /// Removes partial copies on this host that will never be completed.
   private void removeForgotten(Configuration rules, Inventory here) throws IOException {
     var ids = rules.policyIds();
     var names = rules.hosts().stream().map(HostSettings::name).toList();
@@ -198,7 +198,7 @@ public final class Copying {
 
   // --- what is missing
 
-  /// What is to be carried from this host to one other, for one policy.
+  /// The replication of one policy to one destination.
   private final class Route {
     private final PolicyTerms policy;
     private final CopySettings settings;
@@ -210,7 +210,8 @@ public final class Copying {
       this.policy = PolicyTerms.of(policy);
       this.settings = settings;
       this.copies = PolicyTerms.of(policy.of(settings));
-      this.attempts = Copying.this.attempts.computeIfAbsent(settings.id(), _ -> new Backoff(time));
+      this.attempts =
+          Replicator.this.attempts.computeIfAbsent(settings.id(), _ -> new Backoff(time));
       this.here = here;
     }
 
@@ -224,19 +225,19 @@ public final class Copying {
       if (history.firstSeen(Task.copy(copies.id()), host.name()).isEmpty()) {
         note(Optional.empty()); // or nobody would hear of a host that is never reached
       }
-      var pause = attempts.pause(WAY);
+      var pause = attempts.pause(DESTINATION);
       if (!pause.isPositive()) {
         try {
-          var next = carry(place());
-          attempts.succeeded(WAY);
+          var next = copyOldest(place());
+          attempts.succeeded(DESTINATION);
           tell();
           return next;
         } catch (StorageFailure failure) {
-          attempts.failed(WAY, failure.getMessage());
+          attempts.failed(DESTINATION, failure.getMessage());
           tell();
         }
       }
-      return time.instant().plus(attempts.pause(WAY));
+      return time.instant().plus(attempts.pause(DESTINATION));
     }
 
     private CopyTarget place() throws StorageFailure {
@@ -248,8 +249,8 @@ public final class Copying {
       return CopyTarget.on(target, settings.pool());
     }
 
-    /// Of each volume the oldest that is missing, so that none waits for all of another.
-    private Instant carry(CopyTarget there) throws StorageFailure, IOException {
+    /// Copies the oldest missing snapshot of each volume, so that no volume starves.
+    private Instant copyOldest(CopyTarget there) throws StorageFailure, IOException {
       var selected = Holdings.uuids(policy.volumes(host.name(), here));
       var missing = CopyBacklog.of(policy, copies, here, there, time.instant()).missing();
       removeUnwanted(there, missing);
@@ -271,8 +272,7 @@ public final class Copying {
       return next;
     }
 
-    /// One snapshot that cannot be read, for one, must not keep those behind it: after some
-    /// attempts the next has its turn.
+    /// An unreadable snapshot must not block later ones: after some attempts the next is tried.
     ///
     /// @return what was done, if it was
     private Optional<String> copy(String volume, List<Volume> missing) throws IOException {
@@ -288,11 +288,11 @@ public final class Copying {
           throw new Refused(stop);
         }
         var job = job(snapshot, there);
-        var copied = new CopyRun(changes, ledger, author()).copy(job, new Line());
+        var copied = new CopyRun(changes, ledger, author()).copy(job, new CopyProgress());
         attempts.succeeded(volume);
         return Optional.of("%s %s".formatted(name, CopyRun.words(job, copied)));
       } catch (StorageFailure failure) {
-        if (!isOver() && !isGone(failure, snapshot)) {
+        if (!isAbandoned() && !isGone(failure, snapshot)) {
           attempts.failed(volume, "%s: %s".formatted(name, failure.getMessage()));
         }
       } catch (RuntimeException bug) {
@@ -332,16 +332,16 @@ public final class Copying {
       }
     }
 
-    /// Whether nobody wants it to go on.
-    private boolean isOver() {
+    /// Whether the copy should stop.
+    private boolean isAbandoned() {
       return stopping.getAsBoolean()
           || configuration.get().policies().stream()
               .flatMap(any -> any.copies().stream())
               .noneMatch(any -> any.id().equals(copies.id()));
     }
 
-    /// Hears how far a copy is.
-    private final class Line implements Progress {
+    /// Receives the progress of a copy.
+    private final class CopyProgress implements Progress {
       @Override
       public void report(String what, long done, long total) {
         alive.run();
@@ -349,11 +349,11 @@ public final class Copying {
 
       @Override
       public boolean isCancelled() {
-        return isOver();
+        return isAbandoned();
       }
     }
 
-    /// What had begun to arrive and would not be kept any more.
+    /// Removes partial copies that retention would no longer keep.
     private void removeUnwanted(CopyTarget there, Map<String, List<Volume>> missing)
         throws IOException {
       var wanted =
@@ -373,7 +373,7 @@ public final class Copying {
       }
     }
 
-    /// Of a volume that is not the policy's any more no further snapshot will come.
+    /// Releases the holds of volumes that the policy no longer selects.
     private void releaseUnselected(Set<String> selected, Set<String> missing) throws IOException {
       for (var snapshot : CopyBacklog.made(policy, here)) {
         var facts = Holdings.facts(snapshot, false);
@@ -385,7 +385,7 @@ public final class Copying {
       }
     }
 
-    /// Remembers up to when everything is there.
+    /// Records the time up to which replication is complete.
     private void note(Optional<Instant> reached) {
       var task = Task.copy(copies.id());
       var now = time.instant();
