@@ -6,7 +6,7 @@ import io.lumeo.storage.Plan;
 import io.lumeo.storage.PlanView;
 import java.util.Optional;
 
-/// The plan of a [ChangeRequest] and what came of it.
+/// The plan of a [ChangeRequest] and its outcome.
 ///
 /// @param inventory what the plan was made from, if the request had a wish
 /// @param outcome empty in a dry run

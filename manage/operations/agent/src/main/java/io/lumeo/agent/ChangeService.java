@@ -233,7 +233,7 @@ public final class ChangeService {
     /// How a run wants it recorded; null where that is derived from the change.
     private final @Nullable Intent ofRun;
 
-    /// What the record says of the latest plan, once its end is written.
+    /// The latest plan's recorded result, once its outcome is written.
     private @Nullable ActionResult recorded;
 
     /// What the latest plan was made from, if the request has a wish.

@@ -24,7 +24,7 @@ public final class HeapWatch implements AutoCloseable {
 
   /// Watches this process.
   ///
-  /// @param every how often it is looked at
+  /// @param every the check interval
   public static HeapWatch begin(Duration every) {
     var watch = new HeapWatch(Runtime.getRuntime()::totalMemory, System::gc);
     Thread.ofVirtual().name("heap").start(() -> watch.run(every));

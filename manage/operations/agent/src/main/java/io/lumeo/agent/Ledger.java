@@ -153,7 +153,7 @@ public final class Ledger {
 
   /// The same ledger for manual runs: its lines name the person instead of a schedule.
   ///
-  /// @param person as the record calls people: `uid:0`
+  /// @param person the actor name: `uid:0`
   public Ledger askedBy(String person) {
     return new Ledger(audit, database, underWay, person);
   }

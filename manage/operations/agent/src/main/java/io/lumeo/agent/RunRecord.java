@@ -8,8 +8,7 @@ import java.util.Optional;
 /// The stored record of one run of a task on a host.
 ///
 /// @param scheduledAt the instant it was scheduled for, without jitter
-/// @param end how it ended; empty while it is under way, or when a crash ended it and nobody has
-///   settled it yet
+/// @param end how it ended; empty while it runs, or after a crash until it is recovered
 public record RunRecord(
     Task task, String host, Instant scheduledAt, Instant begunAt, Optional<End> end) {
 

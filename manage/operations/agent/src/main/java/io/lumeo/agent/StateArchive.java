@@ -242,9 +242,9 @@ public final class StateArchive {
     };
   }
 
-  /// Brings everything back: the configuration to `main`, the rest to where that says. What is
-  /// there now is put aside, beside its old place; what was in a database, as a file in the state
-  /// folder. Nobody may use the state meanwhile.
+  /// Restores the configuration to `main`, and the rest to where that says. Existing files are
+  /// moved aside; an existing database is saved as a file in the state folder. Nobody may use the
+  /// state meanwhile.
   ///
   /// @param secrets reads the password of a database
   /// @throws io.lumeo.state.StateException if an agent or a server runs on the state

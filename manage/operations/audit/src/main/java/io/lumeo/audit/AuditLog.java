@@ -97,7 +97,7 @@ public final class AuditLog implements AutoCloseable {
     return open(place, reserve, state, clock, random, redaction);
   }
 
-  /// The same where the state may be on another disk than the record.
+  /// The same where the state may be on another disk than the log.
   ///
   /// @param reserve the room that is set aside on both
   /// @throws IOException if the files cannot be read or written
@@ -323,7 +323,7 @@ public final class AuditLog implements AutoCloseable {
     return search(place, index, query);
   }
 
-  /// The same beside the process that writes the record, or without one.
+  /// The same from outside the writing process, or without one.
   public static List<AuditRecord> search(AuditPlace place, Database state, AuditQuery query)
       throws IOException {
     return search(place, AuditIndex.view(state), query);
@@ -354,7 +354,7 @@ public final class AuditLog implements AutoCloseable {
 
   /// Checks a record, beside the process that writes it or without one.
   ///
-  /// @param state the state file; without it only the chain and the anchor are looked at
+  /// @param state the state file; without it only the chain and the anchor are checked
   /// @throws IOException if the files cannot be read
   public static Verification verify(AuditPlace place, Optional<Database> state) throws IOException {
     return AuditCheck.of(place, state);

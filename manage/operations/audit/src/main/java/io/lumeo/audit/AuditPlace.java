@@ -9,12 +9,12 @@ import java.util.Optional;
 ///
 /// @param file what is written now; older parts lie beside it under the number of their first
 ///   record: `audit.000000000001.jsonl`
-/// @param anchor a second file that is told of each record's hash, best on other storage; whoever
-///   changes the record must change that as well
-/// @param rotateAtBytes when the record goes on in a new file
+/// @param anchor a second file that gets each record's hash, best on other storage; a forger must
+///   change it too
+/// @param rotateAtBytes the size at which the log is rotated
 public record AuditPlace(Path file, Optional<Path> anchor, long rotateAtBytes) {
 
-  /// The files of the record that are there, the oldest first.
+  /// The log's existing files, oldest first.
   public List<Path> files() throws IOException {
     return AuditSegment.all(file).stream().map(AuditSegment::file).toList();
   }

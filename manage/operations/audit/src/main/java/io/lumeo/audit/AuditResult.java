@@ -13,7 +13,7 @@ public enum AuditResult {
   /// A dry run.
   DRY_RUN;
 
-  /// As it stands in the record: `dry-run`.
+  /// As written in the log: `dry-run`.
   public String word() {
     return name().toLowerCase(java.util.Locale.ROOT).replace('_', '-');
   }

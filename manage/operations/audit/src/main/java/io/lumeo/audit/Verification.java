@@ -13,8 +13,8 @@ public sealed interface Verification {
   ///   this moment, or before the state file was lost
   /// @param unfinishedBytes what follows the last record and is none: being written this moment, or
   ///   left by a crash until the agent starts again
-  /// @param withoutOutcome the intents that no outcome follows, oldest first: changes that are
-  ///   under way, or whose process ended before it recorded what came of them
+  /// @param withoutOutcome the intents without an outcome, oldest first: running changes, or those
+  ///   whose process ended first
   record Intact(
       long records, long unwitnessed, long unfinishedBytes, List<AuditRecord> withoutOutcome)
       implements Verification {

@@ -9,7 +9,7 @@ import java.util.Optional;
 /// The settings of alerts: rules, routing and silences.
 ///
 /// @param channels where alerts go whose rule names no other
-/// @param repeat after how long an alert that still holds is told again
+/// @param repeat the interval at which a firing alert is sent again
 /// @param rules what the file says of rules; others, and what it leaves out, are as usual
 public record AlertSettings(
     List<String> channels, Duration repeat, Map<AlertRule, Rule> rules, List<Silence> silences) {

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 ///
 /// @param state the folder of the state file, locks, reports and backups of group metadata
 /// @param database what is used instead of the state file
-/// @param growth the first that matches an object holds for it
+/// @param growth the rules; the first that matches an object applies
 public record Configuration(
     Path state,
     Optional<DatabaseSettings> database,
@@ -85,7 +85,7 @@ public record Configuration(
         .collect(Collectors.toUnmodifiableSet());
   }
 
-  /// The policies, and what holds for the copies that come to a host.
+  /// The policies, and the derived policies of the copies that a host receives.
   public List<PolicySettings> policiesOn(String host) {
     return policies.stream()
         .flatMap(policy ->

@@ -45,7 +45,7 @@ public final class ConfigurationHistory {
   private final Database database;
   private final InstantSource clock;
 
-  /// A configuration that was in force.
+  /// One version of the configuration.
   ///
   /// @param number from 1, without gaps
   /// @param hash SHA-256 of its files' names and texts, in hexadecimal
@@ -89,9 +89,9 @@ public final class ConfigurationHistory {
             reason));
   }
 
-  /// Notes that `sources` are in force now. When they already are, nothing is noted.
+  /// Records `sources` as the current version, unless they already are.
   ///
-  /// @param author unless somebody has [announced][#announce] them as a change of his
+  /// @param author unless another author was [announced][#announce] for them
   public Version record(List<SourceText> sources, String author, String reason) {
     var hash = hash(sources);
     return database.write(handle -> {
@@ -158,7 +158,7 @@ public final class ConfigurationHistory {
         .list();
   }
 
-  /// The files of a version, with the secrets that stand in them; empty if there is no such one.
+  /// The files of a version, unmasked; empty if there is no such version.
   public Optional<List<SourceText>> sources(int number) {
     List<SourceText> found =
         database.read(handle ->

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// Holds and reloads the current configuration. A bad file is refused and the old one goes on. Safe
+/// Holds and reloads the current configuration. A bad file is refused and the old one stays. Safe
 /// for use by several threads.
 public final class ConfigurationSource {
   private final ConfigurationFolder folder;
@@ -28,7 +28,7 @@ public final class ConfigurationSource {
     record Refused(List<Mistake> mistakes) implements Change {}
   }
 
-  /// A source in which nothing is in force until the first [#reload].
+  /// A source without a configuration until the first [#reload].
   public ConfigurationSource(
       ConfigurationFolder folder, ConfigurationReader reader, ConfigurationHistory history) {
     this.folder = folder;
@@ -36,12 +36,12 @@ public final class ConfigurationSource {
     this.history = history;
   }
 
-  /// What is in force; empty until the first reload that succeeded.
+  /// The current configuration; empty until the first successful reload.
   public Optional<Configuration> current() {
     return current.get();
   }
 
-  /// Puts the files in force as they are now.
+  /// Applies the files as they are now.
   ///
   /// @param author who wanted it
   /// @param reason why
@@ -56,8 +56,8 @@ public final class ConfigurationSource {
     }
   }
 
-  /// Puts an older version in force, as a new one: the files become those of that time. What is in
-  /// the files now is kept in the history first.
+  /// Restores an older version's files and applies them as a new version. The present files are
+  /// saved in the history first.
   public Change rollBack(int number, String author, String reason) {
     changing.lock();
     try {

@@ -24,8 +24,7 @@ public record CopySettings(
     return policy + ON + host.toLowerCase(java.util.Locale.ROOT).replace('+', '_');
   }
 
-  /// Whether an id is that of copies of a policy's snapshots, of today or of an earlier
-  /// configuration.
+  /// Whether an id belongs to copies of a policy's snapshots, in this or an earlier configuration.
   public static boolean isOf(String policy, String id) {
     return id.startsWith(policy + ON);
   }

@@ -12,7 +12,7 @@ import java.util.Optional;
 /// @param step by how much; a share is of its present size
 /// @param maximumBytes where it stops
 /// @param reserve what is left free in the group whatever happens; a share is of the group
-/// @param leadTime how far ahead of the foreseen end it grows, threshold or not
+/// @param leadTime how long before its forecast full date it grows, threshold or not
 /// @param spareDevices what the group may be given when it is out of space
 /// @param metadata how a pool's metadata grows; empty for as much as its data's, from 70 % on
 public record GrowthSettings(

@@ -2,8 +2,8 @@ package io.lumeo.configuration;
 
 /// The over-provisioning limits of thin pools.
 ///
-/// @param promisedPercent what the volumes of a pool may come to, without snapshots, of what the
-///   pool can be extended to
+/// @param promisedPercent the limit of a pool's volume sizes without snapshots, relative to the
+///   size it can be extended to
 /// @param freePercent what of a pool is free when another volume or snapshot is made in it
 /// @param action what becomes of one for which that is not so
 public record OverProvisioningSettings(int promisedPercent, int freePercent, Action action) {

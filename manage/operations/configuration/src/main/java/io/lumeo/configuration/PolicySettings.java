@@ -11,10 +11,9 @@ import java.util.Optional;
 /// @param volumes what any of these selects
 /// @param except what is not meant after all
 /// @param together whether the volumes of a run are one group: all of them or none
-/// @param overProvisioning what holds for a thin snapshot where the policy has no minimum of its
-///   own
+/// @param overProvisioning the limits for a thin snapshot if the policy has no minimum of its own
 /// @param copies where else the snapshots are to be
-/// @param ping an address that is told of each run, so that silence is noticed
+/// @param ping a dead man's switch URL, called at each run
 public record PolicySettings(
     String id,
     String title,

@@ -6,10 +6,10 @@ import java.util.Optional;
 /// The retention settings; a snapshot is kept if any rule keeps it. Each count is a number of
 /// buckets that have a snapshot; 0 turns the rule off.
 ///
-/// @param last so many of the latest
+/// @param last how many of the latest
 /// @param within everything younger
 /// @param minKeep never fewer than this
-/// @param ceiling with so many no more are made
+/// @param ceiling the count at which no more are made
 /// @param clockLimit when the clock has jumped by more, nothing is deleted
 /// @param keep which one of a bucket
 public record RetentionSettings(

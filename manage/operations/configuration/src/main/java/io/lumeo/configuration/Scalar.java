@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 /// @param type what YAML must see in it
 /// @param schema what JSON Schema says of it
 /// @param hasUnit whether a bare number lacks a unit, and not quotes
-/// @param meanings what is looked at once it is read: names that it gives or refers to, schedules
+/// @param meanings checks after parsing: names that it declares or refers to, schedules
 record Scalar<T>(
     String what,
     Yaml.Type type,

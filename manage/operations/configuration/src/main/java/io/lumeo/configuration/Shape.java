@@ -7,7 +7,7 @@ import java.util.Optional;
 /// masking of secrets.
 sealed interface Shape<T> permits Scalar, Listing, Section, Choice {
 
-  /// Reads what stands at `path`; empty, with at least one mistake noted, if that is wrong.
+  /// Parses the value at `path`; empty, with at least one mistake noted, if it is invalid.
   Optional<T> read(Yaml yaml, String path, Reading reading);
 
   /// As JSON Schema. Sections are put into `definitions` and referred to.

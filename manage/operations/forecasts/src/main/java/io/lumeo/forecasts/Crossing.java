@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public record Crossing(@Nullable Instant early, @Nullable Instant likely, @Nullable Instant late) {
   private static final Crossing NEVER = new Crossing(null, null, null);
 
-  /// Not within two years, or nobody knows.
+  /// Not within two years, or unknown.
   public static Crossing never() {
     return NEVER;
   }

@@ -11,9 +11,9 @@ import java.util.StringTokenizer;
 /// the device's are. Times are milliseconds in 32 bits: they begin anew after 49 days of work.
 ///
 /// @param readMillis summed over all requests, so that it can pass faster than time
-/// @param inFlight requests under way at this moment: not a counter
-/// @param busyMillis during which anything was under way
-/// @param queueMillis requests under way, summed over time
+/// @param inFlight requests in flight now: not a counter
+/// @param busyMillis time with any request in flight
+/// @param queueMillis requests in flight, summed over time
 public record DiskCounters(
     long reads,
     long readSectors,

@@ -9,9 +9,8 @@ import org.jspecify.annotations.Nullable;
 /// @param readIops completed reads per second
 /// @param readLatencySeconds from issue to completion, as a mean; null when no read completed
 /// @param writeLatencySeconds the same for writes
-/// @param queueDepth requests under way, as a mean over the time; at 1 and above the device always
-///   had something to do
-/// @param busy the share of the time in which anything was under way, 0 to 1
+/// @param queueDepth mean requests in flight; at 1 and above the device was always busy
+/// @param busy the share of time with any request in flight, 0 to 1
 public record DiskRates(
     double readIops,
     double writeIops,

@@ -20,8 +20,7 @@ public final class Forecaster {
 
   /// Forecasts from the newest sample.
   ///
-  /// @param history in any order; what is later than `now` was measured by a clock that was wrong,
-  ///   and is not looked at
+  /// @param history in any order; samples after `now` come from a wrong clock and are ignored
   /// @param events what is known to have changed the series at once, in any order
   public static Outlook look(List<Sample> history, List<Event> events, Instant now) {
     var samples = usable(history, now);

@@ -16,7 +16,7 @@ public enum Measure {
   WRITE_IOPS(Unit.PER_SECOND),
   READ_LATENCY(Unit.SECONDS),
   WRITE_LATENCY(Unit.SECONDS),
-  /// Requests under way, as a mean over time.
+  /// The mean number of requests in flight.
   QUEUE_DEPTH(Unit.COUNT);
 
   /// What the values of a measure count.

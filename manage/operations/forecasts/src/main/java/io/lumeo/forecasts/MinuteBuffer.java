@@ -28,7 +28,7 @@ final class MinuteBuffer {
     return finished;
   }
 
-  /// Ends the minute under way, or returns null when nothing was measured in it.
+  /// Ends the current minute, or returns null if it has no values.
   @Nullable Minute finish() {
     if (values.isEmpty()) {
       return null;

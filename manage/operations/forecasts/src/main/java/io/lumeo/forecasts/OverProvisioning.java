@@ -9,7 +9,7 @@ import java.util.Locale;
 /// ratio of 2 the pool is full when every volume is half written.
 ///
 /// @param promisedBytes the sizes of the active thin volumes, without snapshots
-/// @param promisedWithSnapshotsBytes the same with snapshots, which promise their whole size again
+/// @param promisedWithSnapshotsBytes the same with snapshots, each counted at its full size
 /// @param sizeBytes the pool's data now
 /// @param reachableBytes what the pool's data can be extended to
 public record OverProvisioning(
@@ -58,8 +58,8 @@ public record OverProvisioning(
     return size == 0 ? 0 : (double) promised / size;
   }
 
-  /// Whether a volume of `newBytes` may be made: the promises stay within the limit, and a share of
-  /// the pool, or what a day may take at P90 if that is more, is physically free.
+  /// Whether a volume of `newBytes` may be created: the ratio stays within the limit, and a share
+  /// of the pool, or a day's growth at P90 if that is more, is physically free.
   ///
   /// @param freeBytes free in the pool now
   /// @param dayGrowthBytes what one day may add at P90

@@ -153,7 +153,7 @@ public final class Samples {
     write(finished);
   }
 
-  /// Writes the minute that is under way.
+  /// Writes the current minute.
   public synchronized void flush() {
     var finished = buffer.finish();
     if (finished != null) {

@@ -10,7 +10,7 @@ public sealed interface Admission {
 
   /// It may not be created.
   ///
-  /// @param reason what stands against it, in one sentence with figures
+  /// @param reason why, in one sentence with figures
   /// @param help what would help, one sentence each
   record Refused(String reason, List<String> help) implements Admission {
     public Refused {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param volume the uuid of the volume it was taken of, from its own tag: what the system calls
 ///   its origin is not an identity
-/// @param createdAt when it was taken, or null when nobody can say
+/// @param createdAt when it was taken, or null if unknown
 /// @param owner the id of the policy that made it, or null when none did
 /// @param holds the names of those who want it kept
 /// @param states what is being done with it, or has become of it
@@ -28,7 +28,7 @@ public record SnapshotFacts(
 
   /// States that make a snapshot undeletable or unreliable.
   public enum State {
-    /// Somebody has it open: a mount, a backup, a clone being made.
+    /// It is open: a mount, a backup, a clone being made.
     OPEN,
     /// It is being merged into its origin, and will then be gone.
     MERGING,

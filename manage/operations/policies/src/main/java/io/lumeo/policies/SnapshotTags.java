@@ -10,9 +10,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// The tags that record a snapshot's policy, run and volume. Tags outlive names, renames, moves to
-/// another machine and the loss of everything Lumeo remembers: the catalogue of snapshots can be
-/// made again from them.
+/// The tags that record a snapshot's policy, run and volume. They survive renames, moves to another
+/// machine and the loss of Lumeo's state: the catalogue can be rebuilt from them.
 ///
 /// Tags hold what LVM allows in one: letters, digits and `_+.-/=!:#&`.
 public final class SnapshotTags {
@@ -70,7 +69,7 @@ public final class SnapshotTags {
     return from != null && from.startsWith(host + ":");
   }
 
-  /// The tag of each of so many snapshots that are taken together.
+  /// The tag of each member of a consistency group of this size.
   public static String ofGroup(int size) {
     return GROUP + size;
   }

@@ -15,8 +15,8 @@ public record StoreSizing(long bytes, String reason) {
   ///
   /// @param originBytes the size of the origin; no store needs to be larger, but for a table that
   ///   LVM adds by itself
-  /// @param changedBytesPerHour how much of the origin is overwritten for the first time in an
-  ///   hour, or null when nobody has measured it yet
+  /// @param changedBytesPerHour how much of the origin is first overwritten per hour, or null if
+  ///   not measured yet
   /// @param lifetime how long the snapshot is to live
   /// @param safetyPercent how much of what is expected to make room for, 100 or more
   /// @param otherwise what to take when the rate is not known

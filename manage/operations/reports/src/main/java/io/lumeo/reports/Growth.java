@@ -8,11 +8,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param sizeBytes what there is, which the use grows towards
 /// @param history in order of time
-/// @param forecast in order of time, after the history; empty when nothing can be foreseen
-/// @param bytesPerDay the middle of what is foreseen, negative when it shrinks
+/// @param forecast in order of time, after the history; empty without a forecast
+/// @param bytesPerDay the median forecast, negative when it shrinks
 /// @param full when it will be full, or null if not within sight
 /// @param confidence such as `high` or `insufficient data`
-/// @param basis how that was found: the model and its error, for whoever wonders
+/// @param basis the model and its error, in words
 public record Growth(
     long sizeBytes,
     List<Point> history,

@@ -18,8 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// @param isReachable whether it answers now; if not, the rest is what was last seen
 /// @param seenAt when that was, or null if it never answered
 /// @param warnings what its own tools complained of
-/// @param notes what else is worth knowing of it, a sentence each: promises, purchases, slow
-///   volumes
+/// @param notes one sentence each: over-provisioning, purchases, slow volumes
 public record HostReport(
     String name,
     boolean isReachable,

@@ -55,7 +55,7 @@ public record ReportData(
         .toList();
   }
 
-  /// 0 for a host that nobody needs to look at.
+  /// 0 for a host that needs no attention.
   private int gravity(HostReport host) {
     return concerns.stream()
         .filter(concern -> concern.host().equals(host.name()))
@@ -64,7 +64,7 @@ public record ReportData(
         .orElse(0);
   }
 
-  /// Pools that are foreseen to be full, the first one first.
+  /// The pools forecast to fill up, earliest first.
   List<Foreseen> firstToBeFull() {
     return hosts.stream()
         .flatMap(host ->

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 /// A report's row for one volume or snapshot.
 ///
 /// @param name with the names of what it draws from
-/// @param data what it uses: of a classic snapshot, of its store; null when nobody says
+/// @param data what it uses: of a classic snapshot, of its store; null if unknown
 /// @param mountPoint null when it is not mounted
-/// @param fileSystem use of the file system on it; null when nobody says
+/// @param fileSystem use of the file system on it; null if unknown
 public record VolumeReport(
     String name,
     Volume.Kind kind,

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// A PostgreSQL connection URL, as for `psql`: `postgresql://user@host:port/database`.
 ///
 /// @param port 5432 unless it was named
-/// @param user without one it is whoever runs the process
+/// @param user the process's user by default
 /// @param options how the connection is encrypted: `sslmode` and the files it needs
 public record PostgresAddress(
     String host, int port, String database, Optional<String> user, Map<String, String> options) {

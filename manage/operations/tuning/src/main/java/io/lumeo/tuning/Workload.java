@@ -41,7 +41,7 @@ enum Workload {
     return blockBytes;
   }
 
-  /// How many requests are under way at once.
+  /// The queue depth.
   int depth() {
     return depth;
   }

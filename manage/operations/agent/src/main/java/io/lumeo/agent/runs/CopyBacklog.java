@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 /// @param missing by the uuid of their volume, the oldest first
 record CopyBacklog(SortedMap<String, List<Volume>> missing) {
 
-  /// @param copies what holds for them there
+  /// @param copies the policy of the copies
   /// @param here the host that has the snapshots
   /// @param there where the copies are to be
   static CopyBacklog of(

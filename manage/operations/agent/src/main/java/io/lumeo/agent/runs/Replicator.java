@@ -81,7 +81,7 @@ public final class Replicator {
   }
 
   /// @param host that has the snapshots
-  /// @param configuration as it is then: what it no longer wants is not gone on with
+  /// @param configuration the current one; copies that it no longer wants are not resumed
   /// @param stopping whether the agent is about to end
   /// @param alive called repeatedly during a long copy
   public Replicator(

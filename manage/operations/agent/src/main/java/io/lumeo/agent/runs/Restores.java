@@ -56,7 +56,7 @@ public final class Restores {
   /// Rolls a volume back to a snapshot, after a safety snapshot of its present content.
   ///
   /// @param keepSnapshot whether the snapshot is still wanted afterwards
-  /// @return what came of it; when the volume is in use, that says when it takes effect
+  /// @return the result; for a volume in use it says when the rollback takes effect
   /// @throws IOException if it cannot be recorded
   public ActionResult inPlace(
       HostSetup host,
@@ -123,7 +123,7 @@ public final class Restores {
     }
   }
 
-  /// Holds a snapshot in somebody's name: no policy deletes it until that is released.
+  /// Puts a named hold on a snapshot: no policy deletes it until that is released.
   ///
   /// @param name who or what holds it; letters, digits and `_+.-`
   /// @throws IOException if it cannot be recorded

@@ -100,7 +100,7 @@ public final class RetentionRun {
   /// Applies retention after the snapshots of `made`. They count in a dry run too, so that it shows
   /// what the real run would delete.
   ///
-  /// @param made what came of the policy's snapshots just before
+  /// @param made the results of the policy's snapshots just before
   /// @throws StorageFailure if the host cannot be looked at
   /// @throws IOException if it cannot be recorded
   public RunReport runAfter(

@@ -44,8 +44,8 @@ public record RunNow(
   /// The result on one host.
   ///
   /// @param selected how many volumes the policy is for there
-  /// @param made what came of its hooks and snapshots
-  /// @param deleted what came of its retention
+  /// @param made the results of its hooks and snapshots
+  /// @param deleted the results of its retention
   public record Ended(int selected, RunReport made, RunReport deleted) {
     /// Both, in this order.
     public RunReport report() {

@@ -39,7 +39,7 @@ public final class ScheduledMaintenance {
   private final VerificationRun verification;
   private final TrimRun trim;
 
-  /// @param inspected where snapshots are noted while they are looked into
+  /// @param inspected the shared set of snapshots under verification
   /// @param stopping whether the agent is about to end: then what takes long is cut
   public ScheduledMaintenance(
       HostSetup host,

@@ -44,7 +44,7 @@ sealed interface SnapshotChoice {
   /// The inputs of the decision.
   ///
   /// @param snapshots of the host, for all questions about the same inventory
-  /// @param promisedBytes what snapshots that are to be made before it take of the same group
+  /// @param promisedBytes the group space that earlier snapshots of the run will take
   /// @param changedBytesPerHour how much of the volume is overwritten in an hour, if it is known
   /// @param trash how long what policies delete can be taken back
   record Question(

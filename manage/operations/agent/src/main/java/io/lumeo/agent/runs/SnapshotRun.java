@@ -79,7 +79,7 @@ public final class SnapshotRun {
   /// they are half of a group, so it may be called again for a run that was interrupted.
   ///
   /// @param volumes the uuids of the volumes
-  /// @param current a look at the host that no change has followed
+  /// @param current an inventory that no change has followed
   /// @throws StorageFailure if the host cannot be looked at
   /// @throws IOException if it cannot be recorded
   public RunReport run(

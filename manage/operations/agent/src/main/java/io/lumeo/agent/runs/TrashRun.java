@@ -57,7 +57,7 @@ public final class TrashRun {
     this.stopping = stopping;
   }
 
-  /// What is in the trash, past its time and held by nobody.
+  /// The expired volumes in the trash that have no hold.
   public static List<Volume> expired(Inventory inventory, Instant now) {
     return inventory.volumes().stream()
         .filter(volume ->
@@ -164,7 +164,7 @@ public final class TrashRun {
                     .formatted(volume.name())));
   }
 
-  /// Removes for good what is in the trash.
+  /// Purges a volume from the trash.
   static ActionResult purge(
       ChangeService changes, HostSetup host, String actor, String uuid, String reason)
       throws IOException {

@@ -35,8 +35,8 @@ public final class TrimRun {
 
   /// The result of a trim run.
   ///
-  /// @param reclaimedBytes what the trimmed volumes use less than before, each at least 0; empty
-  ///   when nobody can say of any
+  /// @param reclaimedBytes the drop in the trimmed volumes' usage, each at least 0; empty if
+  ///   unknown for all
   public record Gain(RunReport report, OptionalLong reclaimedBytes) {
 
     /// In one sentence.

@@ -41,8 +41,7 @@ public final class VerificationRun {
   private final Ledger ledger;
   private final Set<String> inspected;
 
-  /// @param inspected where the uuids of snapshots are noted while they are looked into, so that
-  ///   nobody deletes them meanwhile
+  /// @param inspected the shared set of uuids under verification, which protects them from deletion
   public VerificationRun(Ledger ledger, Set<String> inspected) {
     this.ledger = ledger;
     this.inspected = inspected;

@@ -37,7 +37,7 @@ final class AlertMapping {
     this.inventories = inventories;
   }
 
-  /// The settings by which alerts are found and told.
+  /// The rules, silences and routing of alerts.
   ///
   /// @param inventories of the hosts that are known: single volumes may have limits of their own
   static AlertSettings settings(Configuration configuration, List<Inventory> inventories) {

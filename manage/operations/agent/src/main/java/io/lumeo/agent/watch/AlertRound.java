@@ -31,19 +31,19 @@ import java.util.stream.Stream;
 ///
 /// Safe for use by several threads, of which one at a time performs.
 final class AlertRound implements PeriodicJob {
-  private final Sight sight;
+  private final Inputs inputs;
   private final Alerting alerting;
   private final ChannelMapping channels;
   private final OperationCounts operations;
   private final PolicyPings pings;
-  private final RecordCheck record;
+  private final AuditLogCheck record;
   private final MetricsPage page;
   private final String version;
   private final Supplier<Configuration> configuration;
   private final ReentrantLock evaluating = new ReentrantLock();
 
   /// The inputs of a round besides the configuration.
-  record Sight(
+  record Inputs(
       Monitors monitors,
       ForecastRound forecasts,
       DiagnosisRound checks,
@@ -53,16 +53,16 @@ final class AlertRound implements PeriodicJob {
       Reserve reserve) {}
 
   AlertRound(
-      Sight sight,
+      Inputs inputs,
       Alerting alerting,
       ChannelMapping channels,
       PolicyPings pings,
       OperationCounts operations,
-      RecordCheck record,
+      AuditLogCheck record,
       MetricsPage page,
       String version,
       Supplier<Configuration> configuration) {
-    this.sight = sight;
+    this.inputs = inputs;
     this.alerting = alerting;
     this.channels = channels;
     this.operations = operations;
@@ -95,7 +95,7 @@ final class AlertRound implements PeriodicJob {
     evaluating.lock();
     try {
       var current = configuration.get();
-      sight.monitors().retain(current);
+      inputs.monitors().retain(current);
       alerting.use(setup(current));
       var observations = observations(current, now);
       page.update(observations, now);
@@ -108,7 +108,7 @@ final class AlertRound implements PeriodicJob {
 
   /// It plans by what was seen of the host, so that no alert waits for one.
   private Optional<Advisor> advisor(String host) {
-    if (!(sight.monitors().watched(host).map(HostStatus::look).orElse(null)
+    if (!(inputs.monitors().watched(host).map(HostStatus::look).orElse(null)
         instanceof PollResult.Seen seen)) {
       return Optional.empty();
     }
@@ -117,12 +117,13 @@ final class AlertRound implements PeriodicJob {
     return Optional.of(
         seen.host()
             .advisor(seen.inventory().withUsage(seen.usage()), options)
-            .withSpaces(sight.forecasts().outlook(host).map(HostOutlook::spaces).orElse(Map.of())));
+            .withSpaces(
+                inputs.forecasts().outlook(host).map(HostOutlook::spaces).orElse(Map.of())));
   }
 
   private Alerting.Setup setup(Configuration current) {
     var inventories =
-        sight.monitors().watched().stream()
+        inputs.monitors().watched().stream()
             .map(HostStatus::inventory)
             .filter(Objects::nonNull)
             .toList();
@@ -134,38 +135,38 @@ final class AlertRound implements PeriodicJob {
 
   private List<Observation> observations(Configuration current, Instant now) {
     var seen = new ArrayList<Observation>();
-    var policies = new PolicyObservations(sight.runs(), current.policies());
+    var policies = new PolicyObservations(inputs.runs(), current.policies());
     var inventories = new HashMap<String, Inventory>();
-    for (var host : sight.monitors().watched()) {
+    for (var host : inputs.monitors().watched()) {
       var inventory = host.inventory();
       if (inventory != null) {
         inventories.put(host.host(), inventory);
       }
       if (host.isReachable()) {
-        seen.addAll(sight.checks().observations(host.host()));
+        seen.addAll(inputs.checks().observations(host.host()));
       }
       seen.addAll(
           HostObservations.of(
               host,
-              sight.forecasts().outlook(host.host()),
-              sight.baselines(),
-              sight.troubles().of(host.host()),
+              inputs.forecasts().outlook(host.host()),
+              inputs.baselines(),
+              inputs.troubles().of(host.host()),
               current.growth(),
               now));
     }
     for (var host : current.hosts()) {
-      if (sight.monitors().watched(host.name()).isEmpty()) {
+      if (inputs.monitors().watched(host.name()).isEmpty()) {
         seen.add(Observations.unseen("host", host.name()));
       }
       seen.addAll(
           policies.of(
-              host.name(), inventories.get(host.name()), sight.troubles().of(host.name()), now));
+              host.name(), inventories.get(host.name()), inputs.troubles().of(host.name()), now));
     }
     seen.addAll(policies.selections(current.hosts()));
     seen.addAll(
         new GrowthTerms(current.growth())
             .selections(current.hosts().stream().map(HostSettings::name).toList(), inventories));
-    var shortage = sight.reserve().shortage();
+    var shortage = inputs.reserve().shortage();
     var isBroken = shortage.isPresent() || isRecordBroken(current);
     seen.add(
         Observation.of("lumeo_record_broken", Map.of(), isBroken ? 1 : 0)
@@ -181,7 +182,7 @@ final class AlertRound implements PeriodicJob {
         || alerting.isStateBehind()
         || current.hosts().stream()
             .map(HostSettings::name)
-            .flatMap(host -> sight.troubles().of(host).stream())
+            .flatMap(host -> inputs.troubles().of(host).stream())
             .anyMatch(trouble -> trouble.kind() == Trouble.Kind.RECORD_FAILED);
   }
 }

@@ -77,7 +77,7 @@ final class DiagnosisRound implements PeriodicJob {
         due.put(host.name(), now.plus(AGAIN));
       }
     } catch (StorageFailure failure) {
-      // What was found before stands; that the host does not answer, its polls tell.
+      // Earlier findings stay; the polls report that the host does not answer.
       LOG.log(
           System.Logger.Level.WARNING,
           "{0} could not be checked: {1}",

@@ -31,8 +31,8 @@ final class GrowthReport {
   /// The growth of one pool.
   ///
   /// @param history of used bytes, oldest first
-  /// @param outlook of the host, or null when nothing is foreseen yet
-  /// @param foreseen whether the future is to be shown, or only what was
+  /// @param outlook of the host, or null without a forecast
+  /// @param foreseen whether to show the forecast, or only the history
   /// @return nothing when nothing was ever measured
   static Optional<Growth> of(
       Pool pool, List<Sample> history, @Nullable HostOutlook outlook, boolean foreseen) {

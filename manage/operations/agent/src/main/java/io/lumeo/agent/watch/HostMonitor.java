@@ -32,7 +32,7 @@ final class HostMonitor {
   /// As far back as rules on bursts and performance look, and a little.
   static final Duration REMEMBERED = Duration.ofMinutes(12);
 
-  private final DiskCounting disks;
+  private final DiskCounterSource disks;
   private final Map<SeriesKey, Deque<Sample>> used = new HashMap<>();
   private final Map<String, Deque<Load>> loads = new HashMap<>();
   private Map<String, DiskCounters> counters = Map.of();
@@ -41,7 +41,7 @@ final class HostMonitor {
   private @Nullable Inventory inventory;
   private volatile @Nullable HostStatus watched;
 
-  HostMonitor(DiskCounting disks) {
+  HostMonitor(DiskCounterSource disks) {
     this.disks = disks;
   }
 

@@ -61,7 +61,7 @@ final class HostObservations {
     this.now = now;
   }
 
-  /// @param outlook what is foreseen of it, if anything yet
+  /// @param outlook its forecast, if any yet
   /// @param troubles what the agent could not do there, or found wrong
   /// @param growth the configured rules
   static List<Observation> of(

@@ -29,13 +29,13 @@ import org.jspecify.annotations.Nullable;
 /// The capacity forecast of one host. A value.
 ///
 /// @param host its name
-/// @param at when it was looked ahead
+/// @param at when the forecast was made
 /// @param dates when things are full, those first that matter first
 /// @param outlooks of what is used, by series
-/// @param promises what thin pools have promised, by uuid
+/// @param promises the over-provisioning of thin pools, by uuid
 /// @param spaces what thin snapshots hold alone, by uuid, as far as it was read
-/// @param relief what deleting the snapshots that nobody needs would do, by pool; nothing for a
-///   pool that this gives nothing back to, or of which nobody knows
+/// @param relief the effect of deleting unneeded snapshots, by pool; missing where it frees nothing
+///   or is unknown
 /// @param growth the rules that were counted with
 public record HostOutlook(
     String host,

@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 /// only when other devices have come, or the host was read again: a poll is one short command.
 ///
 /// Safe for use by several threads.
-final class KernelDisks implements DiskCounting {
+final class KernelDisks implements DiskCounterSource {
   private static final Command STATISTICS =
       Command.of("cat", "/proc/diskstats").within(Duration.ofSeconds(20));
 

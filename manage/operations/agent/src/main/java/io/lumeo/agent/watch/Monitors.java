@@ -35,10 +35,10 @@ final class Monitors implements PollListener {
           Measure.FILE_SYSTEM_USED);
 
   private final Samples samples;
-  private final DiskCounting disks;
+  private final DiskCounterSource disks;
   private final Map<String, HostMonitor> hosts = new ConcurrentHashMap<>();
 
-  Monitors(Samples samples, DiskCounting disks) {
+  Monitors(Samples samples, DiskCounterSource disks) {
     this.samples = samples;
     this.disks = disks;
   }

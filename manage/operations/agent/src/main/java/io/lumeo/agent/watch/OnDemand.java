@@ -40,7 +40,7 @@ import java.util.stream.Stream;
 /// with or without a running agent, and writes nothing.
 ///
 /// @param database the state file, open for reading at least
-/// @param looks at the hosts, one of each
+/// @param looks one poll result per host
 public record OnDemand(Configuration configuration, Database database, List<PollResult> looks) {
 
   public OnDemand {
@@ -54,7 +54,7 @@ public record OnDemand(Configuration configuration, Database database, List<Poll
 
   /// A host's forecast.
   ///
-  /// @return nothing if the host is none of those looked at, or did never answer
+  /// @return nothing if the host was not polled, or never answered
   public Optional<HostOutlook> forecast(String host, Instant now) {
     return inventory(host)
         .map(inventory ->

@@ -292,7 +292,7 @@ final class ReportBuilder {
     for (var volume : inventory.volumes()) {
       var loads = host.loads().getOrDefault(volume.uuid(), List.of());
       var limits = Monitors.limits(facts.configuration().monitors(), inventory, volume);
-      var usual = facts.habits().usual(host.host(), volume.uuid(), now);
+      var usual = facts.baselines().usual(host.host(), volume.uuid(), now);
       var rules =
           List.of(
               new IopsFall(limits.iopsDropPercent() / 100.0, IOPS_WINDOW),

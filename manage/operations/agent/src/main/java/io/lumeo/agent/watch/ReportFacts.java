@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The inputs of a report. A value.
 ///
-/// @param hosts what is known of each host that was looked at
-/// @param outlooks what is foreseen, by host
+/// @param hosts the status of each polled host
+/// @param outlooks the forecasts, by host
 /// @param histories what pools used, by uuid
 /// @param standings how policies are doing, by host
 /// @param standing the alerts that fire and are not silenced
@@ -38,7 +38,7 @@ record ReportFacts(
     List<AuditRecord> records,
     List<TuningResult> measured,
     Map<String, List<Demand>> demands,
-    BaselineSource habits) {
+    BaselineSource baselines) {
 
   /// Looks up a volume's baseline.
   @FunctionalInterface

@@ -69,7 +69,7 @@ final class ReportRuns implements PeriodicJob {
     ReportFacts of(Configuration configuration, Instant from, Instant now);
   }
 
-  /// @param log hears of each attempt to send a report
+  /// @param log notified of each attempt to send a report
   ReportRuns(
       Facts facts,
       ReportStore store,

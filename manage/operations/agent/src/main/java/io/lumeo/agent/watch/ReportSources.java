@@ -30,7 +30,7 @@ import java.util.function.Supplier;
 /// Collects the inputs of reports, inside or outside the agent; the state file may be read-only.
 ///
 /// @param hosts what is known of each host
-/// @param outlooks what is foreseen of a host
+/// @param outlooks the forecast of a host
 record ReportSources(
     Database database,
     Function<AuditQuery, List<AuditRecord>> audit,
@@ -39,7 +39,7 @@ record ReportSources(
     Samples samples,
     Supplier<List<HostStatus>> hosts,
     Function<String, Optional<HostOutlook>> outlooks,
-    ReportFacts.BaselineSource habits)
+    ReportFacts.BaselineSource baselines)
     implements ReportRuns.Facts {
   /// How far back a growth chart reaches.
   private static final Duration HISTORY = Duration.ofDays(90);
@@ -78,7 +78,7 @@ record ReportSources(
         audit.apply(ForecastRound.since(from)),
         measured,
         demands(known, measured, samples, now),
-        habits);
+        baselines);
   }
 
   /// The load of volumes, by host.

@@ -17,7 +17,7 @@ import java.util.Optional;
 /// The usage and forecast of one pool or volume. A value.
 ///
 /// @param uuid of the pool or volume
-/// @param usedBytes as it was looked at last
+/// @param usedBytes at the last poll
 /// @param limitBytes at which it is full
 /// @param outlook of what is used
 /// @param levels what it passes on the way, from mild to grave; being full is the last
@@ -45,7 +45,7 @@ public record UsageForecast(
 
   /// The usage forecasts of a host, first to be full first.
   ///
-  /// @param rules by which people are told
+  /// @param rules the alert rules
   public static List<UsageForecast> of(Inventory inventory, HostOutlook outlook, List<Rule> rules) {
     var first = FullDate.first(outlook.dates());
     var fillings = new ArrayList<UsageForecast>();

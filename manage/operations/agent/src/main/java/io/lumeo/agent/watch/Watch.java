@@ -59,7 +59,7 @@ public final class Watch implements Monitoring {
   private final DiagnosisRound checks;
   private final AlertRound alerts;
   private final ReportRuns reports;
-  private final MetricsDuty metrics;
+  private final MetricsJob metrics;
   private final MetricsPage page;
   private final InstantSource clock;
   private final Supplier<Configuration> configuration;
@@ -71,18 +71,18 @@ public final class Watch implements Monitoring {
   /// @param programs runs the programs of command channels
   /// @param zone whose hours people work by
   /// @param version of this program
-  record Surroundings(DiskCounting disks, Commands programs, ZoneId zone, String version) {}
+  record Environment(DiskCounterSource disks, Commands programs, ZoneId zone, String version) {}
 
-  private Watch(AgentState state, Surroundings around) throws IOException {
+  private Watch(AgentState state, Environment environment) throws IOException {
     var database = state.database();
     configuration = state.configuration();
     var channels =
-        new ChannelMapping(state.secrets(), new Programs(around.programs()), state.time());
+        new ChannelMapping(state.secrets(), new Programs(environment.programs()), state.time());
     var deliveries = new GivenUp(state.audit());
     page = new MetricsPage();
     clock = state.time();
     samples = Samples.open(database);
-    monitors = new Monitors(samples, around.disks());
+    monitors = new Monitors(samples, environment.disks());
     var changes = ChangeRates.open(database);
     var spaces = SnapshotSpaces.open(database);
     snapshots = new SnapshotSpaceRound(monitors, spaces);
@@ -96,7 +96,7 @@ public final class Watch implements Monitoring {
             spaces,
             configuration);
     foresight = new GrowthForecasts(monitors::watched, forecasts::outlook, changes, state.time());
-    var baselines = new Baselines(monitors, samples, around.zone());
+    var baselines = new Baselines(monitors, samples, environment.zone());
     alerting =
         new Alerting(
             database,
@@ -108,11 +108,11 @@ public final class Watch implements Monitoring {
             HttpSender.within(PING_TIMEOUT, AddressRule.ANY),
             state.time(),
             deliveries::note);
-    var record = new RecordCheck(() -> verifyAndSettle(state.audit()));
+    var record = new AuditLogCheck(() -> verifyAndSettle(state.audit()));
     checks = new DiagnosisRound(monitors, configuration);
     alerts =
         new AlertRound(
-            new AlertRound.Sight(
+            new AlertRound.Inputs(
                 monitors,
                 forecasts,
                 checks,
@@ -126,7 +126,7 @@ public final class Watch implements Monitoring {
             new OperationCounts(state.audit()::find, state.time().instant()),
             record,
             page,
-            around.version(),
+            environment.version(),
             configuration);
     var facts =
         new ReportSources(
@@ -141,7 +141,7 @@ public final class Watch implements Monitoring {
     reports =
         new ReportRuns(
             facts, ReportStore.open(database), channels, deliveries::note, configuration);
-    metrics = new MetricsDuty(page, state.time(), configuration);
+    metrics = new MetricsJob(page, state.time(), configuration);
     duties =
         List.of(
             new SamplesRound(samples),
@@ -169,12 +169,12 @@ public final class Watch implements Monitoring {
   public static Watch open(AgentState state, String version) throws IOException {
     return open(
         state,
-        new Surroundings(
+        new Environment(
             new KernelDisks(), LocalCommands.direct(), ZoneId.systemDefault(), version));
   }
 
-  static Watch open(AgentState state, Surroundings around) throws IOException {
-    return new Watch(state, around);
+  static Watch open(AgentState state, Environment environment) throws IOException {
+    return new Watch(state, environment);
   }
 
   private static Verification verifyAndSettle(AuditLog audit) throws IOException {
@@ -323,7 +323,7 @@ public final class Watch implements Monitoring {
 
   /// Writes the metrics in Prometheus text format.
   ///
-  /// @param told the metrics that somebody else tells on the same page
+  /// @param told the metrics that another source writes on the same page
   public void metrics(OutputStream out, Set<String> told) throws IOException {
     page.write(out, clock.instant(), told);
   }

@@ -34,7 +34,7 @@ class RoundsTest {
     answers.add(new Verification.Intact(3, 0, 0));
     answers.add(new Verification.Broken(Path.of("audit.jsonl"), 2, "is not what was written"));
     var check =
-        new RecordCheck(() -> {
+        new AuditLogCheck(() -> {
           checks.add(NOW);
           return answers.removeFirst();
         });

@@ -99,7 +99,7 @@ final class Station implements AutoCloseable {
                 new Secrets(name -> Optional.empty()),
                 new Clock(),
                 () -> configuration),
-            new Watch.Surroundings(
+            new Watch.Environment(
                 (host, inventoryAt) -> Map.copyOf(counters),
                 ScriptedCommands.answering(this::tell),
                 ZoneOffset.UTC,

@@ -8,7 +8,7 @@ import java.time.Instant;
 
 /// Verifies the audit log's hash chain at startup and then daily. Safe for use by several threads,
 /// of which one at a time performs.
-final class RecordCheck implements PeriodicJob {
+final class AuditLogCheck implements PeriodicJob {
   private static final Duration EVERY = Duration.ofDays(1);
 
   private final Verifier verifier;
@@ -21,7 +21,7 @@ final class RecordCheck implements PeriodicJob {
     Verification verify() throws IOException;
   }
 
-  RecordCheck(Verifier verifier) {
+  AuditLogCheck(Verifier verifier) {
     this.verifier = verifier;
   }
 

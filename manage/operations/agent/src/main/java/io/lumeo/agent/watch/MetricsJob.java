@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// retried and blocks nothing else.
 ///
 /// Safe for use by several threads, of which one at a time performs.
-final class MetricsDuty implements PeriodicJob, AutoCloseable {
+final class MetricsJob implements PeriodicJob, AutoCloseable {
   private static final Duration EVERY = Duration.ofSeconds(15);
 
   private final MetricsPage page;
@@ -22,7 +22,7 @@ final class MetricsDuty implements PeriodicJob, AutoCloseable {
   private final Supplier<Configuration> configuration;
   private @Nullable MetricsServer server;
 
-  MetricsDuty(MetricsPage page, InstantSource clock, Supplier<Configuration> configuration) {
+  MetricsJob(MetricsPage page, InstantSource clock, Supplier<Configuration> configuration) {
     this.page = page;
     this.clock = clock;
     this.configuration = configuration;
