@@ -25,6 +25,7 @@ final class RollBackPlans {
     Guards.visible(snapshot);
     Guards.settled(volume);
     Guards.settled(snapshot);
+    OwnTags.checkNotInTrash(volume.tags());
     Guards.isSnapshotOf(snapshot, volume);
     Guards.lvmKnowsOrigin(snapshot, volume);
     Guards.snapshotIsValid(snapshot);

@@ -428,6 +428,16 @@ class GuardsTest {
           return new Change.RollBack(a.uuid, h.classic("s", "a", 3).uuid, true, null);
         });
     guard(
+        "whatIsInTheTrashIsNotRolledBack",
+        Refused.class,
+        "home is in the trash",
+        h -> {
+          h.pool("p", 100);
+          var a = h.thin("a", "p", 10).tagged(OwnTags.MANAGED, OwnTags.trash("home"));
+          var s = h.thin("s", "p", 10).of("a");
+          return new Change.RollBack(a.uuid, s.uuid, false, null);
+        });
+    guard(
         "aSecondMergeIsNotBegun",
         Refused.class,
         "has a merge to come",

@@ -321,6 +321,7 @@ record PoolPlanner(String system, List<String> options) {
   private static Draft<PoolStep> shrinkVolume(
       PoolState state, PoolDrafting draft, Change.ShrinkVolume change) throws StorageFailure {
     var volume = PoolGuards.writable(state, change.volume());
+    OwnTags.checkNotInTrash(volume.tags());
     long size = change.sizeBytes();
     var from = Words.bytes(volume.sizeBytes());
     PoolGuards.isVolumeSize(size);
@@ -425,6 +426,7 @@ record PoolPlanner(String system, List<String> options) {
   private static Draft<PoolStep> rollBack(
       PoolState state, PoolDrafting draft, RollBack change, PlanId id) throws StorageFailure {
     var volume = PoolGuards.writable(state, change.volume());
+    OwnTags.checkNotInTrash(volume.tags());
     var snapshot = PoolGuards.volume(state, change.snapshot());
     PoolGuards.isSnapshotOf(state, snapshot, volume);
     PoolGuards.notInUse(state, volume);

@@ -623,6 +623,15 @@ class PoolSystemTest {
   }
 
   @Test
+  void whatIsInTheTrashIsNotOverwritten() throws Exception {
+    var v = pool.made("v");
+    var s = pool.snapshot("v", "s");
+    pool.apply(new Change.Trash(v, Duration.ofDays(7)));
+    assertRefused(new Change.RollBack(v, s, false, null), Refused.class, "v is in the trash");
+    assertRefused(new Change.ShrinkVolume(v, BLOCK), Refused.class, "v is in the trash");
+  }
+
+  @Test
   void whatSomebodyHoldsIsNotRemoved() throws Exception {
     var v = pool.made("v");
     pool.apply(new Change.SetTags(v, tags("lumeo.hold=anna"), tags()));

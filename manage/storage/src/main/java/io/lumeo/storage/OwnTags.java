@@ -216,6 +216,17 @@ public final class OwnTags {
     }
   }
 
+  /// Refuses to overwrite a volume in the trash: it must come back as it went, and what is put into
+  /// it there is purged with it.
+  public static void checkNotInTrash(Collection<String> tags) throws Refused {
+    var name = trashedNameIn(tags);
+    if (name.isPresent()) {
+      throw new Refused(
+          "%s is in the trash; restore it first (lumeo trash restore)"
+              .formatted(Words.printable(name.get())));
+    }
+  }
+
   /// Refuses to add or remove any of Lumeo's reserved tags.
   ///
   /// @throws Refused naming the first that is
