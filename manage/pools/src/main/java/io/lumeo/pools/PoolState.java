@@ -70,15 +70,17 @@ final class PoolState {
   }
 
   /// Looks at a pool. The look is consistent unless others change the pool all the time; then each
-  /// volume is right by itself.
+  /// volume is right by itself, and the sequence is that before the listing, so that [#refreshed]
+  /// does not take the list for current.
   static PoolState read(VolumeService service, Instant now) throws IOException {
     var pool = service.pool();
     for (int look = 1; ; look++) {
       var volumes = service.list();
       var exports = service.exports();
       var after = service.pool();
-      if (after.sequence() == pool.sequence() || look == LOOKS) {
-        return new PoolState(after, volumes, exports, now);
+      boolean isConsistent = after.sequence() == pool.sequence();
+      if (isConsistent || look == LOOKS) {
+        return new PoolState(isConsistent ? after : pool, volumes, exports, now);
       }
       pool = after;
     }

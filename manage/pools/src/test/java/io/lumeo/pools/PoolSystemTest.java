@@ -819,6 +819,20 @@ class PoolSystemTest {
   }
 
   @Test
+  void aListingThatWasOvertakenIsNotUsedForTheNextPlan() throws Exception {
+    var v = pool.foreign("v");
+    Serving renamesAfterEachListing =
+        () -> {
+          var name = pool.volumes.list().getFirst().name();
+          pool.volumes.rename(name, name + "x");
+          return List.of();
+        };
+    var overtaken = PoolState.read(new LocalVolumes(pool.volumes, renamesAfterEachListing), NOW);
+    assertThat(overtaken.refreshed(pool.connect(), false, NOW).volume(v).orElseThrow().name())
+        .isEqualTo(pool.volumes.list().getFirst().name());
+  }
+
+  @Test
   void aPlanOfOneStepSurvivesChangesToOtherVolumes() throws Exception {
     var v = pool.foreign("v");
     var first = pool.system.plan(snapshot(v, "a"));
