@@ -124,7 +124,12 @@ public final class TrashRun {
     }
     var seen = expired.isEmpty() || purgeableEarly.isEmpty() ? inventory : host.system().outline();
     for (var volume : purgeableEarly) {
-      if (!stopping.getAsBoolean() && !expired.contains(volume) && isNearlyFull(seen, volume)) {
+      // Somebody may have restored it while those before it were purged.
+      var current = seen.volume(volume.uuid()).filter(it -> isOfPolicy(it, given.get(), now));
+      if (!stopping.getAsBoolean()
+          && !expired.contains(volume)
+          && current.isPresent()
+          && isNearlyFull(seen, volume)) {
         report.add(inventory.nameOf(volume), removeEarly(host, volume, now));
         seen = host.system().outline();
       }

@@ -261,6 +261,28 @@ class SnapshotSchedulerTest {
   }
 
   @Test
+  void whatIsRestoredWhileTheTrashMakesRoomStays() throws Exception {
+    var uuids = new ArrayList<String>();
+    for (var name : List.of("expired", "wanted")) {
+      var tags = new TreeSet<>(Set.of("lumeo.policy=nightly"));
+      var taken = new Change.CreateSnapshot(home, name, null, false, true, tags);
+      system.apply(system.plan(taken), Progress.none());
+      var uuid = system.contents().volume("vg0/" + name).orElseThrow().uuid();
+      var trash = new Change.Trash(uuid, Duration.ofMinutes(uuids.size()));
+      system.apply(system.plan(trash), Progress.none());
+      uuids.add(uuid);
+    }
+    system.write(mail, 48 * GIB);
+    var before = system.inventory();
+    system.apply(system.plan(new Change.RestoreFromTrash(uuids.getLast())), Progress.none());
+
+    new TrashRun(place.changes(), () -> trashed, () -> false)
+        .run(host(), before, place.time.instant());
+
+    assertThat(names()).containsExactly("wanted");
+  }
+
+  @Test
   void aDryRunSaysWhatTheRunThenDoes() throws Exception {
     var protection = protection();
     var terms = nightly();
