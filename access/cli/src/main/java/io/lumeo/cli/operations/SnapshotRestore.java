@@ -149,6 +149,9 @@ final class SnapshotRestore implements Callable<Integer> {
       // Private, because copies keep their owners and setuid bits.
       require(found, "mkdir", "-p", "-m", "700", folder.toString());
     }
+    if (to == null) {
+      requireOwn(found, folder);
+    }
     try {
       return line(
           found, restores.files(found.host(), found.snapshot(), files, folder, Progress.none()));
@@ -156,6 +159,18 @@ final class SnapshotRestore implements Callable<Integer> {
       if (isNew) {
         run(found, "rmdir", folder.toString()); // succeeds only if nothing was copied
       }
+    }
+  }
+
+  /// The default folder's name can be guessed, so another user may have put a link or a folder
+  /// there, as in `/tmp`, to read the copies or to have root write them anywhere.
+  private static void requireOwn(Found found, Path folder)
+      throws StorageFailure, InterruptedException {
+    var path = folder.toString();
+    if (!run(found, "test", "-O", path, "-a", "!", "-L", path).succeeded()) {
+      throw new StorageFailure.Refused(
+          "%s is a link or another user's, so nothing is copied there; name a folder with --to"
+              .formatted(folder));
     }
   }
 

@@ -61,10 +61,10 @@ class EverydayTest {
       copiedOut.add(line.substring(line.indexOf("cp -a")));
       return ScriptedCommands.success("");
     }
-    if (line.matches("test -e .*/note")) {
+    if (line.matches("test -e .*/note|test -O /root/restored-wednesday .*")) {
       return ScriptedCommands.failure(1, "");
     }
-    return line.matches("pwd|test -d /(root|srv)/.*")
+    return line.matches("pwd|test -d /(root|srv)/.*|test -O .*")
         ? ScriptedCommands.success("/root\n")
         : host.run(command);
   }
@@ -106,6 +106,7 @@ class EverydayTest {
     assertThat(lumeo.ok("snapshot restore photos@yesterday --file note"))
         .startsWith("photos@yesterday is vg/photos@tuesday, taken at 2026-03-03T12:00:00Z.")
         .contains("copied to /root/restored-tuesday/note");
+    lumeo.fails(4, "is a link or another user's", "snapshot restore photos@wednesday --file note");
     lumeo.ok("snapshot restore photos@monday --file note --to /srv/back");
     assertThat(copiedOut)
         .containsExactly("cp -a -- ./note /root/restored-tuesday", "cp -a -- ./note /srv/back");
