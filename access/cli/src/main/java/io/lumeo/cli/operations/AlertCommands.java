@@ -132,7 +132,7 @@ final class AlertCommands {
     }
     session
         .printer(options)
-        .done("silent until " + until, inForce.replace(sources, "silence: " + options.reason));
+        .done("silent until " + until, inForce.replace(now, sources, "silence: " + options.reason));
     return ExitCode.OK.code();
   }
 
@@ -164,6 +164,7 @@ final class AlertCommands {
         .done(
             what + " ended",
             inForce.replace(
+                now,
                 left.replacedIn(now),
                 options.reason.isBlank() ? "silence ended" : "silence ended: " + options.reason));
     return ExitCode.OK.code();

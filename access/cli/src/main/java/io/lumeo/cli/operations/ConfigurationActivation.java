@@ -9,6 +9,8 @@ import io.lumeo.configuration.Mistake;
 import io.lumeo.configuration.ReadResult;
 import io.lumeo.configuration.SourceText;
 import io.lumeo.state.Database;
+import io.lumeo.storage.ChangeLocks;
+import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,10 +64,23 @@ record ConfigurationActivation(OperationsSession session, ConfigurationFile file
   }
 
   /// Writes other files, and puts them in force. Nothing is written if they are not right.
-  Version replace(List<SourceText> sources, String reason) throws IOException {
-    valid(sources);
-    file.folder().replace(sources);
-    return apply(reason);
+  ///
+  /// @param before the files that `sources` were made from
+  /// @throws StorageException.Busy if they have changed since: that change would be lost
+  Version replace(List<SourceText> before, List<SourceText> sources, String reason)
+      throws IOException {
+    var locks = new ChangeLocks(valid(sources).state());
+    try (var _ = locks.take("configuration", file.path().toString())) {
+      if (!file.folder().read().equals(before)) {
+        throw new StorageException.Busy(
+            "%s or its conf.d has changed meanwhile, so nothing was written; try again"
+                .formatted(file.path()));
+      }
+      file.folder().replace(sources);
+      return apply(reason);
+    } catch (StorageFailure notLocked) {
+      throw new StorageException.Busy(String.valueOf(notLocked.getMessage()));
+    }
   }
 
   /// Puts a version of the history in force again.

@@ -36,7 +36,7 @@ record PolicyEditing(OperationsSession session, ConfigurationChange options) {
     var change = settings.change(selectors(volumes));
     var editor = editor();
     var id = name == null ? editor.freeId(change) : name;
-    return apply("add", id, editor.add(id, change));
+    return apply("add", id, editor, editor.add(id, change));
   }
 
   int set(String id, List<Address> volumes, PolicyOptions settings)
@@ -46,7 +46,8 @@ record PolicyEditing(OperationsSession session, ConfigurationChange options) {
       throw new StorageException.InvalidArgument(
           "say what is to change, such as --daily or --keep 48");
     }
-    return apply("change", id, editor().change(id, change));
+    var editor = editor();
+    return apply("change", id, editor, editor.change(id, change));
   }
 
   int pause(String id, boolean paused) throws StorageFailure, IOException {
@@ -55,17 +56,18 @@ record PolicyEditing(OperationsSession session, ConfigurationChange options) {
         editor.configuration().policy(id).enabled() == paused
             ? editor.change(id, PolicyChange.pause(paused))
             : editor.sources();
-    return apply(paused ? "pause" : "resume", id, sources);
+    return apply(paused ? "pause" : "resume", id, editor, sources);
   }
 
   int remove(String id, boolean yes) throws StorageFailure, IOException {
-    var sources = editor().remove(id);
+    var editor = editor();
+    var sources = editor.remove(id);
     if (!options.dryRun) {
       session
           .console()
           .requireConsent(yes, "policy '%s' will be removed; %s".formatted(id, leftBehind(id)));
     }
-    return apply("remove", id, sources);
+    return apply("remove", id, editor, sources);
   }
 
   private static String leftBehind(String id) {
@@ -104,7 +106,7 @@ record PolicyEditing(OperationsSession session, ConfigurationChange options) {
     return new PolicyEditor(sources, new ConfigurationActivation(session, file).valid(sources));
   }
 
-  private int apply(String verb, String id, List<SourceText> sources)
+  private int apply(String verb, String id, PolicyEditor editor, List<SourceText> sources)
       throws StorageFailure, IOException {
     var file = session.file(options);
     var configuration = new ConfigurationActivation(session, file).valid(sources);
@@ -114,7 +116,7 @@ record PolicyEditing(OperationsSession session, ConfigurationChange options) {
     }
     var version =
         new ConfigurationActivation(session, file.written())
-            .replace(sources, options.reason.isEmpty() ? what : options.reason);
+            .replace(editor.sources(), sources, options.reason.isEmpty() ? what : options.reason);
     session.printer(options).done(sentence(id, configuration), new Changed(id, version.number()));
     return ExitCode.OK.code();
   }

@@ -65,4 +65,15 @@ class PolicyEditingTest {
         .content()
         .contains("[{host: here, pool: vg, name: home}, {host: here, pool: vg, name: mail}]");
   }
+
+  @Test
+  void aFileThatTheEditHasNotSeenIsNotRemoved() throws IOException {
+    var other = Files.createDirectory(pool.resolve("conf.d")).resolve("other.yaml");
+    Files.writeString(other, "policies: [{id: all, volumes: [{name: x}], schedule: '@daily'}]\n");
+
+    assertThat(lumeo.run("policy", "add", "photos", "--hourly").err()).contains("try again");
+    lumeo.ok("policy add photos --hourly");
+
+    assertThat(other).exists();
+  }
 }
