@@ -60,6 +60,8 @@ public final class SystemLocator {
     if (folder.isPresent()) {
       found.put(realPath(folder.get()), inFolder("", folder.get()));
     }
+    var untrusted = surroundings.whyPoolFolderIsUntrusted();
+    untrusted.ifPresent(warnings);
     var usual = orWarn(this::usualConfiguration, warnings);
     var hosts = new ArrayList<Host>(List.of(local(usual)));
     Stream.concat(usual.stream(), orWarn(this::folderConfiguration, warnings).stream())
@@ -73,7 +75,7 @@ public final class SystemLocator {
       if (!found.containsKey(identity) && !names.contains(name)) {
         names.add(name);
         try {
-          found.put(identity, located(found.isEmpty() ? "" : name, host));
+          found.put(identity, located(found.isEmpty() && untrusted.isEmpty() ? "" : name, host));
         } catch (StorageFailure failure) {
           warnings.accept("%s is left out: %s".formatted(name, failure.getMessage()));
         }
@@ -95,7 +97,15 @@ public final class SystemLocator {
       return inFiles(catalogue.get());
     }
     var folder = defaultFolder();
-    return folder.isPresent() ? inFolder("", folder.get()) : host("", LOCAL);
+    if (folder.isPresent()) {
+      return inFolder("", folder.get());
+    }
+    // Going on to this host would delete its volume where the pool's was meant.
+    var untrusted = surroundings.whyPoolFolderIsUntrusted();
+    if (untrusted.isPresent()) {
+      throw new StorageException.Denied(untrusted.get());
+    }
+    return host("", LOCAL);
   }
 
   private long choices() throws StorageException {
@@ -104,8 +114,10 @@ public final class SystemLocator {
         .count();
   }
 
-  private Optional<Path> defaultFolder() {
-    return options.directory().or(surroundings::poolFolder);
+  private Optional<Path> defaultFolder() throws IOException {
+    return options.directory().isPresent() || surroundings.whyPoolFolderIsUntrusted().isPresent()
+        ? options.directory()
+        : surroundings.poolFolder();
   }
 
   // --- hosts
