@@ -112,7 +112,9 @@ final class TrashPlans {
 
   static Draft<Step> delete(PlanContext context, PlanBuilder builder, Delete change)
       throws StorageFailure {
-    return removal(builder, removable(context, change.volume()));
+    var volume = removable(context, change.volume());
+    change.check(volume.fullName(), volume.tags());
+    return removal(builder, volume);
   }
 
   private static VolumeRow removable(PlanContext context, String uuid) throws StorageFailure {

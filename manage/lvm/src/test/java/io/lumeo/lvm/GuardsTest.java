@@ -852,6 +852,11 @@ class GuardsTest {
         "was not made by Lumeo",
         h -> new Change.Delete(h.thick("a", 10).uuid));
     guard(
+        "whatWasRestoredIsNotDeletedFromTheTrash",
+        Refused.class,
+        "no longer in the trash",
+        h -> new Change.Delete(h.thick("a", 10).tagged(OwnTags.MANAGED).uuid, true));
+    guard(
         "whatIsHeldIsNotDeleted",
         Refused.class,
         "is held by anna",

@@ -66,8 +66,7 @@ record PoolPlanner(String system, List<String> options) {
       case Change.Trash c -> PoolTrash.trash(changeable(state), draft, c, id);
       case Change.RestoreFromTrash c -> PoolTrash.restore(changeable(state), draft, c);
       case Change.Purge c -> PoolTrash.purge(changeable(state), draft, c, id);
-      case Change.Delete c ->
-          PoolTrash.removal(draft, PoolGuards.removable(changeable(state), c.volume()));
+      case Change.Delete c -> PoolTrash.delete(changeable(state), draft, c);
       case Change.ShrinkVolume c -> shrinkVolume(changeable(state), draft, c);
       case Change.SetQuota c -> setQuota(changeable(state), draft, c);
       // Not guarded by changeable(): this is how a pool stops being read-only.

@@ -1,5 +1,6 @@
 package io.lumeo.pools;
 
+import io.lumeo.storage.Change.Delete;
 import io.lumeo.storage.Change.Purge;
 import io.lumeo.storage.Change.RestoreFromTrash;
 import io.lumeo.storage.Change.Trash;
@@ -90,6 +91,13 @@ final class PoolTrash {
       throws StorageFailure {
     var volume = PoolGuards.removable(state, change.volume());
     hasHadItsTime(volume, id);
+    return removal(draft, volume);
+  }
+
+  static Draft<PoolStep> delete(PoolState state, PoolDrafting draft, Delete change)
+      throws StorageFailure {
+    var volume = PoolGuards.removable(state, change.volume());
+    change.check(volume.name(), volume.tags());
     return removal(draft, volume);
   }
 

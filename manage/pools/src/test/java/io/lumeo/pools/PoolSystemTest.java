@@ -7,6 +7,7 @@ import static io.lumeo.pools.ExamplePool.tags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.StoreSize;
@@ -629,6 +630,20 @@ class PoolSystemTest {
     pool.apply(new Change.Trash(v, Duration.ofDays(7)));
     assertRefused(new Change.RollBack(v, s, false, null), Refused.class, "v is in the trash");
     assertRefused(new Change.ShrinkVolume(v, BLOCK), Refused.class, "v is in the trash");
+  }
+
+  @Test
+  void adviceToEmptyTheTrashDoesNotDeleteWhatWasRestoredSince() throws Exception {
+    var v = pool.made("v");
+    try (var device = pool.volumes.open("v")) {
+      device.write(0, MemorySegment.ofArray(new byte[(int) MIB]).fill((byte) 1));
+    }
+    pool.apply(new Change.Trash(v, Duration.ofDays(7)));
+    var seen = pool.system.inventory();
+    var advice =
+        new Advisor(seen, pool.system::preview, List.of()).makeRoom(seen.pools().getFirst());
+    pool.apply(new Change.RestoreFromTrash(v));
+    assertRefused(advice.getLast().change(), Refused.class, "no longer in the trash");
   }
 
   @Test

@@ -36,10 +36,10 @@ record AdvisedCommand(Inventory inventory) {
               span(trash.timeToLive()),
               "lumeo lvm volume remove {name} --keep-for {value}");
       case Change.Trim(var volume) -> line(change, volume, "", "lumeo lvm volume trim {name}");
-      case Change.Delete(var volume)
+      case Change.Delete(var volume, _)
           when inventory.volume(volume).filter(NameResolver::isTrashed).isPresent() ->
           line(change, volume, "", "lumeo lvm trash purge {name} --now");
-      case Change.Delete(var volume) ->
+      case Change.Delete(var volume, _) ->
           line(change, volume, "", "lumeo lvm volume remove {name} --now");
       case Change.Purge purge -> line(change, purge.volume(), "", "lumeo lvm trash purge {name}");
       case Change.ExtendSnapshotStore(var snapshot, var bytes) ->

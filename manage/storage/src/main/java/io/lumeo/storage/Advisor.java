@@ -104,7 +104,10 @@ public final class Advisor {
     var advice = new ArrayList<>(extendData(pool));
     best(pool, Advisor::trimmableBytes, volume -> new Change.Trim(volume.uuid()))
         .ifPresent(advice::add);
-    best(pool, this::expendableBytes, volume -> new Change.Delete(volume.uuid()))
+    best(
+            pool,
+            this::expendableBytes,
+            it -> new Change.Delete(it.uuid(), NameResolver.isTrashed(it)))
         .ifPresent(advice::add);
     return List.copyOf(advice);
   }

@@ -2,6 +2,7 @@ package io.lumeo.storage;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.SortedSet;
@@ -245,7 +246,22 @@ public sealed interface Change {
 
   /// Removes a volume for good and at once, in the trash or not. It has the guards of [Trash]. Only
   /// people ask for this; policies use [Trash] and [Purge].
-  record Delete(String volume) implements Change {}
+  ///
+  /// @param onlyFromTrash whether it is refused once the volume has been restored: advice may be
+  ///   minutes old when it is followed
+  record Delete(String volume, boolean onlyFromTrash) implements Change {
+    public Delete(String volume) {
+      this(volume, false);
+    }
+
+    /// Refuses a volume with this name and these tags if it is not as the caller saw it.
+    public void check(String name, Collection<String> tags) throws StorageFailure.Refused {
+      if (onlyFromTrash && !OwnTags.isInTrash(tags)) {
+        throw new StorageFailure.Refused(
+            "%s is no longer in the trash, so it is not removed".formatted(name));
+      }
+    }
+  }
 
   /// Sets a pool's autoextend rule; null turns it off.
   record SetSelfExtension(String pool, Pool.@Nullable SelfExtension rule) implements Change {}

@@ -18,7 +18,7 @@ public final class DataLoss {
                   .formatted(volume(inventory, volume));
           case Change.Purge(var volume) ->
               "%s is lost for good".formatted(volume(inventory, volume));
-          case Change.Delete(var volume) ->
+          case Change.Delete(var volume, _) ->
               "%s is lost for good".formatted(volume(inventory, volume));
           case Change.ShrinkVolume(var volume, var bytes) ->
               "what %s holds beyond %s is lost"
