@@ -136,7 +136,7 @@ growth:
     mode: delegate
     threshold: 70%
 
-# How long what a policy no longer keeps can be taken back, with 'lumeo lvm trash restore'.
+# How long what a policy no longer keeps can be taken back, with 'lumeo trash restore'.
 trash:
   thin: 1d
   classic: 10m                       # costs every write to its origin until it is gone

@@ -25,11 +25,17 @@ module io.lumeo.cli {
   exports io.lumeo.cli;
   exports io.lumeo.cli.lvm;
   exports io.lumeo.cli.operations;
+  exports io.lumeo.cli.pools;
+  exports io.lumeo.cli.storage;
 
   opens io.lumeo.cli to
       info.picocli;
   opens io.lumeo.cli.lvm to
       info.picocli;
   opens io.lumeo.cli.operations to
+      info.picocli;
+  opens io.lumeo.cli.pools to
+      info.picocli;
+  opens io.lumeo.cli.storage to
       info.picocli;
 }

@@ -256,7 +256,7 @@ test('an alert is silenced for a while, with a reason, and told of again', async
   const { page } = visit;
   await visit.go('/alerts');
   await page.getByText(/he pool on local is/).first().waitFor();
-  await page.getByText('lumeo pool extend --data-size').first().waitFor();
+  await page.getByText('lumeo pool extend').first().waitFor();
   await page.getByRole('button', { name: /^Silence: .*he pool on local is/ }).click();
   await page.getByLabel('Why').fill('a larger disk comes tomorrow');
   await page.getByRole('dialog').getByRole('button', { name: 'Silence' }).click();

@@ -5,15 +5,11 @@ import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Lumeo;
-import io.lumeo.cli.PoolConnector;
-import io.lumeo.cli.QuickStart;
 import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.Version;
-import io.lumeo.cli.lvm.LvmCommands;
-import io.lumeo.cli.operations.ConfiguredHosts;
-import io.lumeo.cli.operations.OperationsCommands;
-import io.lumeo.cli.operations.PoolChronicle;
+import io.lumeo.cli.operations.AllCommands;
 import io.lumeo.cli.operations.ProcessEnvironment;
+import io.lumeo.cli.pools.QuickStart;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -35,12 +31,7 @@ public final class Main {
     var arguments = Lumeo.words(typed);
     var console = Console.system();
     var shutdown = new Shutdown();
-    var line =
-        Lumeo.commandLine(
-            new PoolConnector(new PoolChronicle(surroundings, console)),
-            console,
-            entries(surroundings, console, shutdown),
-            arguments);
+    var line = Lumeo.commandLine(console, entries(surroundings, console, shutdown), arguments);
     int exitCode = ExitCode.UNEXPECTED.code();
     try {
       exitCode = line.execute(arguments);
@@ -68,7 +59,7 @@ public final class Main {
     return false;
   }
 
-  /// The commands that need more than a pool.
+  /// All commands.
   static List<Entry> entries(ProcessEnvironment surroundings, Console console, StopSignal stop) {
     var up =
         new Entry(
@@ -82,8 +73,7 @@ public final class Main {
             () -> new ServeCommand(surroundings, console, stop));
     return Stream.of(
             List.of(up, serve),
-            LvmCommands.entries(new ConfiguredHosts(surroundings), console, stop),
-            OperationsCommands.entries(
+            AllCommands.entries(
                 surroundings,
                 console,
                 stop,

@@ -1,7 +1,7 @@
 package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.PoolFormat;
+import io.lumeo.cli.pools.PoolFormat;
 import io.lumeo.rest.RunningServer;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.Volumes;

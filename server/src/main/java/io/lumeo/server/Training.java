@@ -5,7 +5,6 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.Lumeo;
-import io.lumeo.cli.PoolConnector;
 import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.Version;
 import io.lumeo.cli.operations.ProcessEnvironment;
@@ -142,7 +141,7 @@ final class Training {
 
   /// Does what the words say, as `lumeo` does, without a word.
   static void run(List<Entry> entries, String... words) throws IOException {
-    var exitCode = Lumeo.commandLine(new PoolConnector(), silent(), entries, words).execute(words);
+    var exitCode = Lumeo.commandLine(silent(), entries, words).execute(words);
     if (exitCode != 0) {
       throw new IOException(String.join(" ", words) + " ended with " + exitCode);
     }

@@ -35,8 +35,8 @@ final class TrainingOfCommands {
             "snapshot rollback trained --to before --yes",
             "pool show",
             "pool status --output yaml",
-            "snapshot delete before --yes",
-            "volume delete copy --yes")) {
+            "snapshot delete before",
+            "volume delete copy --now --yes")) {
       var words = Stream.concat(Stream.of(command.split(" ")), Stream.of("--dir", "" + directory));
       Training.run(entries, words.toArray(String[]::new));
     }

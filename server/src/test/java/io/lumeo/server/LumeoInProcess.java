@@ -2,9 +2,7 @@ package io.lumeo.server;
 
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
-import io.lumeo.cli.PoolConnector;
 import io.lumeo.cli.StopSignal;
-import io.lumeo.cli.operations.PoolChronicle;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import java.io.BufferedReader;
 import java.io.PrintWriter;
@@ -24,9 +22,8 @@ final class LumeoInProcess {
     var console =
         new Console(new BufferedReader(Reader.nullReader()), out, out, () -> false, "lumeo");
     var around = ProcessEnvironment.real();
-    var connector = new PoolConnector(new PoolChronicle(around, console));
     int exitCode =
-        Lumeo.commandLine(connector, console, Main.entries(around, console, new AtOnce()), words)
+        Lumeo.commandLine(console, Main.entries(around, console, new AtOnce()), words)
             .execute(words);
     return new LumeoProcess.Outcome(exitCode, text.toString());
   }

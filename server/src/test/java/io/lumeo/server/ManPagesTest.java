@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
-import io.lumeo.cli.PoolConnector;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.storage.Json;
 import java.io.BufferedReader;
@@ -34,7 +33,6 @@ class ManPagesTest {
     var pages =
         ManPage.all(
             Lumeo.commandLine(
-                new PoolConnector(),
                 console,
                 Main.entries(ProcessEnvironment.real(), console, new Shutdown()),
                 "completion"));

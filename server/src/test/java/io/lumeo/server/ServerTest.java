@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
-import io.lumeo.cli.PoolFormat;
+import io.lumeo.cli.pools.PoolFormat;
 import io.lumeo.copies.CopyRequest;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.nbd.Export;
@@ -26,6 +26,7 @@ import io.lumeo.pools.VolumeView;
 import io.lumeo.rest.DirectoryPool;
 import io.lumeo.rest.RunningServer;
 import io.lumeo.rest.ServedFrom;
+import io.lumeo.storage.Change;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.testing.InMemory;
 import io.lumeo.thin.PoolFiles;

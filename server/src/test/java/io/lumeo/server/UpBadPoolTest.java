@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
-import io.lumeo.cli.PoolConnector;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.testing.MetadataFile;
 import io.lumeo.thin.PoolFiles;
@@ -68,10 +67,7 @@ class UpBadPoolTest {
 
     int ended =
         Lumeo.commandLine(
-                new PoolConnector(),
-                console,
-                Main.entries(ProcessEnvironment.real(), console, new Shutdown()),
-                words)
+                console, Main.entries(ProcessEnvironment.real(), console, new Shutdown()), words)
             .execute(words);
 
     assertThat(err.toString()).startsWith("lumeo: ").contains(message).hasLineCount(1);

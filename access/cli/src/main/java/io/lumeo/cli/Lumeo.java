@@ -1,11 +1,10 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.storage.Records;
+import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Suggestions;
 import io.lumeo.storage.UrlCredentials;
-import io.lumeo.thin.DiscardMode;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.PrintWriter;
@@ -38,7 +37,6 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
-import picocli.CommandLine.TypeConversionException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /// The command `lumeo`: its commands, and how failures are told.
@@ -82,7 +80,7 @@ public final class Lumeo {
 
   private final Console console;
 
-  Lumeo(Console console) {
+  public Lumeo(Console console) {
     this.console = console;
   }
 
@@ -98,38 +96,39 @@ public final class Lumeo {
 
   /// The command line for these arguments.
   ///
-  /// @param connector finds the pool
   /// @param console where to print and whom to ask
-  /// @param more commands that others bring along, such as `up`
-  public static CommandLine commandLine(
-      Connector connector, Console console, List<Entry> more, String... arguments) {
+  /// @param more all commands but `completion`
+  public static CommandLine commandLine(Console console, List<Entry> more, String... arguments) {
     var lumeo = new Lumeo(console);
     var line = new CommandLine(lumeo);
     var entries =
-        Stream.concat(own(connector, console), more.stream())
+        Stream.concat(Stream.of(completion(console)), more.stream())
             .sorted(Comparator.comparingInt(Lumeo::place))
             .toList();
     var called = called(entries, arguments);
     // With a command as the first word, nothing lists or suggests the others.
     boolean alone = !called.isEmpty() && !called.equals(COMPLETION) && called.equals(arguments[0]);
     var rest = alone ? List.of(arguments).subList(1, arguments.length) : List.<String>of();
+    var verb = rest.isEmpty() ? "" : called + " " + rest.getFirst();
+    boolean isVerbAnEntry = entries.stream().anyMatch(entry -> entry.name().equals(verb));
     for (var entry : entries) {
-      boolean made = called.equals(entry.parent()) || called.equals(COMPLETION);
-      if (alone && !made) {
+      if (alone && !called.equals(entry.parent())) {
         continue;
       }
+      boolean made = List.of(called, verb).contains(entry.name()) || called.equals(COMPLETION);
       var command = new CommandLine(made ? entry.command().get() : CommandSpec.create());
-      addMethods(command, entry.name().equals(called) ? rest : List.of());
-      command
-          .getCommandSpec()
-          .name(entry.ownName())
-          .usageMessage()
-          .description(entry.description());
+      if (!isVerbAnEntry || entry.name().equals(verb)) {
+        addMethods(command, entry.name().equals(called) ? rest : List.of());
+      }
+      var usage = command.getCommandSpec().name(entry.ownName()).usageMessage();
+      usage.description(
+          Stream.concat(Stream.of(entry.description()), Arrays.stream(usage.description()))
+              .toArray(String[]::new));
       parent(line, entry).addSubcommand(entry.ownName(), command);
     }
     line.setOut(console.out())
         .setErr(console.err())
-        .registerConverter(DiscardMode.class, Lumeo::discardMode)
+        .registerConverter(Address.class, new AddressOption())
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setUsageHelpWidth(USAGE_WIDTH)
         .setParameterExceptionHandler(lumeo.misused())
@@ -183,34 +182,11 @@ public final class Lumeo {
         .orElse("");
   }
 
-  private static Stream<Entry> own(Connector connector, Console console) {
-    var session = new Session(connector, console);
-    return Stream.of(
-        new Entry("pool", "Make, watch, grow and check a pool.", () -> new PoolCommands(session)),
-        new Entry(
-            "volume", "Make, mount, resize and delete volumes.", () -> new VolumeCommands(session)),
-        new Entry(
-            "snapshot",
-            "Take, roll back to and delete snapshots.",
-            () -> new SnapshotCommands(session)),
-        new Entry(
-            "clone",
-            "Makes a writable volume that begins as what a snapshot or volume holds now.",
-            () -> new CloneCommand(session)),
-        new Entry(
-            COMPLETION,
-            "Prints a script that completes commands and options in bash, zsh or fish.",
-            () -> new CompletionCommand(console)));
-  }
-
-  private static DiscardMode discardMode(String word) {
-    for (var mode : DiscardMode.values()) {
-      if (Records.word(mode).equals(word)) {
-        return mode;
-      }
-    }
-    throw new TypeConversionException(
-        "'%s' is not one of passdown, no-passdown, ignore".formatted(word));
+  private static Entry completion(Console console) {
+    return new Entry(
+        COMPLETION,
+        "Prints a script that completes commands and options in bash, zsh or fish.",
+        () -> new CompletionCommand(console));
   }
 
   /// Help on every level; the exit codes on the first.
@@ -288,7 +264,7 @@ public final class Lumeo {
           ? "there is no option '%s'%s".formatted(word, guess(word, options(failure)))
           : "'%s' is no option here; those of a command come after it".formatted(word);
     }
-    var hint = Shortcuts.hint(failure.getCommandLine().getCommandName(), word);
+    var hint = Shortcuts.hint(failure.getCommandLine().getCommandSpec().qualifiedName(" "), word);
     if (!commands.isEmpty() && hint.isPresent()) {
       return "there is no command '%s' (%s)".formatted(word, hint.get());
     }
@@ -334,7 +310,7 @@ public final class Lumeo {
   }
 
   /// Tells why a command has failed; returns its exit code.
-  int fail(Exception e) {
+  public int fail(Exception e) {
     if (e instanceof Declined declined) {
       console.warn(String.valueOf(declined.getMessage()));
       return ExitCode.UNEXPECTED.code();

@@ -19,7 +19,12 @@ public final class Output {
     return new Printer(console.out(), format);
   }
 
-  boolean isForPeople() {
+  /// Whether the details that `table` leaves out are wanted too.
+  public boolean isDetailed() {
+    return format != OutputFormat.TABLE;
+  }
+
+  public boolean isForPeople() {
     return format.isForPeople();
   }
 

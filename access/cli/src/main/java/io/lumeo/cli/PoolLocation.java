@@ -19,7 +19,7 @@ public class PoolLocation {
   private static final String DEFAULT_DIRECTORY = "lumeo-data";
 
   /// Made by picocli, which then fills it.
-  protected PoolLocation() {}
+  public PoolLocation() {}
 
   @Option(names = "--dir", paramLabel = "DIR", description = DIRECTORY)
   Path directory = defaultDirectory();
@@ -48,16 +48,21 @@ public class PoolLocation {
   }
 
   /// Whether the pool is in a directory, where a server can be found.
-  boolean isDirectory() {
+  public boolean isDirectory() {
     return !twoFiles.areGiven();
   }
 
-  Path directory() {
+  public Path directory() {
     return directory;
   }
 
+  /// Takes a folder as if it stood behind `--dir`.
+  public void takeDirectory(Path folder) {
+    directory = folder;
+  }
+
   /// The folder whose record is told of changes: also when its metadata is named as a file.
-  Optional<Path> home() {
+  public Optional<Path> home() {
     var metadata = twoFiles.metadata;
     if (metadata == null) {
       return Optional.of(directory).filter(Files::isDirectory);
@@ -68,17 +73,17 @@ public class PoolLocation {
             folder -> Files.isDirectory(folder) && PoolFiles.in(folder).metadata().equals(file));
   }
 
-  PoolFiles files() throws StorageException {
+  public PoolFiles files() throws StorageException {
     return isDirectory() ? PoolFiles.in(directory) : twoFiles.files();
   }
 
   /// For what needs only the metadata, which may then be named alone.
-  PoolFiles filesOrMetadata() throws StorageException {
+  public PoolFiles filesOrMetadata() throws StorageException {
     return twoFiles.metadata == null ? files() : PoolFiles.ofMetadata(twoFiles.metadata);
   }
 
   /// Takes a `file` that was given as a parameter, if any, as if it stood behind `--meta`.
-  void takeMetadata(@Nullable Path file) throws StorageException {
+  public void takeMetadata(@Nullable Path file) throws StorageException {
     if (file != null) {
       if (twoFiles.metadata != null) {
         throw new StorageException.InvalidArgument(

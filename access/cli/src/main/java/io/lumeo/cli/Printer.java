@@ -103,16 +103,17 @@ public final class Printer {
 
   /// One thing: a line for every field, sizes with their unit.
   public void show(Record item) {
-    if (structured(item)) {
+    show(Records.fields(item));
+  }
+
+  /// The same of fields that are JSON values already.
+  public void show(Map<String, @Nullable Object> fields) {
+    if (structured(fields)) {
       return;
     }
-    var fields = (Map<?, ?>) java.util.Objects.requireNonNull(Records.toTree(item));
-    var width =
-        fields.keySet().stream().mapToInt(name -> words(name.toString()).length()).max().orElse(0);
+    var width = fields.keySet().stream().mapToInt(name -> words(name).length()).max().orElse(0);
     fields.forEach((name, value) ->
-        out.println(
-            ("%-" + (width + 2) + "s%s")
-                .formatted(words(name.toString()) + ":", field(name.toString(), value))));
+        out.println(("%-" + (width + 2) + "s%s").formatted(words(name) + ":", field(name, value))));
     out.flush();
   }
 

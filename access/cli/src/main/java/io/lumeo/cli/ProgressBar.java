@@ -1,39 +1,72 @@
 package io.lumeo.cli;
 
-import io.lumeo.thin.Progress;
+import io.lumeo.storage.Progress;
 import java.io.PrintWriter;
+import java.util.function.BooleanSupplier;
 
-/// One line on a terminal that fills as work goes on, and is gone when it is done.
-final class ProgressBar implements Progress, AutoCloseable {
+/// A progress bar: one line on a terminal that fills as work goes on, and is gone when it is done.
+
+public final class ProgressBar implements Progress, AutoCloseable {
   private static final int WIDTH = 30;
 
+  /// With it the line fits in 80 columns; one that wraps cannot be drawn over.
+  private static final int LONGEST_LABEL = 40;
+
+  private static final String CLEAR = "\r\u001b[K";
+
   private final PrintWriter out;
-  private final String label;
   private final boolean shown;
+  private final BooleanSupplier cancelled;
+  private String drawnLabel = "";
   private int drawnPercent = -1;
 
-  ProgressBar(PrintWriter out, String label, boolean shown) {
+  /// @param shown whether anybody watches
+  /// @param cancelled whether to stop
+  public ProgressBar(PrintWriter out, boolean shown, BooleanSupplier cancelled) {
     this.out = out;
-    this.label = Printer.oneLine(label);
     this.shown = shown;
+    this.cancelled = cancelled;
+  }
+
+  /// One that only an interrupt cancels.
+  public ProgressBar(PrintWriter out, boolean shown) {
+    this(out, shown, () -> Thread.currentThread().isInterrupted());
   }
 
   @Override
-  public synchronized boolean update(long done, long total) {
+  public synchronized void report(String what, long done, long total) {
     int percent = total <= 0 ? 0 : (int) Math.min(100, done * 100.0 / total);
-    if (shown && percent != drawnPercent) {
-      drawnPercent = percent;
-      var filled = "#".repeat(percent * WIDTH / 100);
-      out.printf("\r%s [%-" + WIDTH + "s] %3d %%", label, filled, percent);
-      out.flush();
+    if (!shown || (percent == drawnPercent && what.equals(drawnLabel))) {
+      return;
     }
-    return !Thread.currentThread().isInterrupted();
+    if (!what.equals(drawnLabel)) {
+      close();
+    }
+    drawnLabel = what;
+    drawnPercent = percent;
+    var label = what.length() > LONGEST_LABEL ? what.substring(0, LONGEST_LABEL - 1) + "…" : what;
+    var filled = "#".repeat(percent * WIDTH / 100);
+    out.printf("\r%s [%-" + WIDTH + "s] %3d %%", Printer.oneLine(label), filled, percent);
+    out.flush();
+  }
+
+  @Override
+  public boolean isCancelled() {
+    return cancelled.getAsBoolean();
+  }
+
+  /// The same bar as the engine reports to it.
+  public io.lumeo.thin.Progress labelled(String label) {
+    return (done, total) -> {
+      report(label, done, total);
+      return !isCancelled();
+    };
   }
 
   @Override
   public synchronized void close() {
     if (drawnPercent >= 0) {
-      out.print("\r\u001b[K");
+      out.print(CLEAR);
       out.flush();
     }
   }

@@ -7,19 +7,19 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /// Tells who names a pool by its files, and finds it in use, from which directory it is served.
-final class ServedElsewhere {
+public final class ServedElsewhere {
   private ServedElsewhere() {}
 
   /// Something that needs a pool nobody else has.
   @FunctionalInterface
-  interface Work<T> {
+  public interface Work<T> {
     T run() throws IOException;
   }
 
   /// Does it.
   ///
   /// @throws StorageException.Busy if another has the pool; naming the directory if a server has
-  static <T> T orSaid(PoolLocation where, Work<T> work) throws IOException {
+  public static <T> T orSaid(PoolLocation where, Work<T> work) throws IOException {
     try {
       return work.run();
     } catch (StorageException.Busy e) {

@@ -118,6 +118,23 @@ public final class SystemOptions {
     return state;
   }
 
+  /// Whether an option names the system.
+  public boolean choosesSystem() {
+    return directory != null || host != null || twoFiles.areGiven();
+  }
+
+  /// The options as they were given: by them another command finds the same system.
+  public List<String> words() throws StorageException {
+    var words = new ArrayList<>(hostWords(""));
+    if (directory != null) {
+      words.addAll(List.of("--dir", directory.toString()));
+    }
+    if (twoFiles.areGiven()) {
+      words.addAll(filesAccess().options());
+    }
+    return List.copyOf(words);
+  }
+
   /// The options by which another command finds the same host.
   ///
   /// @param system that was named in place of `--host`, or empty

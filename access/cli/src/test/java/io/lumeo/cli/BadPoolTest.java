@@ -68,7 +68,7 @@ class BadPoolTest {
   private static Map<String, String> onDisk(Path directory) throws IOException {
     var content = new TreeMap<String, String>();
     try (var all = Files.list(directory)) {
-      for (var file : all.toList()) {
+      for (var file : all.filter(Files::isRegularFile).toList()) {
         content.put(String.valueOf(file.getFileName()), Long.toHexString(checksum(file)));
       }
     }

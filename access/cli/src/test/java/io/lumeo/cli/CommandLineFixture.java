@@ -2,6 +2,10 @@ package io.lumeo.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.cli.operations.AllCommands;
+import io.lumeo.cli.operations.Connections;
+import io.lumeo.cli.operations.ProcessEnvironment;
+import io.lumeo.commands.Commands;
 import io.lumeo.storage.Json;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -14,6 +18,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Runs commands as the shell would, in this process.
@@ -53,12 +58,7 @@ public final class CommandLineFixture {
     return items == null ? fields : items;
   }
 
-  static Outcome run(@Nullable String answer, String[] words) {
-    return run(new PoolConnector(), answer, words);
-  }
-
-  /// Runs a command that finds its pool in another way.
-  static Outcome run(Connector connector, @Nullable String answer, String[] typed) {
+  static Outcome run(@Nullable String answer, String[] typed) {
     var words = Lumeo.words(typed);
     var out = new StringWriter();
     var err = new StringWriter();
@@ -69,7 +69,42 @@ public final class CommandLineFixture {
             new PrintWriter(err),
             () -> answer != null,
             "lumeo");
-    var exitCode = Lumeo.commandLine(connector, console, List.of(), words).execute(words);
+    var entries =
+        AllCommands.entries(
+            withoutLvm(),
+            console,
+            StopSignal.NEVER,
+            _ -> {
+              throw new AssertionError("no agent is started here");
+            });
+    var exitCode = Lumeo.commandLine(console, entries, words).execute(words);
     return new Outcome(exitCode, out.toString(), err.toString());
+  }
+
+  /// A machine with no LVM, no configuration and no variables.
+  private static ProcessEnvironment withoutLvm() {
+    var real = ProcessEnvironment.real();
+    return new ProcessEnvironment(
+        _ -> Optional.empty(),
+        Path.of("/nonexistent/lumeo.yaml"),
+        Path.of("/dev/null/state"),
+        new Connections() {
+          @Override
+          public boolean hasLocalLvm() {
+            return false;
+          }
+
+          @Override
+          public Commands local(boolean sudo) {
+            return real.connections().local(sudo);
+          }
+
+          @Override
+          public Commands ssh(String destination, boolean sudo) {
+            throw new AssertionError("no host is asked here: " + destination);
+          }
+        },
+        real.time(),
+        real.random());
   }
 }

@@ -1,9 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.cli.lvm.HostFixture;
-import io.lumeo.cli.lvm.LvmCommands;
-import io.lumeo.cli.operations.ConfiguredHosts;
-import io.lumeo.cli.operations.OperationsCommands;
+import io.lumeo.cli.operations.AllCommands;
 import java.io.BufferedReader;
 import java.io.PrintWriter;
 import java.io.StringReader;
@@ -31,20 +29,15 @@ final class CommandTree {
             "lumeo");
     var surroundings = new HostFixture(folder, HostFixture.example()).surroundings();
     var entries =
-        Stream.concat(
-                LvmCommands.entries(new ConfiguredHosts(surroundings), console, StopSignal.NEVER)
-                    .stream(),
-                OperationsCommands.entries(
-                    surroundings,
-                    console,
-                    StopSignal.NEVER,
-                    state -> {
-                      throw new AssertionError("no agent is started here");
-                    })
-                    .stream())
-            .toList();
+        AllCommands.entries(
+            surroundings,
+            console,
+            StopSignal.NEVER,
+            state -> {
+              throw new AssertionError("no agent is started here");
+            });
     // Only for the completion is every command made.
-    root = Lumeo.commandLine(new PoolConnector(), console, entries, "completion");
+    root = Lumeo.commandLine(console, entries, "completion");
   }
 
   /// The commands that have all these options, as they are typed: `volume delete`.
@@ -55,6 +48,17 @@ final class CommandTree {
                 .allMatch(option -> command.getCommandSpec().findOption(option) != null))
         .map(command -> command.getCommandSpec().qualifiedName(" ").replaceFirst("^lumeo ", ""))
         .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /// Those of them that are tried on a pool's files; the tests of hosts and of operations try the
+  /// rest.
+  Set<String> ofPools(String... options) {
+    var commands = having(options);
+    commands.retainAll(having("--catalogue"));
+    commands.removeIf(command ->
+        command.matches(
+            "(lvm|plan|host) .*|forecast|\\w+ copy|snapshot (hold|release|restore|verify)"));
+    return commands;
   }
 
   private static Stream<CommandLine> all(CommandLine line) {

@@ -11,8 +11,12 @@ import io.lumeo.testing.MetadataFile;
 import io.lumeo.testing.Tool;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.Volumes;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.PrintWriter;
+import java.io.Reader;
+import java.io.StringWriter;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
@@ -24,6 +28,7 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -82,7 +87,7 @@ class CommandsTest {
   private Map<String, String> bytesOnDisk() throws IOException {
     var sums = new TreeMap<String, String>();
     try (var files = Files.list(directory)) {
-      for (var file : files.toList()) {
+      for (var file : files.filter(Files::isRegularFile).toList()) {
         sums.put(file.getFileName().toString(), digest(file));
       }
     }
@@ -110,15 +115,16 @@ class CommandsTest {
         .isEqualTo("volume 'v' of 1 GiB created\n");
     fill("v", 3);
     assertThat(ok("volume", "list").out())
-        .startsWith("NAME  KIND    ID   SIZE   MAPPED  ORIGIN  CREATED")
-        .contains("v     volume   0  1 GiB  192 KiB  -       20");
+        .startsWith("NAME  KIND     SIZE   MAPPED    FREES  COUNTED  ORIGIN  CREATED")
+        .contains("v     volume  1 GiB  192 KiB  192 KiB  now      -       20");
     assertThat(ok("volume", "resize", "v", "+1G").out()).isEqualTo("volume 'v' has 2 GiB now\n");
     assertThat(ok("volume", "show", "v").out())
         .contains("size:            2 GiB (2147483648)")
         .contains("exclusive:       192 KiB (196608)")
         .contains("quota:           32 MiB (33554432)");
-    assertThat(ok("volume", "trim", "v").out()).isEqualTo("0 B given back by 'v'\n");
-    assertThat(ok("volume", "delete", "v", "--yes").out()).isEqualTo("volume 'v' deleted\n");
+    assertThat(ok("volume", "trim", "v").out()).endsWith("0 B given back by 'v'\n");
+    assertThat(ok("volume", "delete", "v", "--now", "--yes").out())
+        .isEqualTo("volume 'v' deleted\n");
     assertThat(json("volume", "list")).isEqualTo(List.of());
   }
 
@@ -135,7 +141,7 @@ class CommandsTest {
     assertThat(fields("volume", "show", "v")).containsEntry("mappedBytes", 65536L);
     assertThat(ok("snapshot", "list", "v").out()).contains("monday  snapshot");
     assertThat(json("snapshot", "list", "c")).isEqualTo(List.of());
-    assertThat(ok("snapshot", "delete", "monday", "--yes").out())
+    assertThat(ok("snapshot", "delete", "monday", "--now", "--yes").out())
         .isEqualTo("snapshot 'monday' deleted\n");
     assertThat(ok("pool", "check").out()).startsWith("sound: 2 devices, 1 data blocks");
   }
@@ -152,8 +158,9 @@ class CommandsTest {
     assertThat(ok("snapshot", "changes", "empty", "--since", "full", "--output", "csv").out())
         .isEqualTo("offset,lengthBytes,kind\n0,131072,emptied\n");
     assertThat(ok("snapshot", "changes", "full").out()).contains("written");
-    fails(3, "'v' is a volume, not a snapshot", lumeo.run("snapshot", "changes", "v"));
-    fails(2, "'v' is no snapshot", lumeo.run("snapshot", "changes", "full", "--since", "v"));
+    fails(3, "v on local is a volume, not a snapshot", lumeo.run("snapshot", "changes", "v"));
+    fails(
+        3, "is a volume, not a snapshot", lumeo.run("snapshot", "changes", "full", "--since", "v"));
   }
 
   @Test
@@ -175,8 +182,8 @@ class CommandsTest {
         .matches(
             "0 131072 thin-pool 0 \\d+/4096 0/1024 - rw discard_passdown queue_if_no_space -"
                 + " 1024\n");
-    assertThat(ok("pool", "list").out()).contains("pool  write  64 MiB   0 B    0.0");
-    ok("pool", "extend", "--data-size", "+64M", "--meta-size", "32M");
+    assertThat(ok("pool", "list").out()).contains("pool  ok     64 MiB   0 B    0.0");
+    ok("pool", "extend", "--data", "+64M", "--metadata=32M");
     ok(
         "pool",
         "set",
@@ -238,9 +245,7 @@ class CommandsTest {
                     "false",
                     "-n")
                 .out())
-        .isEqualTo(
-            "would set zero-new-blocks true, error-if-no-space false, auto-extend-step 1 MiB,"
-                + " auto-extend-max 1 GiB\n");
+        .isEqualTo("would set the pool's options\n");
   }
 
   @Test
@@ -270,34 +275,65 @@ class CommandsTest {
 
   @Test
   void whoMayNotUseTheFilesIsToldWhoseTheyAre() throws Exception {
-    var owner = Files.getOwner(directory.resolve("pool.meta")).getName();
+    var file = directory.resolve("pool.meta");
     for (var denial :
         List.of(
-            new AccessDeniedException(directory.resolve("pool.meta").toString()),
-            new StateException(
-                "no permission",
-                new AccessDeniedException(directory.resolve("pool.meta").toString())),
-            StorageException.Denied.to(directory.resolve("pool.meta")))) {
+            new AccessDeniedException(file.toString()),
+            new StateException("no permission", new AccessDeniedException(file.toString())),
+            StorageException.Denied.to(file))) {
+      var text = new StringWriter();
+      var out = new PrintWriter(text);
+      var console =
+          new Console(new BufferedReader(Reader.nullReader()), out, out, () -> false, "lumeo");
+      int exitCode = new Lumeo(console).fail(denial);
       fails(
           8,
-          "pool.meta: it belongs to " + owner,
-          CommandLineFixture.run(
-              _ -> {
-                throw denial;
-              },
-              null,
-              new String[] {"pool", "show"}));
+          "pool.meta: it belongs to " + Files.getOwner(file).getName(),
+          new Outcome(exitCode, "", text.toString()));
     }
   }
 
   @Test
-  void metadataBeyondWhatTheFormatCanAddressIsSaidToBeOfNoUse() {
-    assertThat(would("pool", "extend", "--meta-size", "20G", "-n").out())
-        .isEqualTo(
-            "would extend the metadata to 15.8 GiB; not 20 GiB: the format has no use for more than"
-                + " 15.8 GiB of it\n");
+  void metadataBeyondWhatTheFormatCanAddressIsRefused() {
+    fails(4, "the format ends at 15.8", lumeo.run("pool", "extend", "--meta-size", "20G", "-n"));
     assertThat(would("pool", "extend", "--meta-size", "32M", "-n").out())
-        .isEqualTo("would extend the metadata to 32 MiB\n");
+        .isEqualTo("would extend the pool's metadata to 32 MiB\n");
+  }
+
+  @Test
+  void whatIsDeletedGoesToTheTrashAndSaysHowToGoOn() throws IOException {
+    ok("volume", "create", "v", "1G");
+    fill("v", 2);
+    var hints = ok("volume", "rm", "v").out().lines().toList();
+    assertThat(hints.getFirst()).isEqualTo("volume 'v' is in the trash");
+    assertThat(json("volume", "list")).isEqualTo(List.of());
+    assertThat(ok("trash", "list").out())
+        .containsPattern("\nv +volume +1 GiB +128 KiB +128 KiB +now");
+    fails(3, "in the trash; restore it first", lumeo.run("volume", "show", "v"));
+    assertThat(pasted(hints.get(1), null).out()).isEqualTo("'v' is back\n");
+
+    ok("volume", "delete", "v");
+    fails(2, "say --yes", pasted(hints.get(2), null));
+    assertThat(pasted(hints.get(2), "y").out()).isEqualTo("'v' purged\n");
+    assertThat(fields("pool", "show")).containsEntry("dataUsedBytes", 0L);
+  }
+
+  private static Outcome pasted(String hint, @Nullable String answer) {
+    return CommandLineFixture.run(answer, hint.replaceFirst(".*: +lumeo ", "").split(" ", -1));
+  }
+
+  @Test
+  void theWholeTrashIsPurgedAfterOneQuestion() throws IOException {
+    assertThat(ok("trash", "purge", "--all").out()).startsWith("nothing to do");
+    ok("volume", "create", "v", "1G");
+    assertThat(ok("snapshot", "create", "v").out()).matches("snapshot 'v-\\d{8}T\\d{6}Z' taken\n");
+    ok("snapshot", "create", "v@s");
+    ok("snapshot", "rm", "v@s");
+    ok("volume", "delete", "v");
+    var purged = lumeo.answering("y", "trash", "purge", "--all");
+    assertThat(purged.err()).containsOnlyOnce("Go on?");
+    assertThat(json("trash", "list")).isEqualTo(List.of());
+    assertThat((List<?>) json("snapshot", "list")).hasSize(1);
   }
 
   @Test
@@ -307,19 +343,6 @@ class CommandsTest {
       "volume", "resize", "v", "--dir", directory.toString(), "--yes", "--", "-512M"
     };
     assertThat(CommandLineFixture.run(null, words).out()).isEqualTo("volume 'v' has 1.5 GiB now\n");
-  }
-
-  @Test
-  void aVolumeIsNotMadeSmallerByWhatWasToMakeItLarger() {
-    ok("volume", "create", "v", "1G");
-    Connector racing =
-        where -> {
-          ok("volume", "resize", "v", "+4G"); // by somebody else, whenever this one looks
-          return new PoolConnector().connect(where);
-        };
-    String[] words = {"volume", "resize", "v", "+1G", "--dir", directory.toString()};
-    fails(7, "as another has changed its size", CommandLineFixture.run(racing, null, words));
-    assertThat(ok("volume", "list").out()).contains("13 GiB");
   }
 
   @Test
@@ -350,7 +373,8 @@ class CommandsTest {
     ok("volume", "create", "v", "1G");
 
     assertThat(ok("volume", "show", "v", "-o", "yaml").out())
-        .startsWith("apiVersion: lumeo/v1\nname: v\nkind: volume\nid: 0\nsizeBytes: 1073741824\n");
+        .startsWith(
+            "apiVersion: lumeo/v1\nname: v\nkind: volume\naddress: v\nsizeBytes: 1073741824\n");
   }
 
   @Test
@@ -360,21 +384,25 @@ class CommandsTest {
     var before = bytesOnDisk();
 
     assertThat(would("volume", "create", "w", "2G", "--dry-run").out())
-        .isEqualTo("would create volume 'w' of 2 GiB\n");
-    assertThat(would("volume", "delete", "v", "-n").out()).isEqualTo("would delete volume 'v'\n");
+        .isEqualTo("would make volume 'w' of 2 GiB\n");
+    assertThat(would("volume", "delete", "v", "-n").out())
+        .isEqualTo("would move 'v' to the trash\n");
     assertThat(would("volume", "resize", "v", "1M", "-n").out())
-        .isEqualTo("would resize volume 'v' from 1 GiB to 1 MiB\n");
+        .isEqualTo("would shrink 'v' to 1 MiB\n");
     assertThat(would("volume", "trim", "v", "-n").out()).startsWith("would give");
     assertThat(would("snapshot", "create", "v", "t", "-n").out()).contains("would take");
     assertThat(would("snapshot", "rollback", "v", "--to", "s", "-n").out())
         .contains("would roll 'v'");
-    assertThat(would("snapshot", "delete", "s", "-n").out()).contains("would delete snapshot 's'");
+    assertThat(would("snapshot", "delete", "s", "-n").out()).contains("would move 's'");
     assertThat(would("clone", "s", "c", "-n").out()).isEqualTo("would clone 's' as 'c'\n");
     assertThat(would("pool", "extend", "--data-size", "+1G", "-n").out()).contains("would extend");
     assertThat(would("pool", "set", "--low-water", "1M", "-n").out()).contains("would set");
     assertThat(would("pool", "message", "create_thin 9", "-n").out()).contains("would send");
-    assertThat(json("volume", "create", "w", "2G", "--dry-run"))
-        .isEqualTo(Map.of("action", "create volume 'w' of 2 GiB", "dryRun", true));
+    assertThat(fields("volume", "create", "w", "2G", "--dry-run"))
+        .containsEntry("change", "create-volume")
+        .containsEntry("dryRun", true);
+    assertThat(would("volume", "create", "w", "2G", "-n", "-o", "wide").out())
+        .contains("steps:", "undone by: lumeo volume delete w --now --yes");
     fails(11, "'v'", lumeo.run("volume", "create", "v", "1G", "--dry-run"));
 
     assertThat(bytesOnDisk()).isEqualTo(before);
@@ -388,9 +416,7 @@ class CommandsTest {
 
     for (var how : List.of("--yes", "--dry-run")) {
       fails(
-          13,
-          "'s' was taken of 'w' and has nothing in common with 'v'",
-          lumeo.run("snapshot", "rollback", "v", "--to", "s", how));
+          4, "'s' is no snapshot of 'v'", lumeo.run("snapshot", "rollback", "v", "--to", "s", how));
     }
   }
 
@@ -467,17 +493,18 @@ class CommandsTest {
   void whatDestroysAsks() {
     ok("volume", "create", "v", "1G");
 
-    fails(2, "say --yes", lumeo.run("volume", "delete", "v"));
+    fails(2, "say --yes", lumeo.run("volume", "delete", "v", "--now"));
+    fails(2, "say --yes", lumeo.run("volume", "delete", "v", "--keep-for", "0s"));
     fails(2, "say --yes", lumeo.run("volume", "resize", "v", "1M"));
 
-    var declined = lumeo.answering("n", "volume", "delete", "v");
+    var declined = lumeo.answering("n", "volume", "delete", "v", "--now");
     assertThat(declined.exitCode()).isEqualTo(1);
     assertThat(declined.err())
-        .contains("deleting volume 'v' loses its data, 0 B mapped. Go on? [y/N]")
+        .contains("pool/v is lost for good. Go on? [y/N]")
         .contains("nothing was changed");
     assertThat(ok("volume", "list").out()).contains("v ");
 
-    assertThat(lumeo.answering("yes", "volume", "delete", "v").exitCode()).isZero();
+    assertThat(lumeo.answering("yes", "volume", "delete", "v", "--now").exitCode()).isZero();
   }
 
   @Test
@@ -485,9 +512,9 @@ class CommandsTest {
     ok("volume", "create", "v", "1G");
     ok("snapshot", "create", "v", "s");
 
-    fails(3, "'s' is a snapshot, not a volume", lumeo.run("volume", "delete", "s", "-y"));
-    fails(3, "'v' is a volume, not a snapshot", lumeo.run("snapshot", "delete", "v", "-y"));
-    fails(3, "'v' is a volume", lumeo.run("snapshot", "rollback", "v", "--to", "v", "-y"));
+    fails(3, "s on local is a snapshot, not a volume", lumeo.run("volume", "delete", "s", "-y"));
+    fails(3, "v on local is a volume, not a snapshot", lumeo.run("snapshot", "delete", "v", "-y"));
+    fails(3, "v on local is a volume", lumeo.run("snapshot", "rollback", "v", "--to", "v", "-y"));
   }
 
   @ParameterizedTest
@@ -503,40 +530,44 @@ class CommandsTest {
           volume create v 20            | 2 | '20' has no unit and means bytes; write 20M or 20G
           volume create v -- -5         | 2 | is not a size
           volume create                 | 2 | Missing required parameters: 'NAME', 'SIZE'
-          volume create a/b 1G          | 2 | 'a/b' is not a volume name
+          volume create a/b 1G          | 3 | there is no pool a
           volume create .. 1G           | 2 | '..' is not a volume name
           volume create é 1G            | 2 | is not a volume name
           volume create thin-5 1G       | 2 | are kept for devices made outside Lumeo
-          volume create v 1G --tag a,b  | 2 | is not a tag
+          volume create v 1G --tag a,b  | 2 | cannot be a tag
           volume create v 1G more        | 2 | lumeo: 'more' is one word too many; see 'lumeo volume create --help'
           volume create v 1G --frob     | 2 | there is no option '--frob'; see 'lumeo volume create --help'
           volume create v 1G --qota=1G  | 2 | there is no option '--qota' (did you mean '--quota'?)
           volume list --output xml      | 2 | lumeo: --output: 'xml' is not one of table, wide, json, yaml, csv; see
-          volume resize none 1G         | 3 | 'none'
+          volume resize none 1G         | 3 | none on local
           volume resize none -1G        | 2 | '-1G' is taken for an option; if it is none, end the command with '-- -1G'
-          volume show none              | 3 | 'none'
-          snapshot create none s        | 3 | 'none'
-          snapshot create v             | 2 | 'v' has no name for its snapshot; give pairs of ORIGIN and NAME
-          snapshot create               | 2 | Missing required parameter: 'ORIGIN NAME'
-          snapshot list none            | 3 | 'none'
-          snapshot rename none s        | 3 | 'none'
-          volume rename none v          | 3 | 'none'
-          clone none c                  | 3 | 'none'
-          snapshot rollback none        | 2 | Missing required option: '--to=SNAPSHOT'
-          snapshot rollback none --to s | 3 | 'none'
+          volume show none              | 3 | none on local
+          snapshot create none s        | 3 | none on local
+          snapshot create v@a w         | 2 | 'w' has no name for its snapshot; write VOLUME@NAME for each
+          snapshot create v@a b:w@a     | 2 | name different systems
+          volume show @a                | 2 | is not an address
+          trash purge                   | 2 | say either what to purge, or --all
+          trash restore v               | 3 | v is not in the trash
+          snapshot create               | 2 | Missing required parameter: 'VOLUME@NAME'
+          snapshot list none            | 3 | none on local
+          snapshot rename none s        | 3 | none on local
+          volume rename none v          | 3 | none on local
+          clone none c                  | 3 | none on local
+          snapshot rollback none        | 3 | there is no snapshot none
+          snapshot rollback none --to s | 3 | there is no snapshot s
           pool create --block-size 65K  | 2 | 64 KiB to 1 GiB in steps of 64 KiB
-          pool set --read-only perhaps  | 2 | 'perhaps'
+          pool set --read-only perhaps  | 3 | perhaps
           volume list --catalogue names | 2 | give both --meta and --data
           volum list                    | 2 | there is no command 'volum' (did you mean 'volume'?)
           vol list                      | 2 | there is no command 'vol' (did you mean 'volume'?)
           backup                    | 2 | 'lumeo snapshot copy' copies a snapshot elsewhere
-          rm nothing --yes          | 3 | 'nothing'
+          rm nothing --yes          | 3 | no volume nothing
           pool lst                      | 2 | there is no command 'lst' (did you mean 'list'?)
           pond                          | 2 | there is no command 'pond'; see 'lumeo --help'
           --dir here volume list        | 2 | '--dir' is no option here; those of a command come after it; see 'lumeo --help'
           pool delete                   | 2 | there is no command 'delete'; see
           pool extend                   | 2 | nothing to extend
-          pool extend --data-size 1M    | 2 | cannot shrink
+          pool extend --data-size 1M    | 2 | is not made smaller
           pool set                      | 2 | nothing to set
           pool set --discard all        | 2 | 'all' is not one of
           pool set --auto-extend-max 1G | 2 | needs a step
@@ -587,7 +618,7 @@ class CommandsTest {
 
     assertThat(ok("snapshot", "list", "w").out()).contains("t  ");
     fails(11, "'t' already", lumeo.run("volume", "rename", "w", "t"));
-    fails(3, "'t' is a snapshot", lumeo.run("volume", "rename", "t", "u"));
+    fails(3, "t on local is a snapshot", lumeo.run("volume", "rename", "t", "u"));
     fails(2, "is not a volume name", lumeo.run("volume", "rename", "w", "a/b"));
   }
 
@@ -680,7 +711,7 @@ class CommandsTest {
     assertThat(ok("volume", "set", "v", "--tag", "").out())
         .isEqualTo("volume 'v' has no tags and no quota\n");
     fails(2, "say what to set", lumeo.run("volume", "set", "v"));
-    fails(3, "'none'", lumeo.run("volume", "set", "none", "--quota", "1M"));
+    fails(3, "none on local", lumeo.run("volume", "set", "none", "--quota", "1M"));
   }
 
   @Test
@@ -722,7 +753,7 @@ class CommandsTest {
     var volume = (Map<?, ?>) ((List<?>) json("volume", "list")).getFirst();
     assertThat(lines.getFirst().split(",", -1))
         .containsExactly(volume.keySet().toArray(String[]::new));
-    assertThat(lines.get(1)).startsWith("v,volume,").contains(",1073741824,", ",\"a,b\",");
+    assertThat(lines.get(1)).startsWith("v,volume,").contains(",1073741824,", ",\"a,b,");
     assertThat(lines).hasSize(2);
   }
 
@@ -742,8 +773,11 @@ class CommandsTest {
             "snapshot show s")) {
       var words = command.split(" ", -1);
       var yaml = ok((command + " --output yaml").split(" ", -1)).out();
+      var counted = "countedAt=[^,]*";
       var read = new Load(LoadSettings.builder().build()).loadFromString(yaml);
-      assertThat(CommandLineFixture.content(Json.text(read))).as(command).isEqualTo(json(words));
+      assertThat(CommandLineFixture.content(Json.text(read)).toString().replaceAll(counted, ""))
+          .as(command)
+          .isEqualTo(json(words).toString().replaceAll(counted, ""));
     }
   }
 
@@ -810,7 +844,7 @@ class CommandsTest {
     ok("snapshot", "create", "v", "last");
 
     assertThat(ok("pool", "show").out()).containsPattern("snapshot ticks left: +0\n");
-    fails(13, "exhausted after 16777215 snapshots", lumeo.run("snapshot", "create", "v", "more"));
+    fails(4, "snapshot clock has come to its end", lumeo.run("snapshot", "create", "v", "more"));
     assertThat(ok("snapshot", "list").out()).doesNotContain("more");
   }
 

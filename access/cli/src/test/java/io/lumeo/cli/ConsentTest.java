@@ -29,9 +29,10 @@ class ConsentTest {
           "pool message", "delete 0",
           "pool repair", "--meta %1$s/damaged --data %1$s/pool.data",
           "pool restore", "%s/dump.xml",
-          "snapshot delete", "s",
+          "snapshot delete", "s --now",
+          "trash purge", "gone",
           "snapshot rollback", "v --to s",
-          "volume delete", "v",
+          "volume delete", "v --now",
           "volume resize", "v 1M");
 
   /// What each command would do to the pool below.
@@ -48,6 +49,9 @@ class ConsentTest {
           Map.entry("snapshot delete", "s"),
           Map.entry("snapshot rename", "s t"),
           Map.entry("snapshot rollback", "v --to s"),
+          Map.entry("trash purge", "gone"),
+          Map.entry("trash restore", "gone"),
+          Map.entry("volume clone", "s c"),
           Map.entry("volume create", "w 1G --tag a"),
           Map.entry("volume delete", "v"),
           Map.entry("volume mount", "v /mnt/nowhere"),
@@ -70,6 +74,8 @@ class ConsentTest {
           "snapshot changes",
           "snapshot list",
           "snapshot show",
+          "trash list",
+          "volume export",
           "volume list",
           "volume show");
 
@@ -93,6 +99,8 @@ class ConsentTest {
     write(7);
     ok("snapshot create v s");
     write(0);
+    ok("volume create gone 1G");
+    ok("volume delete gone");
     Files.writeString(directory.resolve("dump.xml"), lumeo.run("pool", "dump").out());
     var damaged = Files.copy(directory.resolve("pool.meta"), directory.resolve("damaged"));
     new MetadataFile(damaged).setInSuperblock(MetadataFile.FLAGS, 2);
@@ -117,7 +125,7 @@ class ConsentTest {
   private Map<String, Object> onDisk() throws IOException {
     var content = new TreeMap<String, Object>();
     try (var files = Files.list(directory)) {
-      for (var file : files.toList()) {
+      for (var file : files.filter(Files::isRegularFile).toList()) {
         var name = file.getFileName().toString();
         content.put(
             name,
@@ -129,30 +137,21 @@ class ConsentTest {
     return content;
   }
 
-  /// The commands about a pool that have this option, but for those that the tests of operations
-  /// try.
-  private Set<String> having(String option) {
-    var found = new TreeSet<>(commands.having(option, "--dir", "--catalogue"));
-    found.removeIf(it -> it.matches("forecast|\\w+ copy|snapshot (hold|release|restore|verify)"));
-    return found;
-  }
-
   @Test
   void noCommandIsForgotten() {
     var asking = new TreeSet<>(ASKING.keySet());
     asking.add("volume mount"); // destroys nothing, and asks only about another user's pool
-    assertThat(having("--yes")).isEqualTo(asking);
-    assertThat(having("--dry-run")).isEqualTo(DRY.keySet());
-    assertThat(commands.having("--dry-run"))
-        .containsAll(commands.having("--yes", "--dir", "--catalogue"));
+    assertThat(commands.ofPools("--yes", "--dir")).isEqualTo(asking);
+    assertThat(commands.ofPools("--dry-run", "--dir")).isEqualTo(DRY.keySet());
+    assertThat(commands.having("--dry-run")).containsAll(commands.ofPools("--yes", "--dir"));
   }
 
   @Test
   void whatChangesAPoolCanBeTriedDry() {
-    var changing = having("--dir");
+    var changing = new TreeSet<>(commands.ofPools("--dir"));
     changing.removeAll(READING);
     assertThat(changing).isEqualTo(DRY.keySet());
-    assertThat(commands.having("--output", "--dir", "--catalogue"))
+    assertThat(commands.ofPools("--output", "--dir"))
         .as("what lists or shows does so for programs too")
         .contains("pool list", "pool show", "snapshot list", "snapshot show")
         .contains("volume list", "volume show");

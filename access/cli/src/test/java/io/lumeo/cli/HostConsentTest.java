@@ -24,9 +24,6 @@ class HostConsentTest {
           "config rollback",
           "lvm group restore",
           "lvm pool repair",
-          "lvm snapshot merge",
-          "lvm trash purge",
-          "lvm volume remove",
           "plan undo",
           "policy remove",
           "snapshot prune",
@@ -87,21 +84,21 @@ class HostConsentTest {
   void noCommandIsForgotten() {
     var commands = new CommandTree(folder);
     var known = new TreeSet<>(ASKING);
-    known.addAll(commands.having("--yes", "--dir", "--catalogue"));
+    known.addAll(commands.ofPools("--yes", "--dir"));
 
     assertThat(commands.having("--yes")).isEqualTo(known);
   }
 
   @Test
   void whatLosesDataAsks() throws IOException {
-    asks("lvm snapshot merge vg/home-snap");
-    asks("lvm snapshot merge vg/home-snap --no-safety");
-    asks("lvm volume remove vg/old");
+    asks("snapshot rollback vg/home-snap");
+    asks("snapshot rollback vg/home-snap --safety before");
+    asks("volume delete vg/old --now");
     asks("snapshot restore vg/home-snap --in-place");
     asks("snapshot prune gone");
-    lumeo.ok("lvm volume remove vg/old --yes --keep-for 1d");
+    lumeo.ok("volume delete vg/old --yes --keep-for 1d");
     lumeo.now = lumeo.now.plus(Duration.ofDays(2));
-    asks("lvm trash purge vg/old");
+    asks("trash purge vg/old");
   }
 
   @Test
@@ -131,7 +128,7 @@ class HostConsentTest {
       }
     });
     try {
-      lumeo.run("lvm", "volume", "remove", "vg/old", "--yes");
+      lumeo.run("volume", "delete", "vg/old", "--yes");
     } catch (SimulatedHost.Killed thatIsWanted) {
       assertThat(thatIsWanted).isNotNull();
     }

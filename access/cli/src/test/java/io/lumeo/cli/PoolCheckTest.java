@@ -3,6 +3,8 @@ package io.lumeo.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.CommandLineFixture.Outcome;
+import io.lumeo.cli.operations.PoolConfiguration;
+import io.lumeo.cli.pools.QuickStart;
 import io.lumeo.testing.MetadataFile;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.Volumes;
@@ -16,7 +18,6 @@ import java.lang.foreign.Arena;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -149,19 +150,14 @@ class PoolCheckTest {
   void aRepairIsRecordedOrNotMade() throws IOException {
     metadata.damageFirstLeaf();
     String[] words = {"pool", "repair", "--yes", "--dir", directory.toString()};
-    Chronicle broken =
-        (_, _, _) -> {
-          throw new IOException("no room");
-        };
-    assertThat(CommandLineFixture.run(new PoolConnector(broken), null, words).err())
-        .contains("no room");
+    PoolConfiguration.prepare(directory);
+    var record = Files.createDirectory(directory.resolve("state/audit.jsonl"));
+    assertThat(CommandLineFixture.run(null, words).err()).contains("could not be recorded");
     assertThat(directory).isDirectoryNotContaining("glob:**/pool.meta.*");
 
-    var doings = new ArrayList<Chronicle.Doing>();
-    CommandLineFixture.run(new PoolConnector((_, _, _) -> doings::addAll), null, words);
-
-    assertThat(doings).extracting(Chronicle.Doing::verb).containsExactly("pool.repair");
-    assertThat(doings.getFirst().difference().after().get("losses")).contains("unmapped");
+    Files.delete(record);
+    CommandLineFixture.run(null, words);
+    assertThat(record).content().contains("pool.repair", "unmapped");
   }
 
   @Test

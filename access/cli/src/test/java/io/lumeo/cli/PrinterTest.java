@@ -67,7 +67,7 @@ class PrinterTest {
 
   @Test
   void neitherAFailureNorItsTraceRepeatsAPassword() {
-    var words = new String[] {"pool", "list", "--debug", "https://ann:hunter2@db" + CLEAR};
+    var words = new String[] {"pool", "status", "--debug", "https://ann:hunter2@db" + CLEAR};
     assertThat(CommandLineFixture.run(null, words).err())
         .contains("https://ann:***@db", "\tat ")
         .doesNotContain("hunter2", CLEAR);

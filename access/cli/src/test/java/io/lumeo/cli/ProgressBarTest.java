@@ -12,7 +12,7 @@ class ProgressBarTest {
   private final StringWriter out = new StringWriter();
 
   private ProgressBar bar(boolean shown) {
-    return new ProgressBar(new PrintWriter(out), "checking", shown);
+    return new ProgressBar(new PrintWriter(out), shown);
   }
 
   private static String line(int filled, int percent) {
@@ -23,10 +23,10 @@ class ProgressBarTest {
   @Test
   void onATerminalItFillsAndIsGoneInTheEnd() {
     try (var bar = bar(true)) {
-      assertThat(bar.update(0, 4000)).isTrue();
-      bar.update(1, 4000); // still 0 %: not drawn again
-      bar.update(2000, 4000);
-      bar.update(4000, 4000);
+      assertThat(bar.labelled("checking").update(0, 4000)).isTrue();
+      bar.labelled("checking").update(1, 4000); // still 0 %: not drawn again
+      bar.labelled("checking").update(2000, 4000);
+      bar.labelled("checking").update(4000, 4000);
     }
     assertThat(out).hasToString(line(0, 0) + line(15, 50) + line(30, 100) + CLEARED);
   }
@@ -34,8 +34,8 @@ class ProgressBarTest {
   @Test
   void elsewhereItIsSilent() {
     try (var bar = bar(false)) {
-      assertThat(bar.update(1, 2)).isTrue();
-      bar.update(2, 2);
+      assertThat(bar.labelled("checking").update(1, 2)).isTrue();
+      bar.labelled("checking").update(2, 2);
     }
     assertThat(out).hasToString("");
   }
@@ -49,8 +49,8 @@ class ProgressBarTest {
   @Test
   void whatIsNotKnownYetIsNothingAndWhatIsTooMuchIsAll() {
     try (var bar = bar(true)) {
-      bar.update(0, 0);
-      bar.update(7, 5);
+      bar.labelled("checking").update(0, 0);
+      bar.labelled("checking").update(7, 5);
     }
     assertThat(out).hasToString(line(0, 0) + line(30, 100) + CLEARED);
   }
@@ -59,7 +59,7 @@ class ProgressBarTest {
   void whoInterruptsTheWorkIsObeyed() {
     try (var bar = bar(false)) {
       Thread.currentThread().interrupt();
-      assertThat(bar.update(1, 2)).isFalse();
+      assertThat(bar.labelled("checking").update(1, 2)).isFalse();
     } finally {
       assertThat(Thread.interrupted()).isTrue();
     }

@@ -4,6 +4,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /// Runs programs on this host. A command that does not end in time is ended with all that it
 /// started: asked first, then killed.
@@ -56,15 +57,26 @@ public final class LocalCommands implements Commands {
     if (command.program().contains("/")) {
       return command.program();
     }
+    return onPath(command)
+        .orElseThrow(() ->
+            new CommandFailure.NotStarted(
+                "there is no program '%s' on %s; install what it comes with"
+                    .formatted(command.program(), host())));
+  }
+
+  /// Whether this host has a program where commands are looked for.
+  public static boolean isInstalled(String program) {
+    return onPath(Command.of(program)).isPresent();
+  }
+
+  private static Optional<String> onPath(Command command) {
     for (var folder : command.wholeEnvironment().getOrDefault("PATH", "").split(":", -1)) {
       var program = Path.of(folder, command.program());
       if (Files.isRegularFile(program) && Files.isExecutable(program)) {
-        return program.toString();
+        return Optional.of(program.toString());
       }
     }
-    throw new CommandFailure.NotStarted(
-        "there is no program '%s' on %s; install what it comes with"
-            .formatted(command.program(), host()));
+    return Optional.empty();
   }
 
   private static ProcessBuilder builder(Command command, List<String> line) {

@@ -74,14 +74,14 @@ final class Diagnosis {
                       + " on it, deactivate it and "
                       + RECHECK
                   : "pool %s takes no writes, as its metadata are full or could not be written;"
-                      + " extend them with `lumeo lvm pool extend %s --metadata +SIZE`")
+                      + " extend them with `lumeo pool extend %s --metadata +SIZE`")
               .formatted(name, name, name));
     }
     if (status.mode() == TargetStatus.ThinPool.Mode.OUT_OF_DATA_SPACE) {
       return new Health(
           State.OUT_OF_SPACE,
           ("pool %s is out of data space and writes %s; extend it with"
-                  + " `lumeo lvm pool extend %s --data +SIZE`")
+                  + " `lumeo pool extend %s --data +SIZE`")
               .formatted(name, status.errorsWhenFull() ? "fail" : "wait, then fail", name));
     }
     if (status.needsCheck()) {
@@ -104,12 +104,12 @@ final class Diagnosis {
       case "out_of_data" ->
           new Health(
               State.OUT_OF_SPACE,
-              "pool %s is out of data space; extend it with `lumeo lvm pool extend %s --data +SIZE`"
+              "pool %s is out of data space; extend it with `lumeo pool extend %s --data +SIZE`"
                   .formatted(name, name));
       case "metadata_read_only" ->
           new Health(
               State.READ_ONLY,
-              ("the metadata of pool %s are read-only; extend them with `lumeo lvm pool extend"
+              ("the metadata of pool %s are read-only; extend them with `lumeo pool extend"
                       + " %s --metadata +SIZE`, or repair the pool")
                   .formatted(name, name));
       case "partial" -> partial(pool);
@@ -178,7 +178,7 @@ final class Diagnosis {
   /// Lumeo removes only what it has made.
   private static String removal(VolumeRow volume) {
     return volume.tags().contains(OwnTags.MANAGED)
-        ? "remove it with `lumeo lvm volume remove %s --keep-for 0s`".formatted(volume.fullName())
+        ? "remove it with `lumeo snapshot delete %s --now`".formatted(volume.fullName())
         : "remove it as lvremove(8) says";
   }
 

@@ -114,7 +114,17 @@ final class TrashPlans {
       throws StorageFailure {
     var volume = removable(context, change.volume());
     change.check(volume.fullName(), volume.tags());
+    wasNotRenamed(volume);
     return removal(builder, volume);
+  }
+
+  private static void wasNotRenamed(VolumeRow volume) throws Refused {
+    // LVM knows no trash, so a manual rename counts as a restore.
+    if (OwnTags.isInTrash(volume.tags()) && !volume.name().startsWith(TRASH_NAME)) {
+      throw new Refused(
+          "%s was given a name since it went to the trash, so somebody wants it; take it out: lumeo trash restore %s"
+              .formatted(volume.fullName(), volume.fullName()));
+    }
   }
 
   private static VolumeRow removable(PlanContext context, String uuid) throws StorageFailure {
@@ -160,12 +170,7 @@ final class TrashPlans {
     if (OwnTags.trashedNameIn(volume.tags()).isEmpty()) {
       throw new Refused("%s is not in the trash; put it there first".formatted(volume.fullName()));
     }
-    // LVM knows no trash, so a manual rename counts as a restore.
-    if (!volume.name().startsWith(TRASH_NAME)) {
-      throw new Refused(
-          "%s was given a name since it went to the trash, so somebody wants it; take it out: lumeo lvm trash restore %s"
-              .formatted(volume.fullName(), volume.fullName()));
-    }
+    wasNotRenamed(volume);
     var until =
         OwnTags.trashedUntilIn(volume.tags())
             .orElseThrow(() ->
@@ -174,7 +179,7 @@ final class TrashPlans {
                         .formatted(volume.fullName())));
     if (context.id().moment().isBefore(until)) {
       throw new Refused(
-          "%s stays in the trash until %s; if its space is needed now: lumeo lvm volume remove %s --keep-for 0s"
+          "%s stays in the trash until %s; if its space is needed now: lumeo trash purge %s"
               .formatted(volume.fullName(), until, volume.fullName()));
     }
   }

@@ -1,5 +1,6 @@
 package io.lumeo.pools;
 
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Words;
 import io.lumeo.thin.Progress;
 import java.io.IOException;
@@ -166,7 +167,7 @@ sealed interface PoolAction {
   record RemoveMade(String name, boolean snapshot, String plan) implements PoolAction {
     @Override
     public List<String> words() {
-      return List.of(snapshot ? "snapshot" : "volume", "delete", name, "--yes");
+      return deletion(snapshot, name);
     }
 
     @Override
@@ -196,7 +197,9 @@ sealed interface PoolAction {
 
     @Override
     public List<String> words() {
-      return List.of(snapshot ? "snapshot" : "volume", "delete", name, "--yes");
+      return OwnTags.isInTrash(tags)
+          ? List.of("trash", "purge", name, "--yes")
+          : deletion(snapshot, name);
     }
 
     @Override
@@ -499,6 +502,10 @@ sealed interface PoolAction {
     }
   }
 
+  private static List<String> deletion(boolean isSnapshot, String name) {
+    return List.of(isSnapshot ? "snapshot" : "volume", "delete", name, "--now", "--yes");
+  }
+
   private static void option(List<String> words, String name, @Nullable Object value) {
     if (value != null) {
       words.addAll(List.of(name, value.toString()));
@@ -507,7 +514,8 @@ sealed interface PoolAction {
 
   private static List<String> tagged(Collection<String> tags, String... words) {
     var all = new ArrayList<>(List.of(words));
-    tags.forEach(tag -> all.addAll(List.of("--tag", tag)));
+    // The command adds Lumeo's own tags by itself, and refuses them from a person.
+    new TreeSet<>(OwnTags.without(tags)).forEach(tag -> all.addAll(List.of("--tag", tag)));
     return all;
   }
 

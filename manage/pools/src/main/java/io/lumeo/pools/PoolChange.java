@@ -1,11 +1,13 @@
 package io.lumeo.pools;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.storage.Change;
 import io.lumeo.storage.Words;
 import io.lumeo.thin.AutoExtension;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolOptions;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +37,28 @@ public record PoolChange(
       @Nullable Long dataSizeBytes, @Nullable Long metadataSizeBytes) {
     return new PoolChange(
         dataSizeBytes, metadataSizeBytes, null, null, null, null, null, null, null, null, null);
+  }
+
+  /// The options that a [Change] asks for.
+  ///
+  /// @throws IllegalArgumentException if its discard mode is unknown
+  public static PoolChange of(Change.SetPoolOptions change) {
+    var discards = change.discards();
+    return new PoolChange(
+        null,
+        null,
+        change.lowWaterBytes(),
+        discards == null
+            ? null
+            : DiscardMode.valueOf(
+                discards.replace("nopassdown", "no_passdown").toUpperCase(Locale.ROOT)),
+        change.zeroNewBlocks(),
+        change.readOnly(),
+        change.errorIfNoSpace(),
+        change.noSpaceTimeoutSeconds(),
+        change.autoExtendStepBytes(),
+        change.autoExtendMaximumBytes(),
+        change.commitPeriodSeconds());
   }
 
   /// Whether it changes nothing.

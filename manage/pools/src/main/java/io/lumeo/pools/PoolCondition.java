@@ -22,11 +22,11 @@ final class PoolCondition {
       case OUT_OF_DATA_SPACE ->
           new Health(
               Health.State.OUT_OF_SPACE,
-              "no data block is free, so writes that need one wait or fail; extend the data with 'lumeo pool extend --data-size', or delete what is not needed");
+              "no data block is free, so writes that need one wait or fail; extend the data with 'lumeo pool extend --data', or free space with 'lumeo trash purge' or 'lumeo volume delete --now'");
       case OUT_OF_METADATA_SPACE ->
           new Health(
               Health.State.OUT_OF_SPACE,
-              "no metadata block is free, so nothing can be written anew; extend the metadata with 'lumeo pool extend --meta-size'");
+              "no metadata block is free, so nothing can be written anew; extend the metadata with 'lumeo pool extend --metadata'");
       case READ_ONLY ->
           new Health(
               Health.State.READ_ONLY,

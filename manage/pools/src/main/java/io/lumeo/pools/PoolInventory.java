@@ -36,9 +36,7 @@ final class PoolInventory {
           false,
           SnapshotNames.PLAIN,
           new PoolRemedies(
-              Map.of(
-                  "extend-pool-data", "lumeo pool extend --data-size {value}",
-                  "extend-pool-metadata", "lumeo pool extend --meta-size {value}"),
+              Map.of(),
               "Stop who has the pool open; its check says how to go on.",
               "lumeo pool check",
               "Make room on the file system that holds the files of {name}."));

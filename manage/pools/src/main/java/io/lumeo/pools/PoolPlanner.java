@@ -548,19 +548,10 @@ record PoolPlanner(String system, List<String> options) {
       PoolState state, PoolDrafting draft, Change.SetPoolOptions change) throws StorageFailure {
     PoolGuards.isThisPool(state, change.pool());
     var discards = change.discards();
-    var options =
-        new PoolChange(
-            null,
-            null,
-            change.lowWaterBytes(),
-            discards == null ? null : discardMode(discards),
-            change.zeroNewBlocks(),
-            change.readOnly(),
-            change.errorIfNoSpace(),
-            change.noSpaceTimeoutSeconds(),
-            change.autoExtendStepBytes(),
-            change.autoExtendMaximumBytes(),
-            change.commitPeriodSeconds());
+    if (discards != null) {
+      discardMode(discards); // refuses an unknown word
+    }
+    var options = PoolChange.of(change);
     var wanted = new PoolAction.Configure(options);
     if (wanted.isDone(state)) {
       return draft.alreadySo("the pool has these options already");
@@ -714,11 +705,12 @@ record PoolPlanner(String system, List<String> options) {
     if (tags.equals(new TreeSet<>(volume.tags()))) {
       return draft.alreadySo("the tags of '%s' are so already", volume.name());
     }
+    var shown = OwnTags.forPeople(tags);
     return draft
         .step(tagging(volume, tags))
         .expect(
             "'%s' has %s",
-            volume.name(), tags.isEmpty() ? "no tags" : "the tags " + String.join(", ", tags))
+            volume.name(), shown.isEmpty() ? "no tags" : "the tags " + String.join(", ", shown))
         .finished();
   }
 

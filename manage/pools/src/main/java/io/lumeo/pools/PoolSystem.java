@@ -17,6 +17,7 @@ import io.lumeo.storage.PlanExecution;
 import io.lumeo.storage.PlanId;
 import io.lumeo.storage.PlanJournal;
 import io.lumeo.storage.Progress;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Moved;
@@ -27,6 +28,7 @@ import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.VolumeParts;
 import io.lumeo.storage.Words;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -110,6 +112,18 @@ public final class PoolSystem implements StorageSystem {
   @Override
   public Inventory inventory() throws StorageFailure {
     return PoolInventory.of(name, look());
+  }
+
+  @Override
+  public Closeable keepOpen() throws IOException {
+    return connections.open();
+  }
+
+  @Override
+  public Map<String, @Nullable Object> details(String uuid) throws StorageFailure {
+    var state = look();
+    return Records.fields(
+        state.pool().uuid().equals(uuid) ? state.pool() : PoolGuards.volume(state, uuid));
   }
 
   @Override

@@ -98,7 +98,16 @@ final class PoolTrash {
       throws StorageFailure {
     var volume = PoolGuards.removable(state, change.volume());
     change.check(volume.name(), volume.tags());
+    wasNotRenamed(volume);
     return removal(draft, volume);
+  }
+
+  private static void wasNotRenamed(VolumeView volume) throws Refused {
+    if (OwnTags.isInTrash(volume.tags()) && !volume.name().startsWith(TRASH_NAME)) {
+      throw new Refused(
+          "'%s' was given a name since it went to the trash, so somebody wants it; restore it from there, then trash it again if not"
+              .formatted(volume.name()));
+    }
   }
 
   /// Removes a volume that was found to be one that may go.
@@ -128,11 +137,7 @@ final class PoolTrash {
     if (OwnTags.trashedNameIn(volume.tags()).isEmpty()) {
       throw new Refused("'%s' is not in the trash; put it there first".formatted(volume.name()));
     }
-    if (!volume.name().startsWith(TRASH_NAME)) {
-      throw new Refused(
-          "'%s' was given a name since it went to the trash, so somebody wants it; restore it from there, then trash it again if not"
-              .formatted(volume.name()));
-    }
+    wasNotRenamed(volume);
     var until =
         OwnTags.trashedUntilIn(volume.tags())
             .orElseThrow(() ->

@@ -7,41 +7,44 @@ import org.jspecify.annotations.Nullable;
 
 /// The command line that makes a change: the driver's own if it has one, else the shared one. Sizes
 /// are absolute, so that a command which two people run extends once.
-record AdvisedCommand(Inventory inventory) {
+///
+/// @param system the SYSTEM of the addresses in it; empty for the default system
+record AdvisedCommand(Inventory inventory, String system) {
 
   /// @throws IllegalArgumentException if it is a kind of change that nothing recommends
   String of(Change change) {
     return switch (change) {
       case Change.ExtendPoolData(var pool, var bytes) ->
-          line(change, pool, size(bytes), "lumeo lvm pool extend {name} --data {value}");
+          line(change, pool, size(bytes), "lumeo pool extend {name} --data {value}");
       case Change.ExtendPoolMetadata(var pool, var bytes) ->
-          line(change, pool, size(bytes), "lumeo lvm pool extend {name} --metadata {value}");
+          line(change, pool, size(bytes), "lumeo pool extend {name} --metadata {value}");
       case Change.ExtendVolume(var volume, var bytes, var with)
           when with == Change.WithFileSystem.GROW ->
-          line(change, volume, size(bytes), "lumeo lvm volume extend {name} {value}");
+          line(change, volume, size(bytes), "lumeo volume resize {name} {value}");
       case Change.GrowFileSystem(var volume) ->
-          line(change, volume, "", "lumeo lvm volume extend {name}");
+          line(change, volume, "", "lumeo volume resize {name}");
       case Change.SetDiscards(var pool, var mode) ->
-          line(change, pool, Words.quoted(mode), "lumeo lvm pool discard {name} {value}");
+          line(change, pool, Words.quoted(mode), "lumeo pool set {name} --discard {value}");
       case Change.SetSelfExtension(var pool, var rule) when rule != null ->
           line(
               change,
               pool,
-              "--threshold %d --step %d".formatted(rule.thresholdPercent(), rule.stepPercent()),
-              "lumeo lvm pool autoextend {name} {value}");
+              "--auto-extend-at %d --auto-extend-by %d"
+                  .formatted(rule.thresholdPercent(), rule.stepPercent()),
+              "lumeo pool set {name} {value}");
       case Change.Trash trash ->
           line(
               change,
               trash.volume(),
               span(trash.timeToLive()),
-              "lumeo lvm volume remove {name} --keep-for {value}");
-      case Change.Trim(var volume) -> line(change, volume, "", "lumeo lvm volume trim {name}");
+              "lumeo {noun} delete {name} --keep-for {value}");
+      case Change.Trim(var volume) -> line(change, volume, "", "lumeo volume trim {name}");
       case Change.Delete(var volume, _)
           when inventory.volume(volume).filter(NameResolver::isTrashed).isPresent() ->
-          line(change, volume, "", "lumeo lvm trash purge {name} --now");
+          line(change, volume, "", "lumeo trash purge {name}");
       case Change.Delete(var volume, _) ->
-          line(change, volume, "", "lumeo lvm volume remove {name} --now");
-      case Change.Purge purge -> line(change, purge.volume(), "", "lumeo lvm trash purge {name}");
+          line(change, volume, "", "lumeo {noun} delete {name} --now");
+      case Change.Purge purge -> line(change, purge.volume(), "", "lumeo trash purge {name}");
       case Change.ExtendSnapshotStore(var snapshot, var bytes) ->
           line(change, snapshot, size(bytes), null);
       case Change.AddDevices(var pool, var devices) ->
@@ -67,7 +70,10 @@ record AdvisedCommand(Inventory inventory) {
       throw notAdvised(change);
     }
     var name = volume.map(inventory::nameOf).orElseGet(() -> inventory.nameOf(pool));
-    return template.replace("{name}", Words.quoted(name)).replace("{value}", value);
+    return template
+        .replace("{noun}", volume.filter(Volume::isSnapshot).isPresent() ? "snapshot" : "volume")
+        .replace("{name}", new Address(system, name).quoted())
+        .replace("{value}", value);
   }
 
   private static IllegalArgumentException notAdvised(Change change) {

@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -40,7 +41,7 @@ public final class Advisor {
 
   /// An advisor for one look at one system.
   ///
-  /// @param options the words by which a command finds the system: `--host`, `db1`
+  /// @param options the words by which a command finds the system, `--host` or `--dir` first
   public Advisor(Inventory inventory, Planning planning, List<String> options) {
     this(inventory, planning, options, Map.of());
   }
@@ -249,7 +250,7 @@ public final class Advisor {
 
   /// A command of Lumeo's that only looks, with the options by which it finds the system.
   public Advice look(String command) {
-    return Advice.look(located(command));
+    return Advice.look(withOptions(command, options));
   }
 
   /// The largest extension up to `moreBytes` that is accepted. Only the planner knows what reserve,
@@ -300,11 +301,18 @@ public final class Advisor {
   }
 
   private Advice command(Change change) {
-    return new Advice(
-        Advice.Kind.CHANGE, located(new AdvisedCommand(inventory).of(change)), change);
+    // The option that names the system becomes part of the address.
+    var rest = new ArrayList<>(options);
+    var system = "";
+    if (!rest.isEmpty() && List.of("--host", "--dir").contains(rest.getFirst())) {
+      boolean isFolder = rest.removeFirst().equals("--dir");
+      system = isFolder ? Address.systemOf(Path.of(rest.removeFirst())) : rest.removeFirst();
+    }
+    var command = new AdvisedCommand(inventory, system).of(change);
+    return new Advice(Advice.Kind.CHANGE, withOptions(command, rest), change);
   }
 
-  private String located(String command) {
+  private static String withOptions(String command, List<String> options) {
     return Stream.concat(Stream.of(command), options.stream().map(Words::quoted))
         .collect(Collectors.joining(" "));
   }

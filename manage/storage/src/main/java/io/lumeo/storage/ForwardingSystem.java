@@ -1,5 +1,7 @@
 package io.lumeo.storage;
 
+import java.io.Closeable;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -38,6 +40,16 @@ public abstract class ForwardingSystem implements StorageSystem {
   @Override
   public CheckResult diagnose(Function<Inventory, Advisor> advisors) throws StorageFailure {
     return system.diagnose(advisors);
+  }
+
+  @Override
+  public Closeable keepOpen() throws IOException {
+    return system.keepOpen();
+  }
+
+  @Override
+  public Map<String, @Nullable Object> details(String uuid) throws StorageFailure {
+    return system.details(uuid);
   }
 
   @Override

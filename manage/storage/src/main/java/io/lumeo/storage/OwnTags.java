@@ -40,10 +40,6 @@ public final class OwnTags {
   private static final String INSTALLATION = "lumeo.installation=";
   private static final String KEY_FILE = "lumeo.key-file=";
 
-  /// Prefixes of machine-only tags, including those of policies.
-  private static final List<String> FOR_PROGRAMS =
-      List.of(RUN, ORIGIN, COPY, CREATED, INSTALLATION, "lumeo.of=", "lumeo.scheduled=");
-
   private OwnTags() {}
 
   /// Made by this plan.
@@ -265,10 +261,12 @@ public final class OwnTags {
     return tag.startsWith("lumeo.");
   }
 
-  /// The tags that say something to people: without the uuids and seconds by which Lumeo knows
-  /// again what it made. Lists show these.
+  /// The tags that lists show: those of people, of a policy and of a hold. Lumeo's bookkeeping is
+  /// left out.
   public static List<String> forPeople(Collection<String> tags) {
-    return tags.stream().filter(tag -> FOR_PROGRAMS.stream().noneMatch(tag::startsWith)).toList();
+    return tags.stream()
+        .filter(tag -> !isRecord(tag) || tag.startsWith(POLICY) || tag.startsWith(HOLD))
+        .toList();
   }
 
   private static boolean isReserved(String tag) {

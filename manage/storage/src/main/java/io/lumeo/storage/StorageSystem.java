@@ -1,5 +1,7 @@
 package io.lumeo.storage;
 
+import java.io.Closeable;
+import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +40,17 @@ public interface StorageSystem {
   /// @param advisors gives the advisor for the inventory of this look
   default CheckResult diagnose(Function<Inventory, Advisor> advisors) throws StorageFailure {
     return new CheckResult(inventory(), List.of());
+  }
+
+  /// Keeps the system's connection or files open until the result is closed, so that the calls in
+  /// between do not each open them. Others may have to wait meanwhile.
+  default Closeable keepOpen() throws IOException {
+    return () -> {};
+  }
+
+  /// The properties of a pool or volume that only this driver has, as JSON fields for display.
+  default Map<String, @Nullable Object> details(String uuid) throws StorageFailure {
+    return Map.of();
   }
 
   /// How full everything is, without taking the system's locks: cheap enough for every few seconds.

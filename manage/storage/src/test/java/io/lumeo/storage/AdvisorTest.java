@@ -122,12 +122,12 @@ class AdvisorTest {
   @Test
   void aSnapshotThatIsLostIsNotExtended() {
     says(accepting.extendStore(SNAPSHOT), "lumeo lvm snapshot extend vg/snap 120M --sudo");
-    says(accepting.extendStore(LOST), "lumeo lvm volume remove vg/lost --keep-for 0s --sudo");
+    says(accepting.extendStore(LOST), "lumeo snapshot delete vg/lost --keep-for 0s --sudo");
   }
 
   @Test
   void onlyWhatLumeoMadeIsRemoved() {
-    says(accepting.remove(TRASHED), "lumeo lvm trash purge vg/old --sudo");
+    says(accepting.remove(TRASHED), "lumeo trash purge vg/old --sudo");
     assertThat(accepting.remove(DATA)).extracting(Advice::kind).containsExactly(Advice.Kind.MANUAL);
   }
 
@@ -139,15 +139,15 @@ class AdvisorTest {
   }
 
   @Test
-  void aPoolGetsWhatItLacksByTheCommandOfItsDriver() {
-    says(accepting.extendWhatIsFull(THIN), "lumeo lvm pool extend vg/thin --metadata 32M --sudo");
+  void aPoolGetsWhatItLacks() {
+    says(accepting.extendWhatIsFull(THIN), "lumeo pool extend vg/thin --metadata 32M --sudo");
     says(
         accepting.extendWhatIsFull(OWN),
-        "lumeo pool extend --data-size 1200M --sudo",
+        "lumeo pool extend own --data 1200M --sudo",
         "What is in the trash still holds space: purge it, or delete with --now to free space at once.");
     says(
         accepting.extendWhatIsFull(pool("own", OWN.traits(), Health.State.OUT_OF_SPACE, 16)),
-        "lumeo pool extend --meta-size 32M --sudo");
+        "lumeo pool extend own --metadata 32M --sudo");
     assertThat(accepting.extendWhatIsFull(pool("thin", THIN.traits(), Health.State.READ_ONLY, 1)))
         .isEqualTo(accepting.check(THIN));
     says(accepting.repair(THIN), "lumeo lvm pool repair vg/thin --sudo");
@@ -156,11 +156,22 @@ class AdvisorTest {
   }
 
   @Test
-  void theCommandIsMadeFromTheChange() {
-    says(accepting.extendVolume(DATA), "lumeo lvm volume extend vg/data 6G --sudo");
+  void theSystemIsPartOfTheAddress() {
+    var inventory = accepting.inventory();
     says(
-        accepting.propose(new Change.GrowFileSystem("data")),
-        "lumeo lvm volume extend vg/data --sudo");
+        new Advisor(inventory, AdvisorTest::plan, List.of("--host", "db1", "--sudo"))
+            .extendVolume(DATA),
+        "lumeo volume resize db1:vg/data 6G --sudo");
+    says(
+        new Advisor(inventory, AdvisorTest::plan, List.of("--dir", "my pool")).extendMetadata(OWN),
+        "lumeo pool extend './my pool:own' --metadata 32M");
+  }
+
+  @Test
+  void theCommandIsMadeFromTheChange() {
+    says(accepting.extendVolume(DATA), "lumeo volume resize vg/data 6G --sudo");
+    says(
+        accepting.propose(new Change.GrowFileSystem("data")), "lumeo volume resize vg/data --sudo");
     says(
         accepting.propose(new Change.Maintain("vg", Change.Maintenance.RESIZE)),
         "lumeo lvm maintain resize vg --sudo");
@@ -224,9 +235,7 @@ class AdvisorTest {
         false,
         SnapshotNames.PLAIN,
         new PoolRemedies(
-            Map.of(
-                "extend-pool-data", "lumeo pool extend --data-size {value}",
-                "extend-pool-metadata", "lumeo pool extend --meta-size {value}"),
+            Map.of(),
             "Stop who has the pool open; its check says how to go on.",
             "lumeo pool check",
             "Make room on the file system that holds the files of {name}."));

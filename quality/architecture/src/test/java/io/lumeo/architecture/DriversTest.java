@@ -21,7 +21,18 @@ class DriversTest {
 
   @Test
   void nobodyKnowsTheDriverOfOwnPools() {
-    onlyKnownTo("pools.PoolSystem", DRIVERS);
+    onlyKnownTo("pools.PoolSystem", DRIVERS + "|benchmarks\\..*");
+  }
+
+  @Test
+  void theSharedCommandsKnowNoDriver() {
+    noClasses()
+        .that()
+        .resideInAPackage("io.lumeo.cli.storage")
+        .should()
+        .dependOnClassesThat()
+        .haveNameMatching("io.lumeo.(lvm|pools|thin|rest|configuration|cli.(lvm|pools))[.].*")
+        .check(Production.CLASSES);
   }
 
   @Test

@@ -409,9 +409,9 @@ class AgentOnLvmIT {
   void whatIsRemovedComesBackFromTheTrash() {
     guest.shell(
         "lvcreate -q -y --addtag lumeo.managed -L 8M -n regret vg; echo kept >/dev/vg/regret");
-    shell.run("lumeo lvm volume remove vg/regret --yes --wait 1m", "trash"); // the agent looks too
+    shell.run("lumeo volume delete vg/regret --yes --wait 1m", "trash"); // the agent looks too
     assertThat(guest.output("lvs --noheadings -o lv_name vg")).doesNotContain(" regret");
-    shell.run("lumeo lvm trash restore vg/regret", "trash");
+    shell.run("lumeo trash restore vg/regret", "trash");
     assertThat(guest.output("head -n 1 /dev/vg/regret")).isEqualTo("kept");
   }
 
@@ -427,7 +427,7 @@ class AgentOnLvmIT {
     assertThat(awaitDone("grow.delegate", guest.uuid("left")))
         .as("the agent tells LVM itself")
         .anyMatch(why -> why.contains("extend it by 20 % when it is 70 % full"));
-    shell.run("lumeo lvm pool autoextend vg/own --threshold 70 --step 20", "autoextend");
+    shell.run("lumeo pool set vg/own --auto-extend-at 70 --auto-extend-by 20", "autoextend");
     run(
         """
         dd if=/dev/urandom of=/dev/vg/inown bs=1M count=36 conv=fsync

@@ -227,11 +227,11 @@ class DoctorOnLvmIT {
         .filteredOn(alert -> alert.object().equals("vg/lost"))
         .flatExtracting(Alert::advice)
         .extracting(Advice::text)
-        .containsOnly("lumeo lvm volume remove vg/lost --keep-for 0s");
+        .containsOnly("lumeo snapshot delete vg/lost --keep-for 0s");
     assertThat(advice(alerts, "PoolDataFull", "narrow/pool"))
         .isEqualTo(advice(findings, Trouble.POOL_DATA_FULL, "narrow/pool"))
         .extracting(Advice::text)
-        .containsExactly("lumeo lvm pool extend narrow/pool --data 25M");
+        .containsExactly("lumeo pool extend narrow/pool --data 25M");
   }
 
   private static void isRefused(List<Advice> advice, String reason) {

@@ -115,7 +115,7 @@ class EveryCommandIsDocumentedIT {
   private static Map<String, Set<String>> commands() {
     var commands = new TreeMap<String, Set<String>>();
     collect(List.of(), commands);
-    assertThat(commands).containsKeys("up", "pool create", "completion", "lvm snapshot create");
+    assertThat(commands).containsKeys("up", "pool create", "completion", "lvm snapshot extend");
     return commands;
   }
 

@@ -6,12 +6,9 @@ import io.lumeo.agent.Monitoring;
 import io.lumeo.agent.TimeSource;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
-import io.lumeo.cli.PoolConnector;
 import io.lumeo.cli.StopSignal;
-import io.lumeo.cli.lvm.LvmCommands;
-import io.lumeo.cli.operations.ConfiguredHosts;
+import io.lumeo.cli.operations.AllCommands;
 import io.lumeo.cli.operations.Connections;
-import io.lumeo.cli.operations.OperationsCommands;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.commands.Commands;
 import io.lumeo.testing.KernelRig;
@@ -26,7 +23,6 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /// A shell as a page's reader has one on a host: `lumeo` looks after the guest, everything else is
 /// run in it. The page's disks `/dev/sdb`, `/dev/sdc` are the guest's, and its keys are in the
@@ -134,19 +130,14 @@ final class HostShell {
   /// @param output is given what it prints
   /// @return its exit code
   int lumeo(String line, StringBuilder output) {
-    var words = line.split(" +", -1);
+    var words = Lumeo.words(line.split(" +", -1));
     var out = new StringWriter();
     var writer = new PrintWriter(out);
     var console =
         new Console(new BufferedReader(Reader.nullReader()), writer, writer, () -> false, "lumeo");
     var around = surroundings();
-    var entries =
-        Stream.concat(
-                LvmCommands.entries(new ConfiguredHosts(around), console, StopSignal.NEVER)
-                    .stream(),
-                OperationsCommands.entries(around, console, StopSignal.NEVER, monitoring).stream())
-            .toList();
-    int exitCode = Lumeo.commandLine(new PoolConnector(), console, entries, words).execute(words);
+    var entries = AllCommands.entries(around, console, StopSignal.NEVER, monitoring);
+    int exitCode = Lumeo.commandLine(console, entries, words).execute(words);
     writer.flush();
     output.append(out);
     return exitCode;

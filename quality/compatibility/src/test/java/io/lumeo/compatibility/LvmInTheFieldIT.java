@@ -61,7 +61,8 @@ class LvmInTheFieldIT {
         .containsPattern("vg/container +thin ")
         .containsPattern("vg/resting +thin-snapshot ")
         .containsPattern("vg/frozen +thin-snapshot ");
-    assertThat(type("! lumeo lvm snapshot merge vg/vm-200-disk-0 --yes")).contains("but a clone");
+    assertThat(type("! lumeo snapshot rollback vg/vm-200-disk-0 --yes"))
+        .contains("is a volume, not a snapshot");
 
     type("lumeo policy run disks");
     assertThat(type("lvs -o lv_tags -S origin=vm-200-disk-0")).contains("lumeo.policy=disks");
@@ -92,8 +93,8 @@ class LvmInTheFieldIT {
     type(
         """
         lumeo snapshot verify %1$s
-        lumeo lvm volume remove %1$s --yes
-        lumeo lvm trash restore %1$s
+        lumeo volume delete %1$s --yes
+        lumeo trash restore %1$s
         """
             .formatted(snapshot));
   }
@@ -104,8 +105,8 @@ class LvmInTheFieldIT {
         """
         lvcreate -T -L 100M -V 8M -n web vg/pool
         mkfs.ext4 -q /dev/vg/web
-        lumeo lvm snapshot create vg/web monday
-        lumeo lvm snapshot clone vg/monday what-if
+        lumeo snapshot create vg/web monday
+        lumeo volume clone vg/monday what-if
         """);
     assertThat(active()).containsExactly("monday", "web", "what-if");
     assertThat(activeAfterBoot()).containsExactly("web");
@@ -127,14 +128,14 @@ class LvmInTheFieldIT {
         echo '/dev/vg/data /srv ext4 defaults # not LABEL=database' >/run/fstab
         mount --bind /run/fstab /etc/fstab
         """);
-    assertThat(type("lumeo lvm snapshot create vg/data old --store 4M")).doesNotContain("at boot");
+    assertThat(type("lumeo snapshot create vg/data old --store 4M")).doesNotContain("at boot");
     assertThat(doctor()).doesNotContain("ambiguous-at-boot");
     type("lvchange -ky vg/old || true");
     activeAfterBoot();
     type("test -b /dev/vg/old");
 
     type("echo 'LABEL=data /srv ext4 defaults' >/run/fstab");
-    assertThat(type("lumeo lvm snapshot create vg/data new --store 4M --dry-run"))
+    assertThat(type("lumeo snapshot create vg/data new --store 4M --dry-run"))
         .contains("LABEL=data in /etc/fstab will match the snapshot too", "write /dev/vg/data");
     assertThat(doctor()).contains("ambiguous-at-boot");
   }
@@ -148,12 +149,12 @@ class LvmInTheFieldIT {
         dmsetup create layer --table '0 65536 thin /dev/mapper/vg-pool 1'
         dd if=/dev/zero of=/dev/mapper/layer bs=1M count=11 oflag=direct
         """);
-    assertThat(type("! lumeo lvm volume create vg/pool mine 8M")).contains("containerd");
+    assertThat(type("! lumeo volume create vg/pool/mine 8M")).contains("containerd");
     type(
         """
         dmsetup message vg-pool 0 set_transaction_id 0 7
         lumeo grow run
-        lumeo lvm pool extend vg/pool --metadata 8M
+        lumeo pool extend vg/pool --metadata 8M
         dd if=/dev/zero of=/dev/mapper/layer bs=1M seek=11 count=7 oflag=direct
         """);
     assertThat(guest.mib("pool")).isEqualTo(32);
@@ -182,8 +183,8 @@ class LvmInTheFieldIT {
         lvcreate -T -L 16M -V 16M -n thin vg/pool
         lvcreate -y -H -L 8M vg/pool
         dd if=/dev/zero of=/dev/vg/thin bs=1M count=11 oflag=direct
-        lumeo lvm volume extend vg/vm-1 +16M
-        lumeo lvm volume extend vg/logs +16M --volume-only
+        lumeo volume resize vg/vm-1 +16M
+        lumeo volume resize vg/logs +16M --volume-only
         lumeo grow run
         lumeo policy run disks
         grep here /mnt/file
@@ -193,7 +194,7 @@ class LvmInTheFieldIT {
         .containsPattern("vg/vm-1 +thick +32 MiB .* ext4 at /mnt")
         .containsPattern("vg/logs +thick +32 MiB")
         .containsPattern("classic-snapshot .* vm-1 ");
-    assertThat(type("! lumeo lvm snapshot create vg/mail now --store 8M")).contains("--cachepool");
+    assertThat(type("! lumeo snapshot create vg/mail now --store 8M")).contains("--cachepool");
   }
 
   @Test
@@ -201,7 +202,7 @@ class LvmInTheFieldIT {
     type("lvcreate -T -L 4M -Zn --discards nopassdown -V 8M -n thin vg/pool");
     assertThat(type("lumeo host show")).containsPattern("vg/pool .* nopassdown +no +queue");
 
-    type("lumeo lvm pool set vg/pool --error-if-no-space true");
+    type("lumeo pool set vg/pool --error-if-no-space true");
 
     assertThat(type("dmsetup table vg-pool-tpool")).contains("error_if_no_space");
     assertThat(type("lumeo host show")).containsPattern("vg/pool .* nopassdown +no +error");

@@ -2,7 +2,6 @@ package io.lumeo.server;
 
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
-import io.lumeo.cli.PoolConnector;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.testing.Tool;
 import java.io.BufferedReader;
@@ -19,7 +18,7 @@ public final class WholeCommand {
 
   /// Runs a command that waits for no end; arguments are turned to strings.
   public static Tool.Result run(Object... arguments) {
-    var words = Stream.of(arguments).map(Object::toString).toArray(String[]::new);
+    var words = Lumeo.words(Stream.of(arguments).map(Object::toString).toArray(String[]::new));
     var out = new StringWriter();
     var err = new StringWriter();
     var console =
@@ -30,7 +29,7 @@ public final class WholeCommand {
             () -> false,
             "lumeo");
     var entries = Main.entries(ProcessEnvironment.real(), console, new Shutdown());
-    int exit = Lumeo.commandLine(new PoolConnector(), console, entries, words).execute(words);
+    int exit = Lumeo.commandLine(console, entries, words).execute(words);
     console.out().flush();
     console.err().flush();
     return new Tool.Result(List.of(words), exit, out.toString(), err.toString());

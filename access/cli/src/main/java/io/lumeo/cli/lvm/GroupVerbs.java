@@ -1,5 +1,9 @@
 package io.lumeo.cli.lvm;
 
+import io.lumeo.cli.storage.ChangeOptions;
+import io.lumeo.cli.storage.DestroyOptions;
+import io.lumeo.cli.storage.StorageSession;
+import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
@@ -16,9 +20,9 @@ import picocli.CommandLine.Parameters;
     description = "Give devices to a volume group, or its metadata back what they were.",
     synopsisSubcommandLabel = "COMMAND")
 final class GroupVerbs {
-  private final HostSession session;
+  private final StorageSession session;
 
-  GroupVerbs(HostSession session) {
+  GroupVerbs(StorageSession session) {
     this.session = session;
   }
 
@@ -29,14 +33,17 @@ final class GroupVerbs {
         "A device that holds anything, a file system or a partition table, is refused."
       })
   int extend(
-      @Mixin HostChange options,
-      @Parameters(paramLabel = "GROUP", description = "The volume group.") String group,
+      @Mixin ChangeOptions options,
+      @Parameters(paramLabel = "GROUP", description = "The volume group.") Address group,
       @Parameters(arity = "1..*", paramLabel = "DEVICE", description = "Block devices.")
           List<String> devices)
       throws StorageFailure, IOException {
     return session.change(
         options,
-        found -> new Change.AddDevices(LvmNames.group(found, group).uuid(), List.copyOf(devices)));
+        group,
+        found ->
+            new Change.AddDevices(
+                LvmNames.group(found, group.path()).uuid(), List.copyOf(devices)));
   }
 
   @Command(
@@ -47,8 +54,8 @@ final class GroupVerbs {
             + " something was made or extended since."
       })
   int restore(
-      @Mixin HostDestroy options,
-      @Parameters(paramLabel = "GROUP", description = "The volume group.") String group,
+      @Mixin DestroyOptions options,
+      @Parameters(paramLabel = "GROUP", description = "The volume group.") Address group,
       @Option(
               names = "--backup",
               required = true,
@@ -56,8 +63,10 @@ final class GroupVerbs {
               description = "The backup's file name, as the plan that made it said.")
           String backup)
       throws StorageFailure, IOException {
-    return session.destroy(
+    return session.change(
         options,
-        found -> new Change.RestoreGroupMetadata(LvmNames.group(found, group).uuid(), backup));
+        group,
+        found ->
+            new Change.RestoreGroupMetadata(LvmNames.group(found, group.path()).uuid(), backup));
   }
 }

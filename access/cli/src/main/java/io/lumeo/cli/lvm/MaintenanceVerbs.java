@@ -1,5 +1,8 @@
 package io.lumeo.cli.lvm;
 
+import io.lumeo.cli.storage.ChangeOptions;
+import io.lumeo.cli.storage.StorageSession;
+import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.Maintenance;
 import io.lumeo.storage.StorageFailure;
@@ -14,64 +17,74 @@ import picocli.CommandLine.Parameters;
     description = "Do the routine maintenance that 'lumeo doctor' recommends.",
     synopsisSubcommandLabel = "COMMAND")
 final class MaintenanceVerbs {
-  private final HostSession session;
+  private final StorageSession session;
 
-  MaintenanceVerbs(HostSession session) {
+  MaintenanceVerbs(StorageSession session) {
     this.session = session;
   }
 
   @Command(name = "backup", description = "Renews LVM's own backup of a group's metadata.")
   int backup(
-      @Mixin HostChange options,
-      @Parameters(paramLabel = "GROUP", description = "The volume group.") String name)
+      @Mixin ChangeOptions options,
+      @Parameters(paramLabel = "GROUP", description = "The volume group.") Address name)
       throws StorageFailure, IOException {
     return session.change(
         options,
-        found -> new Change.Maintain(LvmNames.group(found, name).uuid(), Maintenance.BACKUP));
+        name,
+        found ->
+            new Change.Maintain(LvmNames.group(found, name.path()).uuid(), Maintenance.BACKUP));
   }
 
   @Command(
       name = "metadata",
       description = "Writes a group's newest metadata over copies that are old or damaged.")
   int metadata(
-      @Mixin HostChange options,
-      @Parameters(paramLabel = "GROUP", description = "The volume group.") String name)
+      @Mixin ChangeOptions options,
+      @Parameters(paramLabel = "GROUP", description = "The volume group.") Address name)
       throws StorageFailure, IOException {
     return session.change(
         options,
-        found -> new Change.Maintain(LvmNames.group(found, name).uuid(), Maintenance.METADATA));
+        name,
+        found ->
+            new Change.Maintain(LvmNames.group(found, name.path()).uuid(), Maintenance.METADATA));
   }
 
   @Command(name = "resize", description = "Lets a group use all of its devices that have grown.")
   int resize(
-      @Mixin HostChange options,
-      @Parameters(paramLabel = "GROUP", description = "The volume group.") String name)
+      @Mixin ChangeOptions options,
+      @Parameters(paramLabel = "GROUP", description = "The volume group.") Address name)
       throws StorageFailure, IOException {
     return session.change(
         options,
-        found -> new Change.Maintain(LvmNames.group(found, name).uuid(), Maintenance.RESIZE));
+        name,
+        found ->
+            new Change.Maintain(LvmNames.group(found, name.path()).uuid(), Maintenance.RESIZE));
   }
 
   @Command(name = "monitor", description = "Has dmeventd watch a thin pool or a classic snapshot.")
   int monitor(
-      @Mixin HostChange options,
-      @Parameters(paramLabel = "NAME", description = "GROUP/NAME.") String name)
+      @Mixin ChangeOptions options,
+      @Parameters(paramLabel = "NAME", description = "GROUP/NAME.") Address name)
       throws StorageFailure, IOException {
     return session.change(
         options,
-        found -> new Change.Maintain(LvmNames.poolOrVolume(found, name), Maintenance.MONITOR));
+        name,
+        found ->
+            new Change.Maintain(LvmNames.poolOrVolume(found, name.path()), Maintenance.MONITOR));
   }
 
   @Command(
       name = "autoactivate",
       description = "Lets a volume that LVM skips be activated with its group.")
   int autoactivate(
-      @Mixin HostChange options,
-      @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") String name)
+      @Mixin ChangeOptions options,
+      @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name)
       throws StorageFailure, IOException {
     return session.change(
         options,
+        name,
         found ->
-            new Change.Maintain(found.volumeOrSnapshot(name).uuid(), Maintenance.AUTOACTIVATE));
+            new Change.Maintain(
+                found.volumeOrSnapshot(name.path()).uuid(), Maintenance.AUTOACTIVATE));
   }
 }

@@ -1,13 +1,12 @@
 package io.lumeo.cli.lvm;
 
-import io.lumeo.block.StorageException;
 import io.lumeo.cli.Size;
-import io.lumeo.cli.SizeChange;
 import io.lumeo.cli.Tags;
+import io.lumeo.cli.storage.ChangeOptions;
+import io.lumeo.cli.storage.DestroyOptions;
+import io.lumeo.cli.storage.StorageSession;
+import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
-import io.lumeo.storage.Pool;
-import io.lumeo.storage.Pool.SelfExtension;
-import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.util.List;
@@ -22,19 +21,19 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "pool",
     addMethodSubcommands = false,
-    description = "Make, extend, set and repair thin pools.",
+    description = "Make and repair thin pools.",
     synopsisSubcommandLabel = "COMMAND")
 final class PoolVerbs {
-  private final HostSession session;
+  private final StorageSession session;
 
-  PoolVerbs(HostSession session) {
+  PoolVerbs(StorageSession session) {
     this.session = session;
   }
 
   @Command(name = "create", description = "Makes a thin pool in a volume group.")
   int create(
-      @Mixin HostChange options,
-      @Parameters(paramLabel = "GROUP", description = "The volume group.") String group,
+      @Mixin ChangeOptions options,
+      @Parameters(paramLabel = "GROUP", description = "The volume group.") Address group,
       @Parameters(paramLabel = "NAME", description = "Its name.") String name,
       @Parameters(
               paramLabel = "SIZE",
@@ -72,9 +71,10 @@ final class PoolVerbs {
       throws StorageFailure, IOException {
     return session.change(
         options,
+        group,
         found ->
             new Change.CreateThinPool(
-                LvmNames.group(found, group).uuid(),
+                LvmNames.group(found, group.path()).uuid(),
                 name,
                 size.bytes(),
                 bytes(metadata),
@@ -93,129 +93,6 @@ final class PoolVerbs {
     return items == null ? List.of() : items;
   }
 
-  @Command(name = "extend", description = "Makes the data or the metadata of a thin pool larger.")
-  int extend(
-      @Mixin HostChange options,
-      @Parameters(paramLabel = "POOL", description = "GROUP/POOL.") String name,
-      @Option(
-              names = "--data",
-              paramLabel = "SIZE",
-              converter = SizeChange.Converter.class,
-              description = "The new size of its data, or with a plus how much is added.")
-          @Nullable SizeChange data,
-      @Option(
-              names = "--metadata",
-              paramLabel = "SIZE",
-              converter = SizeChange.Converter.class,
-              description = "The same of its metadata; the spare grows with it.")
-          @Nullable SizeChange metadata)
-      throws StorageFailure, IOException {
-    if ((data == null) == (metadata == null)) {
-      throw new StorageException.InvalidArgument(
-          "one thing is extended at a time; give --data or --metadata");
-    }
-    return session.change(
-        options, found -> extension(LvmNames.thinPool(found, name), data, metadata));
-  }
-
-  private static Change extension(
-      Pool pool, @Nullable SizeChange data, @Nullable SizeChange metadata) throws IOException {
-    if (data != null) {
-      return new Change.ExtendPoolData(pool.uuid(), data.applyTo(pool.data().sizeBytes()));
-    }
-    var now = pool.metadata() == null ? 0 : pool.metadata().sizeBytes();
-    return new Change.ExtendPoolMetadata(
-        pool.uuid(), java.util.Objects.requireNonNull(metadata).applyTo(now));
-  }
-
-  /// What becomes of a discard.
-  enum Discards {
-    IGNORE,
-    NO_PASSDOWN,
-    PASSDOWN;
-
-    @Override
-    public String toString() {
-      return Records.word(this);
-    }
-
-    String lvm() {
-      return toString().replace("-", "");
-    }
-  }
-
-  @Command(
-      name = "discard",
-      description =
-          "Says what becomes of what file systems free: it is ignored, returns to the"
-              + " pool, or is passed on to the devices too.")
-  int discard(
-      @Mixin HostChange options,
-      @Parameters(paramLabel = "POOL", description = "GROUP/POOL.") String name,
-      @Parameters(
-              paramLabel = "MODE",
-              description = "ignore, no-passdown or passdown.",
-              converter = DiscardWord.class)
-          Discards mode)
-      throws StorageFailure, IOException {
-    return session.change(
-        options,
-        found -> new Change.SetDiscards(LvmNames.thinPool(found, name).uuid(), mode.lvm()));
-  }
-
-  @Command(name = "set", description = "Says what a full thin pool does with writes.")
-  int set(
-      @Mixin HostChange options,
-      @Parameters(paramLabel = "POOL", description = "GROUP/POOL.") String name,
-      @Option(
-              names = "--error-if-no-space",
-              required = true,
-              arity = "1",
-              paramLabel = "BOOL",
-              description =
-                  "Whether writes that need space and find none fail at once instead of waiting.")
-          boolean errorIfNoSpace)
-      throws StorageFailure, IOException {
-    return session.change(
-        options,
-        found ->
-            new Change.SetErrorIfNoSpace(LvmNames.thinPool(found, name).uuid(), errorIfNoSpace));
-  }
-
-  @Command(
-      name = "autoextend",
-      description = {
-        "Says when and by how much LVM itself extends a thin pool, by a profile, and has the pool"
-            + " watched.",
-        "LVM knows no maximum: see 'lumeo grow' for extension with a limit."
-      })
-  int autoextend(
-      @Mixin HostChange options,
-      @Parameters(paramLabel = "POOL", description = "GROUP/POOL.") String name,
-      @Option(
-              names = "--threshold",
-              paramLabel = "PERCENT",
-              description = "The fill at which it is extended, 50 to 99.")
-          @Nullable Integer threshold,
-      @Option(
-              names = "--step",
-              paramLabel = "PERCENT",
-              defaultValue = "20",
-              description = "By how much of its size (default: 20).")
-          int step,
-      @Option(names = "--off", description = "Never.") boolean off)
-      throws StorageFailure, IOException {
-    if (off == (threshold != null)) {
-      throw new StorageException.InvalidArgument("say either --threshold PERCENT or --off");
-    }
-    return session.change(
-        options,
-        found ->
-            new Change.SetSelfExtension(
-                LvmNames.thinPool(found, name).uuid(),
-                threshold == null ? null : new SelfExtension(threshold, step, true, null)));
-  }
-
   @Command(
       name = "repair",
       description = {
@@ -224,10 +101,12 @@ final class PoolVerbs {
         "Refused a second time: what the first has not mended needs a person."
       })
   int repair(
-      @Mixin HostDestroy options,
-      @Parameters(paramLabel = "POOL", description = "GROUP/POOL.") String name)
+      @Mixin DestroyOptions options,
+      @Parameters(paramLabel = "POOL", description = "GROUP/POOL.") Address name)
       throws StorageFailure, IOException {
-    return session.destroy(
-        options, found -> new Change.RepairPoolMetadata(LvmNames.thinPool(found, name).uuid()));
+    return session.change(
+        options,
+        name,
+        found -> new Change.RepairPoolMetadata(LvmNames.thinPool(found, name.path()).uuid()));
   }
 }

@@ -1,14 +1,10 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.Agent;
-import io.lumeo.agent.Author;
 import io.lumeo.agent.BlockDevices;
-import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.CommandRecorder;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Installation;
-import io.lumeo.cli.lvm.HostOptions;
-import io.lumeo.cli.lvm.HostSystems;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.Commands;
 import io.lumeo.commands.helper.HelperCommands;
@@ -25,7 +21,6 @@ import io.lumeo.pools.PoolSystem;
 import io.lumeo.rest.DirectoryPool;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageSystem;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -35,12 +30,11 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Finds hosts by the configuration, if there is one, and else as `ssh` does. With a configuration,
-/// what is changed by hand is in its record.
+/// Finds hosts by the configuration, if there is one, and else as `ssh` does.
 ///
 /// A host that the configuration knows has the name and the state folder there that it has for the
 /// agent, however it was named here: so both see the same plans and wait for the same locks.
-public final class ConfiguredHosts implements HostSystems {
+public final class ConfiguredHosts {
   private static final String THIS_HOST = "local";
 
   private final ProcessEnvironment surroundings;
@@ -68,35 +62,6 @@ public final class ConfiguredHosts implements HostSystems {
         throw new IllegalArgumentException(String.valueOf(e.getMessage()), e);
       }
     };
-  }
-
-  @Override
-  public StorageSystem open(HostOptions options) throws StorageFailure, IOException {
-    return openToChange(options).system();
-  }
-
-  @Override
-  public Writable openToChange(HostOptions options) throws StorageFailure, IOException {
-    var found = ConfigurationFile.ifThere(options.configuration(), surroundings);
-    var host = setup(options, found);
-    var changes = new ChangeService(surroundings.time());
-    var author = Author.byHand(surroundings.actor(), surroundings.author(), "local");
-    if (found.isEmpty()) {
-      return new Writable(host.system(), changes, author);
-    }
-    var configuration = found.get();
-    return new Writable(
-        owned(host, configuration).system(),
-        changes
-            .recordedIn(() -> LocalOperations.open(surroundings, configuration, false))
-            .guardedBy((system, change) ->
-                Measurements.judge(surroundings, configuration, system, change)),
-        author);
-  }
-
-  /// What is made by hand names the installation as what its policies make does.
-  private HostSetup owned(HostSetup host, Configuration configuration) throws StateException {
-    return installation(configuration).map(own -> own.own(host)).orElse(host);
   }
 
   /// The installation whose agent has begun with the state of a configuration.

@@ -18,11 +18,21 @@ public interface Connections {
   /// @throws StorageFailure.NotFound if it is no name of one
   Commands ssh(String destination, boolean sudo) throws StorageFailure;
 
+  /// Whether LVM is installed on this host.
+  default boolean hasLocalLvm() {
+    return true;
+  }
+
   /// For real.
   ///
   /// @param runtimeFolder where connections have their sockets
   static Connections real(Path runtimeFolder) {
     return new Connections() {
+      @Override
+      public boolean hasLocalLvm() {
+        return LocalCommands.isInstalled("lvm");
+      }
+
       @Override
       public Commands local(boolean sudo) {
         if (sudo) {

@@ -7,14 +7,16 @@ import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Optional;
 
 /// A storage system that a command line names, with the configuration that covers it.
 ///
 /// @param prefix the SYSTEM of its addresses; empty for the default system
 /// @param reader only for inventories: for a pool's folder no configuration was read to make it
+/// @param state the state folder of `reader`, which may be another user's
 /// @param loader reads the configuration, which takes a YAML parser and a folder that is trusted
-public record LocatedSystem(String prefix, StorageSystem reader, Loader loader) {
+public record LocatedSystem(String prefix, StorageSystem reader, Path state, Loader loader) {
   /// Makes the system ready for changes.
   @FunctionalInterface
   public interface Loader {

@@ -50,7 +50,9 @@ public final class PoolConfiguration {
       Path folder, @Nullable Path named, ProcessEnvironment surroundings) throws IOException {
     var pool = folder.toAbsolutePath().normalize();
     if (!Files.isDirectory(pool)) {
-      throw noPool(folder);
+      throw Files.exists(pool)
+          ? new StorageException.InvalidArgument(folder + " is not a folder; name that of a pool")
+          : noPool(folder);
     }
     if (named != null && covers(ConfigurationFile.of(named, surroundings), pool)) {
       return Optional.of(new ConfigurationFile(named));

@@ -63,7 +63,10 @@ public final class SystemLocator {
     var untrusted = surroundings.whyPoolFolderIsUntrusted();
     untrusted.ifPresent(warnings);
     var usual = orWarn(this::usualConfiguration, warnings);
-    var hosts = new ArrayList<Host>(List.of(local(usual)));
+    var hosts = new ArrayList<Host>();
+    if (surroundings.connections().hasLocalLvm()) {
+      hosts.add(local(usual));
+    }
     Stream.concat(usual.stream(), orWarn(this::folderConfiguration, warnings).stream())
         .flatMap(SystemLocator::hostsOf)
         .forEach(hosts::add);
@@ -75,7 +78,8 @@ public final class SystemLocator {
       if (!found.containsKey(identity) && !names.contains(name)) {
         names.add(name);
         try {
-          found.put(identity, located(found.isEmpty() && untrusted.isEmpty() ? "" : name, host));
+          boolean isDefault = folder.isEmpty() && untrusted.isEmpty() && host.equals(local(usual));
+          found.put(identity, located(isDefault ? "" : name, host));
         } catch (StorageFailure failure) {
           warnings.accept("%s is left out: %s".formatted(name, failure.getMessage()));
         }
@@ -104,6 +108,10 @@ public final class SystemLocator {
     var untrusted = surroundings.whyPoolFolderIsUntrusted();
     if (untrusted.isPresent()) {
       throw new StorageException.Denied(untrusted.get());
+    }
+    if (!surroundings.connections().hasLocalLvm() && usualConfiguration().isEmpty()) {
+      throw new StorageException.NotFound(
+          "there is no pool in this folder, and this host has no LVM; make a pool with 'lumeo up', or name its folder with --dir");
     }
     return host("", LOCAL);
   }
@@ -162,7 +170,7 @@ public final class SystemLocator {
     var state = systems.state(options.state(), host.configuration());
     var setup = systems.setup(host.settings(), state, options.sudo());
     return new LocatedSystem(
-        prefix, setup.system(), () -> new Configured(setup, host.configuration()));
+        prefix, setup.system(), state, () -> new Configured(setup, host.configuration()));
   }
 
   /// Equal for two names of the same storage.
@@ -185,7 +193,11 @@ public final class SystemLocator {
       throws StorageFailure {
     var unconfigured = ConfiguredHosts.inFolder(LOCAL, folder);
     var reader = systems.setup(unconfigured, folder.resolve(PoolConfiguration.STATE), false);
-    return new LocatedSystem(prefix, reader.system(), () -> configured(folder, systems));
+    return new LocatedSystem(
+        prefix,
+        reader.system(),
+        folder.resolve(PoolConfiguration.STATE),
+        () -> configured(folder, systems));
   }
 
   private Configured configured(Path folder, ConfiguredHosts systems)
@@ -220,7 +232,8 @@ public final class SystemLocator {
     var folder = catalogue.toAbsolutePath().resolveSibling(".").normalize();
     var state = options.state() == null ? Path.of(catalogue + ".state") : options.state();
     var setup = systems.setup(ConfiguredHosts.inFolder(LOCAL, folder), state, options.sudo());
-    return new LocatedSystem("", setup.system(), () -> new Configured(setup, Optional.empty()));
+    return new LocatedSystem(
+        "", setup.system(), state, () -> new Configured(setup, Optional.empty()));
   }
 
   // --- configurations

@@ -55,7 +55,7 @@ final class TrimCommand implements Callable<Integer> {
     if (trims.isEmpty()) {
       throw new StorageException.NotFound(
           name == null
-              ? "the configuration has no trims; 'lumeo lvm volume trim' trims one volume"
+              ? "the configuration has no trims; 'lumeo volume trim' trims one volume"
               : "the configuration has no trim '%s'".formatted(name));
     }
     return trims;

@@ -4,9 +4,9 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.Declined;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
+import io.lumeo.cli.ProgressBar;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.StopSignal;
-import io.lumeo.cli.lvm.ProgressLine;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.forecasts.TuningResults;
 import io.lumeo.state.Database;
@@ -133,9 +133,9 @@ final class TuneCommands {
     return place;
   }
 
-  private ProgressLine progress(TuneOptions options) {
+  private ProgressBar progress(TuneOptions options) {
     var console = session.console();
-    return new ProgressLine(console.err(), options.output().isWatched(console), stop::isAsked);
+    return new ProgressBar(console.err(), options.output().isWatched(console), stop::isAsked);
   }
 
   private boolean consents(TuneOptions options, String question) {

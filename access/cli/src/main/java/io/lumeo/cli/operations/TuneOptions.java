@@ -3,7 +3,6 @@ package io.lumeo.cli.operations;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.DurationOption;
 import io.lumeo.cli.Size;
-import io.lumeo.cli.lvm.HostOptions;
 import io.lumeo.tuning.Effort;
 import io.lumeo.tuning.Place;
 import java.time.Duration;

@@ -6,9 +6,7 @@ import io.lumeo.agent.TimeSource;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Lumeo;
-import io.lumeo.cli.PoolConnector;
 import io.lumeo.cli.StopSignal;
-import io.lumeo.cli.lvm.LvmCommands;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
@@ -26,7 +24,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.random.RandomGenerator;
-import java.util.stream.Stream;
 
 /// What is done most often, done once on a host that exists as recorded answers only: a few
 /// commands that look, and the agent for some polls. Whoever makes the AOT caches watches.
@@ -75,15 +72,11 @@ public final class WarmUp {
   ///
   /// @param monitoring for an agent, which none of them is
   public void commands(Console console, Monitoring.Factory monitoring) throws IOException {
-    var entries =
-        Stream.of(
-                LvmCommands.entries(new ConfiguredHosts(surroundings), console, StopSignal.NEVER),
-                OperationsCommands.entries(surroundings, console, StopSignal.NEVER, monitoring))
-            .flatMap(List::stream)
-            .toList();
-    for (var command : List.of("doctor", "doctor --output=json", "host show", "host usage")) {
+    var entries = AllCommands.entries(surroundings, console, StopSignal.NEVER, monitoring);
+    for (var command :
+        List.of("doctor", "doctor --output=json", "host show", "host usage", "volume list")) {
       var words = command.split(" ");
-      var exit = Lumeo.commandLine(new PoolConnector(), console, entries, words).execute(words);
+      var exit = Lumeo.commandLine(console, entries, words).execute(words);
       if (exit != ExitCode.OK.code() && exit != BITES.code()) {
         throw new IOException(command + " ended with " + exit);
       }

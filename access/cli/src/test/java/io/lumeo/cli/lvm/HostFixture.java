@@ -6,12 +6,9 @@ import io.lumeo.agent.TimeSource;
 import io.lumeo.cli.CommandLineFixture;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
-import io.lumeo.cli.PoolConnector;
 import io.lumeo.cli.StopSignal;
-import io.lumeo.cli.operations.ConfiguredHosts;
+import io.lumeo.cli.operations.AllCommands;
 import io.lumeo.cli.operations.Connections;
-import io.lumeo.cli.operations.OperationsCommands;
-import io.lumeo.cli.operations.PoolChronicle;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.Commands;
@@ -34,7 +31,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the commands about hosts as the shell would, on a simulated host.
@@ -156,7 +152,8 @@ public final class HostFixture {
   }
 
   /// Runs a command with a person at the terminal who gives this answer.
-  public Outcome answering(@Nullable String answer, String... words) {
+  public Outcome answering(@Nullable String answer, String... typed) {
+    var words = Lumeo.words(typed);
     var out = new StringWriter();
     var err = new StringWriter();
     var console =
@@ -168,19 +165,14 @@ public final class HostFixture {
             "lumeo");
     var surroundings = surroundings();
     var entries =
-        Stream.concat(
-                LvmCommands.entries(new ConfiguredHosts(surroundings), console, stop()).stream(),
-                OperationsCommands.entries(
-                    surroundings,
-                    console,
-                    stop(),
-                    state -> {
-                      throw new AssertionError("no agent is started here");
-                    })
-                    .stream())
-            .toList();
-    var connector = new PoolConnector(new PoolChronicle(surroundings, console));
-    int exitCode = Lumeo.commandLine(connector, console, entries, words).execute(words);
+        AllCommands.entries(
+            surroundings,
+            console,
+            stop(),
+            state -> {
+              throw new AssertionError("no agent is started here");
+            });
+    int exitCode = Lumeo.commandLine(console, entries, words).execute(words);
     console.out().flush();
     return new Outcome(exitCode, out.toString(), err.toString());
   }

@@ -42,37 +42,38 @@ class LvmCommandsTest {
       delimiter = '|',
       textBlock =
           """
-          lvm snapshot create vg/data s --store 20% --read-only | lvcreate -s -l 11 -pr -n s --addtag lumeo.managed
-          lvm snapshot create /dev/vg/data s --store 100M       | lvcreate -s -l 25 -n s --addtag lumeo.managed
-          lvm snapshot create vg/home s --tag a=b --inactive    | lvcreate -s -ky -n s --addtag a=b
-          lvm snapshot create vg/home s                         | lvcreate -s -ky -K -n s
-          lvm snapshot clone vg/home-snap c                     | lvcreate -s -ky -K -n c --addtag lumeo.clone
-          lvm volume create vg v 41M                            | lvcreate -y -Wy -l 11 -n v
-          lvm volume create vg/pool v 40M                       | lvcreate -T -V 41943040b -n v
-          lvm volume create vg v 40M --encrypt --key-file /etc/k | lvcreate -y -Wy -l 10 -n v --addtag lumeo.key-file=/etc/k;cryptsetup luksFormat --type luks2 --batch-mode --key-file /etc/k /dev/vg/v;cryptsetup open --type luks --key-file /etc/k /dev/vg/v vg-v-crypt
+          snapshot create vg/data s --store 20% | lvcreate -s -l 11 -pr -n s --addtag lumeo.managed
+          snapshot create /dev/vg/data s --store 100M --writable       | lvcreate -s -l 25 -n s --addtag lumeo.managed
+          snapshot create vg/home s --tag a=b --inactive    | lvcreate -s -ky -pr -n s --addtag a=b
+          snapshot create vg/home s                         | lvcreate -s -ky -K -pr -n s
+          volume clone vg/home-snap c                     | lvcreate -s -ky -K -n c --addtag lumeo.clone
+          volume create vg/v 41M                            | lvcreate -y -Wy -l 11 -n v
+          volume create vg/pool/v 40M                       | lvcreate -T -V 41943040b -n v
+          volume create vg/v 40M --encrypt --key-file /etc/k | lvcreate -y -Wy -l 10 -n v --addtag lumeo.key-file=/etc/k;cryptsetup luksFormat --type luks2 --batch-mode --key-file /etc/k /dev/vg/v;cryptsetup open --type luks --key-file /etc/k /dev/vg/v vg-v-crypt
           lvm volume unlock vg/sealed --key-file /etc/k         | cryptsetup open --type luks --key-file /etc/k /dev/vg/sealed vg-sealed-crypt;lvchange --addtag lumeo.key-file=/etc/k vg/sealed
           lvm volume lock vg/open                               | cryptsetup close vg-open-crypt
-          lvm volume extend vg/data +40M                        | lvextend -l 60 vg/data;resize2fs /dev/vg/data
-          lvm volume extend vg/logs 300M                        | lvextend -l 75 vg/logs;xfs_growfs /var/log
-          lvm volume extend vg/logs 300M --volume-only          | lvextend -l 75 vg/logs
-          lvm volume trim vg/mail                               | fstrim -v /mail
-          lvm volume rename vg/home house                       | lvrename vg home house
-          lvm volume tag vg/data --add x --add y                | lvchange --addtag x --addtag y vg/data
-          lvm volume tag vg/home-snap --remove lumeo.policy=p   | lvchange --deltag lumeo.policy=p vg/home-snap
+          volume resize vg/data +40M                        | lvextend -l 60 vg/data;resize2fs /dev/vg/data
+          volume resize vg/logs 300M                        | lvextend -l 75 vg/logs;xfs_growfs /var/log
+          volume resize vg/logs 300M --volume-only          | lvextend -l 75 vg/logs
+          volume trim vg/mail                               | fstrim -v /mail
+          volume rename vg/home house                       | lvrename vg home house
+          volume set vg/data --add-tag x --add-tag y                | lvchange --addtag x --addtag y vg/data
+          volume set vg/home-snap --remove-tag lumeo.policy=p   | lvchange --deltag lumeo.policy=p vg/home-snap
           lvm volume deactivate vg/home                         | lvchange -an vg/home
-          lvm volume remove vg/old                              | lvchange --addtag lumeo.trash-until=1772971200 --addtag lumeo.trash=old vg/old;lvrename vg old lumeo-trash-BRIEF-old
-          lvm volume remove vg/old --keep-for 1h30m             | lvchange --addtag lumeo.trash-until=1772371800
+          volume delete vg/old                              | lvchange --addtag lumeo.trash-until=1772971200 --addtag lumeo.trash=old vg/old;lvrename vg old lumeo-trash-BRIEF-old
+          volume delete vg/old --keep-for 1h30m             | lvchange --addtag lumeo.trash-until=1772371800
           lvm pool create vg p 400M --chunk-size 128K           | lvcreate -y --type thin-pool -l 100 --poolmetadatasize 4194304b -c 131072b -n p
           lvm pool create vg p 400M --data-device /dev/sda      | lvcreate -y --type thin-pool -l 100
-          lvm pool extend vg/pool --data +40M                   | lvextend -l 210 vg/pool
-          lvm pool extend vg/pool --metadata 32M                | lvextend --poolmetadatasize 33554432b vg/pool
-          lvm pool discard vg/pool no-passdown                  | lvchange --discards nopassdown vg/pool
-          lvm pool set vg/pool --error-if-no-space true         | lvchange --errorwhenfull y vg/pool
-          lvm pool autoextend vg/pool --threshold 70            | tee /etc/lvm/profile/lumeo-70-20.profile;lvchange --metadataprofile lumeo-70-20 vg/pool;lvchange --monitor y vg/pool
-          lvm pool autoextend vg/pool --off                     | tee /etc/lvm/profile/lumeo-never.profile
+          pool extend vg/pool --data +40M                   | lvextend -l 210 vg/pool
+          pool extend vg/pool --metadata 32M                | lvextend --poolmetadatasize 33554432b vg/pool
+          pool set vg/pool --discard no-passdown                  | lvchange --discards nopassdown vg/pool
+          pool set vg/pool --error-if-no-space true         | lvchange --errorwhenfull y vg/pool
+          pool set vg/pool --auto-extend-at 70            | tee /etc/lvm/profile/lumeo-70-20.profile;lvchange --metadataprofile lumeo-70-20 vg/pool;lvchange --monitor y vg/pool
+          pool set vg/pool --auto-extend-at 0                     | tee /etc/lvm/profile/lumeo-never.profile
           lvm group extend vg /dev/sdc                          | vgextend vg /dev/sdc
-          lvm snapshot merge vg/home-snap                       | lvcreate -s -ky -n home-before-home-snap
-          lvm snapshot merge vg/home-snap --no-safety           | lvconvert --merge -i 1 vg/home-snap
+          snapshot rollback vg/home-snap --safety before | lvcreate -s -ky -n before
+          snapshot rollback vg/home --to home-snap | lvrename vg home-snap lumeo-merge-BRIEF
+          snapshot rollback vg/home@home-snap --consume           | lvconvert --merge -i 1 vg/home-snap
           """)
   void aDryRunPrintsExactlyWhatWouldBeRun(String line, String commands) throws IOException {
     var before = host.shape();
@@ -88,8 +89,8 @@ class LvmCommandsTest {
 
   @Test
   void encryptionWantsAKeyAndAKeyEncryption() {
-    lumeo.fails(2, "--key-file", "lvm volume create vg v 40M --encrypt");
-    lumeo.fails(2, "--encrypt", "lvm volume create vg v 40M --key-file /etc/k");
+    lumeo.fails(2, "--key-file", "volume create vg/v 40M --encrypt");
+    lumeo.fails(2, "--encrypt", "volume create vg/v 40M --key-file /etc/k");
     assertThat(lumeo.ok("host show"))
         .containsPattern("vg/sealed .* encrypted, locked ")
         .containsPattern("vg/open .* nothing, encrypted ");
@@ -97,17 +98,16 @@ class LvmCommandsTest {
 
   @Test
   void aPlanForPeopleSaysWhatHoldsWhatIsRunAndWhatTakesItBack() {
-    assertThat(lumeo.ok("lvm volume rename vg/home house --dry-run"))
+    assertThat(lumeo.ok("volume rename vg/home house --dry-run"))
         .matches(
             "(?s)plan [0-9A-Z]{26} for local\n.*steps:\n  1\\. .*lvm lvrename .* vg home house\n"
                 + ".*undone by: lvm lvrename .* vg house home\nafterwards:\n  .*house.*");
-    assertThat(lumeo.ok("lvm volume rename vg/home home --dry-run"))
-        .startsWith("nothing to do:\n  ");
+    assertThat(lumeo.ok("volume rename vg/home home --dry-run")).startsWith("nothing to do: ");
   }
 
   @Test
   void whatWasDoneIsTold() throws IOException {
-    assertThat(lumeo.ok("lvm volume extend vg/data +40M"))
+    assertThat(lumeo.ok("volume resize vg/data +40M"))
         .isEqualTo(
             """
             vg/data: 200 MiB → 240 MiB
@@ -115,9 +115,9 @@ class LvmCommandsTest {
             the file system fills it
             vg: 10 extents (40 MiB) less free than before
             """);
-    assertThat(lumeo.ok("lvm volume extend vg/data 240M"))
+    assertThat(lumeo.ok("volume resize vg/data 240M"))
         .isEqualTo("nothing to do: vg/data is as large already\n");
-    assertThat(lumeo.fields("lvm volume rename vg/home house"))
+    assertThat(lumeo.fields("volume rename vg/home house"))
         .containsEntry("result", "done")
         .containsEntry("pending", List.of());
     assertThat(lumeo.ok("lvm volume deactivate vg/house --output yaml")).contains("result: done");
@@ -126,7 +126,7 @@ class LvmCommandsTest {
   @Test
   void aMergeThatHasToWaitSaysForWhat() {
     host.thin("mail-snap", "pool", 100).tagged("lumeo.managed").of("mail");
-    assertThat(lumeo.ok("lvm snapshot merge vg/mail-snap --yes"))
+    assertThat(lumeo.ok("snapshot rollback vg/mail-snap --yes --safety mail-before-mail-snap"))
         .contains("not yet: the merge into vg/mail waits until vg/mail is not in use");
     assertThat(host.find("mail-before-mail-snap")).isPresent();
   }
@@ -142,23 +142,23 @@ class LvmCommandsTest {
 
   @Test
   void whatIsRemovedGoesThroughTheTrash() throws IOException {
-    lumeo.fails(2, "say --yes", "lvm volume remove vg/old");
-    var declined = lumeo.answering("n", "lvm", "volume", "remove", "vg/old");
+    lumeo.fails(2, "say --yes", "volume delete vg/old --now");
+    var declined = lumeo.answering("n", "volume", "delete", "vg/old", "--now");
     assertThat(declined.exitCode()).isEqualTo(1);
     assertThat(declined.err()).contains("Go on? [y/N] ").contains("nothing was changed");
 
-    lumeo.ok("lvm volume remove vg/old --yes --keep-for 1d");
-    assertThat(lumeo.ok("lvm trash list"))
-        .contains("WAS")
-        .containsPattern("vg/lumeo-trash-\\w{8}-old +old +40 MiB +2026-03-02T12:00:00Z");
-    lumeo.ok("lvm trash restore vg/old");
+    lumeo.ok("volume delete vg/old --yes --keep-for 1d");
+    assertThat(lumeo.ok("trash list"))
+        .contains("UNTIL")
+        .containsPattern("vg/old +volume +40 MiB +- +40 MiB +now +- +2026-03-02T12:00:00Z");
+    lumeo.ok("trash restore vg/old");
     assertThat(host.named("old").name()).isEqualTo("old");
 
-    lumeo.ok("lvm volume remove vg/old --yes --keep-for 1d");
-    lumeo.fails(4, "stays in the trash until", "lvm trash purge vg/old --yes");
+    lumeo.ok("volume delete vg/old --yes --keep-for 1d");
+    lumeo.fails(2, "say --yes", "trash purge vg/old");
     lumeo.now = lumeo.now.plus(Duration.ofDays(2));
-    lumeo.ok("lvm trash purge vg/old --yes");
-    assertThat(lumeo.json("lvm trash list")).isEqualTo(List.of());
+    lumeo.ok("trash purge vg/old --yes");
+    assertThat(lumeo.json("trash list")).isEqualTo(List.of());
     assertThat(host.find("old")).isEmpty();
   }
 
@@ -188,7 +188,7 @@ class LvmCommandsTest {
                     old.unmounted();
                   }
                 })
-            .answering("y", "lvm", "volume", "remove", "vg/old", "--wait", "1m");
+            .answering("y", "volume", "delete", "vg/old", "--now", "--wait", "1m");
     assertThat(removed.err()).containsOnlyOnce("Go on?");
     assertThat(removed.exitCode()).isZero();
   }
@@ -217,18 +217,18 @@ class LvmCommandsTest {
   @Test
   void whatHasTakenItsTimeIsStoppedBetweenTwoSteps() throws IOException {
     var before = host.shape();
-    lumeo.fails(9, "its time was over", "lvm volume extend vg/data +40M --timeout 0s");
+    lumeo.fails(9, "its time was over", "volume resize vg/data +40M --timeout 0s");
     assertThat(host.shape()).isEqualTo(before);
   }
 
   @Test
   void twoThingsOfOneNameInTheTrashAreToldApart() throws IOException {
-    lumeo.ok("lvm volume remove vg/old --yes");
+    lumeo.ok("volume delete vg/old --yes");
     host.thick("old", 10).tagged("lumeo.managed");
-    lumeo.ok("lvm volume remove vg/old --yes");
-    lumeo.fails(4, "name one of: vg/lumeo-trash-", "lvm trash restore vg/old");
-    var items = (List<?>) lumeo.json("lvm trash list");
-    lumeo.ok("lvm trash restore " + ((Map<?, ?>) items.getLast()).get("volume"));
+    lumeo.ok("volume delete vg/old --yes");
+    lumeo.fails(4, "name one of: vg/lumeo-trash-", "trash restore vg/old");
+    var items = (List<?>) lumeo.json("trash list");
+    lumeo.ok("trash restore " + ((Map<?, ?>) items.getLast()).get("address"));
     assertThat(host.find("old")).isPresent();
   }
 
@@ -249,22 +249,24 @@ class LvmCommandsTest {
       delimiter = '|',
       textBlock =
           """
-          3  | there is no volume vg/nothing on local | lvm volume trim vg/nothing
-          3  | did you mean data?                     | lvm volume trim dat
-          3  | on local is a pool, not a volume       | lvm volume extend vg/pool +1G
+          3  | there is no volume vg/nothing on local | volume trim vg/nothing
+          3  | did you mean data?                     | volume trim dat
+          3  | on local is a pool, not a volume       | volume resize vg/pool +1G
           3  | there is no volume group other         | lvm group extend other /dev/sdc
-          3  | there is no thin pool vg               | lvm pool extend vg --data 1G
-          4  | for itself                             | lvm volume rename vg/home snapshot1
-          4  | is Lumeo's own record                  | lvm volume tag vg/data --add lumeo.managed
-          4  | was not made by Lumeo                  | lvm volume remove vg/data --yes
-          12 | free                                   | lvm volume create vg v 1T
-          2  | 1% to 100%                             | lvm snapshot create vg/data s --store 200%
-          2  | is not a size                          | lvm snapshot create vg/data s --store much
-          2  | give --data or --metadata              | lvm pool extend vg/pool
-          2  | give --data or --metadata              | lvm pool extend vg/pool --data 1G --metadata 1G
-          2  | either --threshold PERCENT or --off    | lvm pool autoextend vg/pool
-          2  | not one of ignore, no-passdown         | lvm pool discard vg/pool all
-          2  | is no span of time                     | lvm volume remove vg/old --keep-for long
+          3  | there is no thin pool vg               | pool extend vg --data 1G
+          4  | for itself                             | volume rename vg/home snapshot1
+          4  | is Lumeo's own record                  | volume set vg/data --add-tag lumeo.managed
+          4  | was not made by Lumeo                  | volume delete vg/data --yes
+          12 | free                                   | volume create vg/v 1T
+          2  | 1% to 100%                             | snapshot create vg/data s --store 200%
+          2  | is not a size                          | snapshot create vg/data s --store much
+          2  | give --data or --metadata              | pool extend vg/pool
+          2  | it is 'lumeo pool set --auto-extend-at' now | lvm pool autoextend vg/pool
+          2  | it is 'lumeo volume delete' now | lvm volume remove vg/old --yes
+          2  | it is 'lumeo trash' now | lvm trash list
+          4  | name one of: vg, vg/pool | volume create v 1G
+          2  | not one of passdown, no-passdown         | pool set vg/pool --discard all
+          2  | is no span of time                     | volume delete vg/old --keep-for long
           2  | there is no command 'snapsot'          | lvm snapsot create vg/data s
           """)
   void whatCannotBeIsSaidInOneLine(int exitCode, String message, String line) {
@@ -287,11 +289,11 @@ class LvmCommandsTest {
       })
   void hostileNamesReachNoCommand(String name) {
     var before = host.shape();
-    var found = lumeo.run("lvm", "volume", "trim", "--", name);
+    var found = lumeo.run("volume", "trim", "--", name);
     assertThat(found.exitCode()).isEqualTo(3);
     assertThat(found.err().lines()).hasSize(1);
     assertThat(found.err()).doesNotContain("\u001b");
-    var renamed = lumeo.run("lvm", "volume", "rename", "--", "vg/home", name);
+    var renamed = lumeo.run("volume", "rename", "--", "vg/home", name);
     assertThat(renamed.exitCode()).isEqualTo(4);
     assertThat(renamed.err()).doesNotContain("\u001b");
     assertThat(host.shape()).isEqualTo(before);
@@ -345,28 +347,28 @@ class LvmCommandsTest {
         """
             .formatted(folder.resolve("elsewhere"), folder.resolve("audit.jsonl")));
     lumeo.connections.clear();
-    assertThat(lumeo.ok("lvm volume rename vg/home house --dry-run")).contains(" for here\n");
-    assertThat(lumeo.ok("lvm volume rename vg/home house --dry-run --host root@db1"))
+    assertThat(lumeo.ok("volume rename vg/home house --dry-run")).contains(" for here\n");
+    assertThat(lumeo.ok("volume rename vg/home house --dry-run --host root@db1"))
         .contains(" for database\n");
-    lumeo.ok("lvm volume rename vg/home house --host database");
+    lumeo.ok("volume rename vg/home house --host database");
     assertThat(lumeo.connections).containsExactly("local", "sudo root@db1", "sudo root@db1");
     assertThat(folder.resolve("elsewhere/plans/database/ended")).isDirectory();
     lumeo.connections.clear();
     for (var destination : List.of("admin@db1", "admin@database", "db1")) {
-      assertThat(lumeo.ok("lvm volume rename vg/house home --dry-run --host " + destination))
+      assertThat(lumeo.ok("volume rename vg/house home --dry-run --host " + destination))
           .as("the same plans and locks, whoever logs in")
           .contains(" for database\n");
     }
     assertThat(lumeo.connections).containsExactly("admin@db1", "admin@db1", "db1");
     lumeo.fails(3, "there is no pool in /srv/images", "host show --host images");
-    assertThat(lumeo.ok("lvm volume rename vg/house home --dry-run --config none"))
+    assertThat(lumeo.ok("volume rename vg/house home --dry-run --config none"))
         .contains(" for local\n");
 
     Files.writeString(folder.resolve("lumeo.yaml"), "hots: []\n");
     lumeo.fails(2, "lumeo.yaml:1:1", "host show");
     lumeo.environment.put("LUMEO_CONFIG", "none");
     lumeo.environment.put("LUMEO_STATE", folder.resolve("mine").toString());
-    lumeo.ok("lvm volume rename vg/house home");
+    lumeo.ok("volume rename vg/house home");
     assertThat(folder.resolve("mine/plans/local/ended")).isDirectory();
   }
 
@@ -375,7 +377,7 @@ class LvmCommandsTest {
     var names = new java.util.HashSet<Object>();
     for (var destination : List.of("db1", "root@db1", "root_40db1", "ssh://root@db1:22", "../x")) {
       var plan =
-          (Map<?, ?>) lumeo.json("lvm volume rename vg/home house --dry-run --host " + destination);
+          (Map<?, ?>) lumeo.json("volume rename vg/home house --dry-run --host " + destination);
       names.add(plan.get("host"));
       assertThat(String.valueOf(plan.get("host"))).matches("ssh-[A-Za-z0-9._-]+");
     }
@@ -384,7 +386,7 @@ class LvmCommandsTest {
 
   @Test
   void aPlanThatWasBegunIsListedFinishedOrTakenBack() throws IOException {
-    breakBefore("resize2fs", "lvm volume extend vg/data +40M");
+    breakBefore("resize2fs", "volume resize vg/data +40M");
     var half = (Map<?, ?>) ((List<?>) lumeo.json("plan list")).getFirst();
     var id = String.valueOf(half.get("id"));
     assertThat(lumeo.ok("plan list"))
@@ -398,7 +400,7 @@ class LvmCommandsTest {
     assertThat(lumeo.json("plan list")).isEqualTo(List.of());
     lumeo.fails(3, "there is no unfinished plan " + id, "plan finish " + id);
 
-    breakBefore("old, lumeo-trash-", "lvm volume remove vg/old --yes");
+    breakBefore("old, lumeo-trash-", "volume delete vg/old --yes");
     id = String.valueOf(((Map<?, ?>) ((List<?>) lumeo.json("plan list")).getFirst()).get("id"));
     assertThat(lumeo.ok("plan undo --dry-run " + id)).contains("undone by");
     assertThat(lumeo.ok("plan undo --yes " + id))
@@ -444,23 +446,23 @@ class LvmCommandsTest {
   @Test
   void aChangeIsPlannedAnewWhenAnAgentWasFaster() {
     var once = new HostFixture(folder, besideAnAgent(1));
-    assertThat(once.ok("lvm volume tag vg/data --add mine")).contains("vg/data");
+    assertThat(once.ok("volume set vg/data --add-tag mine")).contains("vg/data");
     assertThat(host.shape()).contains("mine");
     new HostFixture(folder, besideAnAgent(99))
-        .fails(7, "plan again", "lvm volume tag vg/data --add never");
+        .fails(7, "plan again", "volume set vg/data --add-tag never");
   }
 
   @Test
   void whatAPersonHasAgreedToIsNotPlannedAnew() {
     new HostFixture(folder, besideAnAgent(1))
-        .fails(7, "plan again", "lvm volume remove vg/old --yes");
+        .fails(7, "plan again", "volume delete vg/old --now --yes");
     assertThat(host.shape()).contains("old").doesNotContain("lumeo-trash");
   }
 
   @Test
   void anInterruptedPlanTakesBackWhatItDid() throws IOException {
     host.beforeEachChange(arguments -> lumeo.stopped = true);
-    lumeo.fails(1, "was stopped before it could", "lvm volume remove vg/old --yes");
+    lumeo.fails(1, "was stopped before it could", "volume delete vg/old --yes");
     host.beforeEachChange(arguments -> {});
     assertThat(host.shape()).doesNotContain("lumeo.trash");
     assertThat(lumeo.json("plan list")).isEqualTo(List.of());
@@ -468,10 +470,9 @@ class LvmCommandsTest {
 
   @Test
   void progressIsShownToPeopleOnly() {
-    var shown = lumeo.answering("y", "lvm", "volume", "rename", "vg/home", "house");
-    assertThat(shown.err()).contains("\r\u001b[K[").endsWith("\r\u001b[K");
-    var structured =
-        lumeo.answering("y", "lvm", "volume", "rename", "vg/house", "home", "-o", "json");
+    var shown = lumeo.answering("y", "volume", "rename", "vg/home", "house");
+    assertThat(shown.err()).contains("\r", " %").endsWith("\r\u001b[K");
+    var structured = lumeo.answering("y", "volume", "rename", "vg/house", "home", "-o", "json");
     assertThat(structured.err()).isEmpty();
   }
 
@@ -498,7 +499,7 @@ class LvmCommandsTest {
         "sudo: a password is required"
       })
   void whoIsNotRootIsToldSoByTheExitCodeToo(String complaint) {
-    for (var line : List.of("host show", "lvm volume create vg new 1G")) {
+    for (var line : List.of("host show", "volume create vg/new 1G")) {
       new HostFixture(folder, new Closed(complaint)).fails(8, "be root", line);
     }
   }

@@ -235,7 +235,7 @@ class OperationsCommandsTest {
       host.fill("pool", "90.00");
       lumeo.ok("grow run --dry-run");
       lumeo.ok("grow run");
-      lumeo.ok("lvm volume rename vg/mail post");
+      lumeo.ok("volume rename vg/mail post");
       record.append(AuditEntry.of("agent", "local", "agent.stop", AuditResult.DONE, ""));
       assertThat(verbs())
           .containsExactly(
@@ -255,10 +255,10 @@ class OperationsCommandsTest {
 
   @Test
   void whatIsChangedByHandIsRecorded() throws IOException {
-    lumeo.ok("lvm volume rename vg/mail post --dry-run");
+    lumeo.ok("volume rename vg/mail post --dry-run");
     assertThat(lumeo.json("audit list")).isEqualTo(List.of());
     lumeo.environment.put("SUDO_USER", "anna");
-    lumeo.ok("lvm volume rename vg/mail post");
+    lumeo.ok("volume rename vg/mail post");
     assertThat(verbs()).containsExactly("begin.volume.rename done", "volume.rename done");
     assertThat(Files.readString(folder.resolve("audit.jsonl")))
         .contains("here: by hand, by anna: ")
@@ -280,7 +280,7 @@ class OperationsCommandsTest {
             Watch.factory("test"),
             new Secrets(around.environment()));
     Agent.open(folder.resolve("lumeo.yaml"), parts).close();
-    lumeo.ok("lvm snapshot create vg/mail by-hand");
+    lumeo.ok("snapshot create vg/mail by-hand");
     assertThat(host.shape().lines().filter(line -> line.contains("by-hand")))
         .singleElement()
         .asString()
@@ -290,16 +290,16 @@ class OperationsCommandsTest {
   /// The growth rule lets the pool have all of the group, which is 7.8 GiB.
   @Test
   void aPoolThatPromisesTooMuchIsToldOfOrLeftAlone() throws IOException {
-    assertThat(lumeo.ok("lvm volume create vg/pool small 100M")).doesNotContain("warning");
-    assertThat(lumeo.ok("lvm volume create vg/pool big 20G"))
+    assertThat(lumeo.ok("volume create vg/pool/small 100M")).doesNotContain("warning");
+    assertThat(lumeo.ok("volume create vg/pool/big 20G"))
         .contains("warning: the pool's volumes could grow to");
     assertThat(Files.readString(folder.resolve("audit.jsonl"))).contains("warning: the pool's");
     var file = folder.resolve("lumeo.yaml");
     Files.writeString(file, Files.readString(file) + "overProvisioning: {action: refuse}\n");
-    lumeo.fails(4, "2.00 is the limit", "lvm volume create vg/pool bigger 20G");
+    lumeo.fails(4, "2.00 is the limit", "volume create vg/pool/bigger 20G");
     assertThat(verbs()).endsWith("volume.create refused");
     assertThat(host.find("bigger")).isEmpty();
-    lumeo.fails(4, "2.00 is the limit", "lvm volume extend vg/small 20G --volume-only");
+    lumeo.fails(4, "2.00 is the limit", "volume resize vg/small 20G --volume-only");
     assertThat(verbs()).endsWith("volume.extend refused");
     assertThat(lumeo.run("snapshot", "restore", "vg/home-snap", "--to", "again").out())
         .contains("refused", "2.00 is the limit");
@@ -312,7 +312,7 @@ class OperationsCommandsTest {
         throw new SimulatedHost.Killed();
       }
     });
-    assertThat(lumeo.run("lvm", "volume", "extend", "vg/data", "+40M").exitCode()).isNotZero();
+    assertThat(lumeo.run("volume", "resize", "vg/data", "+40M").exitCode()).isNotZero();
     host.beforeEachChange(_ -> {});
     var half = (Map<?, ?>) ((List<?>) lumeo.json("plan list")).getFirst();
     lumeo.ok("plan finish " + half.get("id"));
@@ -345,7 +345,7 @@ class OperationsCommandsTest {
     assertThat(lumeo.ok("snapshot prune --yes")).doesNotContain("home-old");
     assertThat(lumeo.ok("snapshot prune gone --dry-run")).containsPattern("home-old +would ");
     assertThat(lumeo.ok("snapshot prune gone --yes")).containsPattern("home-old +done ");
-    assertThat(lumeo.ok("lvm trash list")).contains("home-old");
+    assertThat(lumeo.ok("trash list")).contains("home-old");
   }
 
   @Test
@@ -545,7 +545,7 @@ class OperationsCommandsTest {
   void theDoctorKnowsWhatLumeoExtends() throws IOException {
     host.thin("much", "pool", 4000);
     assertThat(lumeo.run("doctor", "--config", "none").out())
-        .contains("lumeo lvm pool autoextend vg/pool --threshold 70 --step 20 --config none");
+        .contains("lumeo pool set vg/pool --auto-extend-at 70 --auto-extend-by 20 --config none");
     assertThat(lumeo.run("doctor", "--config", "none", "--output", "json").out())
         .contains("\"set-self-extension\"", "\"thresholdPercent\"");
     assertThat(lumeo.run("doctor").out())

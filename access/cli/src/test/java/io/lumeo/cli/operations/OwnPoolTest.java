@@ -148,17 +148,14 @@ class OwnPoolTest {
             "begin.volume.delete done",
             "snapshot.create done",
             "begin.snapshot.create done",
-            "volume.change done",
-            "begin.volume.change done");
+            "volume.extend done",
+            "begin.volume.extend done");
     var resized = (Map<?, ?>) record.get(4);
     assertThat(String.valueOf(resized.get("actor"))).startsWith("uid:");
-    assertThat(resized)
-        .extracting("source", "before", "after")
-        .containsExactly(
-            "local",
-            Map.of("sizeBytes", Long.toString(64L * MIB)),
-            Map.of("sizeBytes", Long.toString(128L * MIB)));
-    assertThat(String.valueOf(resized.get("targets"))).matches("\\[volumes/web, [0-9a-f-]{36}]");
+    assertThat(resized.get("source")).isEqualTo("local");
+    assertThat(String.valueOf(resized.get("before"))).contains("=" + 64L * MIB);
+    assertThat(String.valueOf(resized.get("after"))).contains("=" + 128L * MIB);
+    assertThat(String.valueOf(resized.get("targets"))).matches("\\[[0-9a-f-]{36}]");
   }
 
   @Test
@@ -193,14 +190,12 @@ class OwnPoolTest {
     lumeo.ok("snapshot create web monday --dir " + pool);
     lumeo.ok("snapshot hold images:monday --by anna");
     for (var how : List.of("--yes", "--dry-run")) {
-      lumeo.fails(
-          7, "'monday' is held by anna", "snapshot delete monday --dir " + pool + " " + how);
+      lumeo.fails(4, "monday is held by anna", "snapshot delete monday --dir " + pool + " " + how);
     }
     assertThat(lumeo.ok("snapshot release images:monday --by anna"))
         .contains("'monday' has no tags");
     lumeo.ok("snapshot delete monday --yes --dir " + pool);
-    lumeo.fails(
-        3, "there is no snapshot monday on images", "snapshot hold images:monday --by anna");
+    lumeo.fails(3, "monday on images is in the trash", "snapshot hold images:monday --by anna");
   }
 
   @Test
@@ -224,15 +219,15 @@ class OwnPoolTest {
     var first = snapshots().getFirst();
     assertThat(first).startsWith("web-nightly-");
     assertThat(lumeo.ok("host show --host images"))
-        .containsPattern(first + " +thin-snapshot .*lumeo.managed,.*lumeo.policy=nightly");
+        .containsPattern(first + " +thin-snapshot .*lumeo.policy=nightly");
     lumeo.now = lumeo.now.plusSeconds(60);
     assertThat(lumeo.ok("retention explain nightly"))
         .containsPattern("images +pool/web +" + first + " +\\S+ +.*keep");
 
     assertThat(lumeo.ok("policy run nightly")).containsPattern(first + " +done ");
     assertThat(snapshots()).anyMatch(name -> name.startsWith("lumeo-trash-"));
-    assertThat(lumeo.ok("lvm trash list --host images")).contains(first);
-    lumeo.ok("lvm trash restore pool/" + first + " --host images");
+    assertThat(lumeo.ok("trash list --host images")).contains(first);
+    lumeo.ok("trash restore pool/" + first + " --host images");
     assertThat(snapshots()).hasSize(2).contains(first);
     assertThat(lumeo.ok("audit verify")).contains("are as they were written");
   }
@@ -261,7 +256,7 @@ class OwnPoolTest {
 
   @Test
   void itsLocksAreWhereTheAgentHasThem() {
-    lumeo.ok("lvm volume rename pool/scratch spare --host images");
+    lumeo.ok("volume rename pool/scratch spare --host images");
     assertThat(folder.resolve("state/locks/images")).isDirectory();
   }
 

@@ -98,6 +98,7 @@ class SystemLocatorTest {
 
   @Test
   void aPoolWithoutAConfigurationKeepsItsPlansInItsFolder() throws StorageFailure, IOException {
+    Files.delete(pool.resolve("state")); // the command that made the volume has left it empty
     var located = locator().locate(pool.toString());
     var names = located.names(located.reader().inventory());
     assertThat(names.address(names.volume("photos"))).hasToString(pool + ":photos");

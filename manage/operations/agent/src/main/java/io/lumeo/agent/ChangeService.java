@@ -55,6 +55,11 @@ public final class ChangeService {
   @FunctionalInterface
   public interface LedgerSource {
     OpenLedger open() throws IOException;
+
+    /// Which disk is too full for the record, if one is.
+    default Optional<String> shortage() {
+      return Optional.empty();
+    }
   }
 
   /// The audit record while it is open.
@@ -297,7 +302,7 @@ public final class ChangeService {
         }
         return new StorageFailure.Refused(reason);
       } catch (IOException e) {
-        throw RecordFailure.before(e);
+        throw RecordFailure.before(e, ledgers);
       }
     }
 
@@ -327,7 +332,7 @@ public final class ChangeService {
           return applied(plan, work, new Entry(open.ledger(), line));
         }
       } catch (IOException e) {
-        throw isBegun ? RecordFailure.after(plan, e) : RecordFailure.before(e);
+        throw isBegun ? RecordFailure.after(plan, e) : RecordFailure.before(e, ledgers);
       } finally {
         if (isBegun) {
           announce(
@@ -445,11 +450,15 @@ public final class ChangeService {
       this.forCaller = forCaller;
     }
 
-    static RecordFailure before(IOException e) {
+    static RecordFailure before(IOException e, @Nullable LedgerSource source) {
+      var refusal = "nothing was done, as it could not be recorded: ";
+      var shortage = Optional.ofNullable(source).flatMap(LedgerSource::shortage);
       return new RecordFailure(
           e,
-          new StorageFailure.Refused(
-              "nothing was done, as it could not be recorded: %s".formatted(e.getMessage())));
+          shortage.isPresent()
+              ? new StorageFailure.OutOfSpace(
+                  refusal + shortage.get() + "; free some space there", 0)
+              : new StorageFailure.Refused(refusal + e.getMessage()));
     }
 
     static RecordFailure after(Plan plan, IOException e) {

@@ -75,7 +75,7 @@ class RemediesTest {
   void theChangeIsToldFirstAndRememberedUntilItIsMended() {
     var full = look(AlertState.empty(), List.of());
     assertThat(poolDataFull(full).text().next())
-        .startsWith("lumeo lvm pool extend vg0/pool0 --data 60G --host db1");
+        .startsWith("lumeo pool extend db1:vg0/pool0 --data 60G");
     var alert = poolDataFull(full).alert();
     assertThat(Samples.stored(alert, Alert.class).advice())
         .extracting(Advice::change)

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 /// ```text
 /// CRITICAL  main/pool  Metadata of pool main/pool on db1 is 91 % full
 ///     When it is full, the whole pool turns read-only and needs a repair, …
-///     $ lumeo lvm pool extend main/pool --metadata 8M
+///     $ lumeo pool extend main/pool --metadata 8M
 ///
 /// 1 critical, 0 warnings, 0 notes
 /// ```

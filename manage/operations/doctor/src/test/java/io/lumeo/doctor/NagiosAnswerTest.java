@@ -110,7 +110,8 @@ class NagiosAnswerTest {
         .containsExactly(Trouble.POOL_METADATA_FULL, Trouble.POOL_DATA_FULL);
     assertThat(examined.findings())
         .flatExtracting(SampleHost::changes)
-        .containsExactly("lumeo pool extend --meta-size 256M", "lumeo pool extend --data-size 48G");
+        .containsExactly(
+            "lumeo pool extend pool --metadata 256M", "lumeo pool extend pool --data 48G");
     assertThat(examined.gauges())
         .extracting(Gauge::label)
         .containsExactly("mine data", "mine metadata");

@@ -54,7 +54,7 @@ class RecordedHostTest {
     assertThat(examined.findings())
         .filteredOn(finding -> finding.trouble() == Trouble.FILE_SYSTEM_BEHIND)
         .flatExtracting(SampleHost::changes)
-        .containsExactly("lumeo lvm volume extend main/grown");
+        .containsExactly("lumeo volume resize main/grown");
     assertThat(NagiosAnswer.of(examined).exit()).isEqualTo(2);
     assertThat(folder).as("nothing is written").isEmptyDirectory();
   }

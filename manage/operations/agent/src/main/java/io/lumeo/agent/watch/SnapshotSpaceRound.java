@@ -2,30 +2,38 @@ package io.lumeo.agent.watch;
 
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
+import io.lumeo.agent.SpaceCounts;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
-/// Measures the exclusive space of snapshots four times a day. That can take minutes, so it runs on
-/// its own thread, one pool at a time.
+/// Measures the exclusive space of snapshots and volumes four times a day. That can take minutes,
+/// so it runs on its own thread, one pool at a time.
 final class SnapshotSpaceRound implements PeriodicJob, AutoCloseable {
   private static final Duration EVERY = Duration.ofHours(6);
   private static final Duration SOON = Duration.ofMinutes(10);
 
   private final Monitors monitors;
   private final SnapshotSpaces spaces;
+  private final Supplier<Path> state;
   private final ExecutorService thread =
       Executors.newSingleThreadExecutor(Thread.ofVirtual().name("snapshot-space").factory());
   private final Map<String, Instant> begunAt = new HashMap<>();
 
-  SnapshotSpaceRound(Monitors monitors, SnapshotSpaces spaces) {
+  SnapshotSpaceRound(Monitors monitors, SnapshotSpaces spaces, Supplier<Path> state) {
+    this.state = state;
     this.monitors = monitors;
     this.spaces = spaces;
   }
@@ -42,7 +50,7 @@ final class SnapshotSpaceRound implements PeriodicJob, AutoCloseable {
         for (var pool : seen.inventory().pools()) {
           if (hasThinSnapshots(seen.inventory(), pool) && isDue(pool, now)) {
             begunAt.put(pool.uuid(), now);
-            thread.execute(() -> read(seen, pool));
+            thread.execute(() -> read(seen, pool, now));
           }
         }
       }
@@ -61,13 +69,26 @@ final class SnapshotSpaceRound implements PeriodicJob, AutoCloseable {
     return last == null || last.isAfter(now) || !last.plus(EVERY).isAfter(now);
   }
 
-  private void read(PollResult.Seen host, Pool pool) {
+  private void read(PollResult.Seen host, Pool pool, Instant now) {
     try {
       var read = host.host().system().snapshotSpace(pool.uuid());
       spaces.keep(host.inventory().system(), pool.uuid(), read);
-    } catch (StorageFailure e) {
+      var bytes = new HashMap<>(countVolumes(host, pool));
+      read.forEach(space -> bytes.put(space.snapshot(), space.uniqueBytes()));
+      SpaceCounts.of(bytes, now).write(state.get(), pool.uuid());
+    } catch (StorageFailure | IOException e) {
       spaces.failed(host.inventory().system(), pool.uuid(), String.valueOf(e.getMessage()));
     }
+  }
+
+  private static Map<String, Long> countVolumes(PollResult.Seen host, Pool pool)
+      throws StorageFailure {
+    var volumes =
+        host.inventory().volumes().stream()
+            .filter(volume -> volume.pool().equals(pool.uuid()) && !volume.isSnapshot())
+            .map(Volume::uuid)
+            .collect(Collectors.toSet());
+    return host.host().system().exclusiveBytes(volumes, Progress.none());
   }
 
   /// Cancels a running measurement, which first releases the pool's metadata.

@@ -85,7 +85,7 @@ public final class Watch implements Monitoring {
     monitors = new Monitors(samples, environment.disks());
     var changes = ChangeRates.open(database);
     var spaces = SnapshotSpaces.open(database);
-    snapshots = new SnapshotSpaceRound(monitors, spaces);
+    snapshots = new SnapshotSpaceRound(monitors, spaces, () -> state.configuration().get().state());
     forecasts =
         new ForecastRound(
             monitors,

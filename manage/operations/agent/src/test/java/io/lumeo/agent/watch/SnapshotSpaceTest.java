@@ -3,6 +3,7 @@ package io.lumeo.agent.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.agent.SpaceCounts;
 import io.lumeo.forecasts.Measure;
 import io.lumeo.forecasts.Sample;
 import io.lumeo.forecasts.Samples;
@@ -104,24 +105,27 @@ class SnapshotSpaceTest {
     try (var database = Database.open(folder.resolve("state.db"))) {
       var kept = SnapshotSpaces.open(database);
       var monitors = new Monitors(Samples.open(database), (settings, at) -> Map.of());
-      read(monitors, kept, host);
+      read(monitors, kept, host, folder);
       assertThat(kept.of("db1")).containsOnlyKeys("a-1-uuid").containsValue(host.spaces.getFirst());
       assertThat(kept.problems("db1")).isEmpty();
+      assertThat(SpaceCounts.read(folder, Fleet.POOL).byUuid())
+          .containsEntry("a-1-uuid", new SpaceCounts.Count(3, NOW));
 
       host.spaces = null;
-      read(monitors, kept, host);
+      read(monitors, kept, host, folder);
       assertThat(kept.of("db1")).as("what was known stays").hasSize(1);
       assertThat(kept.problems("db1")).containsEntry(Fleet.POOL, "thin_ls on db1 is not there");
     }
   }
 
-  private static void read(Monitors monitors, SnapshotSpaces kept, Fleet host) {
+  private static void read(Monitors monitors, SnapshotSpaces kept, Fleet host, Path state) {
     monitors.look(host.seen(NOW));
-    try (var round = new SnapshotSpaceRound(monitors, kept)) {
+    try (var round = new SnapshotSpaceRound(monitors, kept, () -> state)) {
       assertThat(round.perform(NOW)).isAfter(NOW);
       await()
           .until(() ->
-              kept.problems("db1").isEmpty() == (host.spaces != null) && !kept.of("db1").isEmpty());
+              kept.problems("db1").isEmpty() == (host.spaces != null)
+                  && !SpaceCounts.read(state, Fleet.POOL).byUuid().isEmpty());
     }
   }
 }

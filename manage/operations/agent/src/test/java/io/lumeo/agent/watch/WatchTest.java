@@ -68,7 +68,7 @@ class WatchTest {
       assertThat(polls).isLessThan(20);
       assertThat(station.told().getFirst())
           .contains("Pool vg0/thin on db1 is full in")
-          .contains("lumeo lvm pool extend vg0/thin --data 120G --host db1")
+          .contains("lumeo pool extend db1:vg0/thin --data 120G")
           .contains("at the rate of the last minutes")
           .contains("critical");
     }

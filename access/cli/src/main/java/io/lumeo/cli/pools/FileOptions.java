@@ -1,0 +1,28 @@
+package io.lumeo.cli.pools;
+
+import io.lumeo.cli.Output;
+import io.lumeo.cli.PoolLocation;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/// The options of the verbs that work on the files of a Lumeo pool.
+
+class FileOptions extends PoolLocation {
+  @Mixin Output output = new Output();
+
+  /// Those of a verb that changes something.
+  static class Changing extends FileOptions {
+    @Option(
+        names = {"-n", "--dry-run"},
+        description = "Say what would be done, and do nothing.")
+    boolean dryRun;
+  }
+
+  /// Those of a verb that asks first.
+  static class Asking extends Changing {
+    @Option(
+        names = {"-y", "--yes"},
+        description = "Do it without asking.")
+    boolean yes;
+  }
+}

@@ -1,0 +1,77 @@
+package io.lumeo.cli.pools;
+
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.PoolLocation;
+import io.lumeo.cli.ServedElsewhere;
+import io.lumeo.thin.CheckReport;
+import io.lumeo.thin.MetadataTools;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// `lumeo pool check`: checks the metadata of a pool that is not open.
+
+@Command(
+    name = "check",
+    description = {"Exit code 0 when it is sound, 14 when it is damaged or marked needs-check."})
+final class PoolCheck implements Callable<Integer> {
+  private final PoolSession session;
+
+  static final String BARE = "A metadata file or device by itself, in place of a pool.";
+
+  @Mixin FileOptions ask = new FileOptions();
+
+  @Option(
+      names = "--clear-needs-check",
+      description =
+          "If no damage is found, let a pool be written again that a failure marked, and rebuild stale hints.")
+  private boolean clearNeedsCheck;
+
+  @Parameters(paramLabel = "FILE", arity = "0..1", description = BARE)
+  private @Nullable Path file;
+
+  PoolCheck(PoolSession session) {
+    this.session = session;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    ask.takeMetadata(file);
+    PoolSession.refuseServed(ask, "check");
+    PoolSession.Watched<CheckReport> check =
+        progress ->
+            clearNeedsCheck
+                ? MetadataTools.clearNeedsCheck(ask.filesOrMetadata(), progress)
+                : MetadataTools.check(ask.filesOrMetadata(), progress);
+    ServedElsewhere.Work<CheckReport> work =
+        () -> ServedElsewhere.orSaid(ask, () -> session.watched(ask, "checking", check));
+    var report =
+        clearNeedsCheck
+            ? RecordedWork.run(session.chronicle(), ask, "pool.check", work)
+            : work.run();
+    session.printer(ask).done(verdict(report, ask), report);
+    return (report.isSound() ? ExitCode.OK : ExitCode.DAMAGED).code();
+  }
+
+  private static String verdict(CheckReport report, PoolLocation where) {
+    if (!report.problems().isEmpty()) {
+      var pool =
+          where.isDirectory()
+              ? "--dir " + where.directory()
+              : "this pool's --dir, or its --meta and --data,";
+      return String.join("\n", report.problems())
+          + "\ndamaged: 'lumeo pool repair --dry-run' with %s tells what a repair would keep"
+              .formatted(pool);
+    }
+    if (report.needsCheck()) {
+      return "marked needs-check: no damage was found, but the pool takes no writes until it is checked with --clear-needs-check";
+    }
+    return "sound: %s devices, %s data blocks and %s metadata blocks in use"
+        .formatted(report.deviceCount(), report.dataBlocksUsed(), report.metadataBlocksUsed());
+  }
+}

@@ -1,0 +1,53 @@
+package io.lumeo.cli.pools;
+
+import io.lumeo.cli.storage.DestroyOptions;
+import io.lumeo.cli.storage.Request;
+import io.lumeo.cli.storage.StorageCommands;
+import io.lumeo.cli.storage.StorageSession;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/// `lumeo pool message`: sends one of the kernel's messages.
+
+@Command(
+    name = "message",
+    description = {
+      "They are create_thin ID, create_snap ID ORIGIN, delete ID, set_transaction_id OLD NEW, reserve_metadata_snap, release_metadata_snap.",
+      "Devices made so appear as volumes named thin-ID; give them a size with 'volume resize'."
+    })
+final class PoolMessage implements Callable<Integer> {
+  private final StorageSession session;
+
+  @Mixin private DestroyOptions options = new DestroyOptions();
+
+  @Parameters(
+      paramLabel = "MESSAGE",
+      arity = "1..*",
+      description = "The message and its arguments.")
+  private List<String> words = new ArrayList<>();
+
+  PoolMessage(StorageSession session) {
+    this.session = session;
+  }
+
+  @Override
+  public Integer call() throws StorageFailure, IOException {
+    var message = String.join(" ", words);
+    return session.request(
+        options,
+        null,
+        names ->
+            Request.of(
+                    new Change.SendPoolMessage(
+                        StorageCommands.pool(names, "", Pool::isThin).uuid(), message))
+                .saying("'%s' done".formatted(message)));
+  }
+}

@@ -1,0 +1,46 @@
+package io.lumeo.cli.pools;
+
+import io.lumeo.cli.Size;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/// `lumeo pool repair`: rebuilds damaged metadata.
+
+@Command(
+    name = "repair",
+    description = {
+      "The damaged file is kept with .damaged added to its name; while it is there, no second repair is made."
+    })
+final class PoolRepair implements Callable<Integer> {
+  private final PoolSession session;
+
+  @Mixin private RecoveryOptions options = new RecoveryOptions();
+
+  @Option(
+      names = "--root",
+      paramLabel = "BLOCK",
+      description = "The candidate for the root to take (default: the best).")
+  private long root;
+
+  @Option(
+      names = "--block-size",
+      paramLabel = "SIZE",
+      converter = Size.Converter.class,
+      description = "Size of a data block, if neither superblock nor catalogue tells it.")
+  private @Nullable Size blockSize;
+
+  PoolRepair(PoolSession session) {
+    this.session = session;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    PoolSession.refuseServed(options, "repair");
+    return new RecoveryDialogue(session, options)
+        .repair(root, blockSize == null ? 0 : blockSize.bytes());
+  }
+}

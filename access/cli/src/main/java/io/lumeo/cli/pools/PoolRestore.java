@@ -1,0 +1,32 @@
+package io.lumeo.cli.pools;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/// `lumeo pool restore`: makes the metadata anew from a dump.
+
+@Command(
+    name = "restore",
+    description = {"The old file is kept with .replaced added to its name."})
+final class PoolRestore implements Callable<Integer> {
+  private final PoolSession session;
+
+  @Mixin private RecoveryOptions options = new RecoveryOptions();
+
+  @Parameters(paramLabel = "DUMP", description = "The XML of 'lumeo pool dump' or thin_dump.")
+  private Path dump = Path.of("");
+
+  PoolRestore(PoolSession session) {
+    this.session = session;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    PoolSession.refuseServed(options, "restore");
+    return new RecoveryDialogue(session, options).restore(dump);
+  }
+}

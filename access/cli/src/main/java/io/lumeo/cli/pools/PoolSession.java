@@ -1,0 +1,45 @@
+package io.lumeo.cli.pools;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cli.Console;
+import io.lumeo.cli.PoolLocation;
+import io.lumeo.cli.Printer;
+import io.lumeo.cli.ProgressBar;
+import io.lumeo.rest.RunningServer;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/// What the verbs of Lumeo's own pools share: the console, and the record of what they change.
+
+record PoolSession(Chronicle chronicle, Console console) {
+  /// Long work that reports its progress.
+  @FunctionalInterface
+  interface Watched<T> {
+    T with(io.lumeo.thin.Progress progress) throws IOException;
+  }
+
+  Printer printer(FileOptions options) {
+    return options.output.to(console);
+  }
+
+  /// Does long work under a progress bar.
+  <T> T watched(FileOptions options, String label, Watched<T> work) throws IOException {
+    try (var bar = new ProgressBar(console.err(), options.output.isWatched(console))) {
+      return work.with(bar.labelled(label));
+    }
+  }
+
+  /// Says who serves the pool before the lock says only that somebody does.
+  static void refuseServed(PoolLocation where, String verb) throws IOException {
+    if (!where.isDirectory()) {
+      return;
+    }
+    Path directory = where.directory();
+    var server = RunningServer.find(directory);
+    if (server.isPresent()) {
+      throw new StorageException.Busy(
+          "%s is served by process %d; stop it to %s the pool"
+              .formatted(directory, server.get().pid(), verb));
+    }
+  }
+}

@@ -1,0 +1,126 @@
+package io.lumeo.cli.pools;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.PoolLocation;
+import io.lumeo.cli.storage.StorageSession;
+import io.lumeo.rest.DirectoryPool;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// `lumeo volume mount`: mounts a volume of a served pool.
+
+@Command(
+    name = "mount",
+    description = {
+      "A volume without a file system gets the one named by --fs. What holds anything else is never formatted. Snapshots are mounted read-only.",
+      "It is mounted nosuid and nodev. If the pool is another user's, you are asked first."
+    })
+final class VolumeMount implements Callable<Integer> {
+  private final PoolSession session;
+  private final StorageSession storage;
+
+  @Mixin private FileOptions.Asking change = new FileOptions.Asking();
+
+  @Parameters(
+      index = "0",
+      paramLabel = "NAME",
+      description = "The volume or snapshot: [FOLDER:]VOLUME[@SNAPSHOT].")
+  private Address address = StorageSession.DEFAULT;
+
+  @Parameters(index = "1", paramLabel = "MOUNTPOINT", description = "An existing directory.")
+  private Path mountPoint = Path.of("");
+
+  @Option(
+      names = "--fs",
+      paramLabel = "TYPE",
+      description = "Make such a file system if the volume has none: ext4 or xfs.")
+  private @Nullable FileSystemType fileSystem;
+
+  @Option(
+      names = {"-r", "--read-only"},
+      description = "Mount without writing.")
+  private boolean readOnly;
+
+  @Option(
+      names = "--suid",
+      description = "Honour setuid and setgid bits: whoever can write the volume can become root.")
+  private boolean suid;
+
+  @Option(
+      names = "--dev",
+      description = "Honour device files: whoever can write the volume can open any disk.")
+  private boolean dev;
+
+  VolumeMount(PoolSession session, StorageSession storage) {
+    this.session = session;
+    this.storage = storage;
+  }
+
+  @Override
+  public Integer call() throws StorageFailure, IOException {
+    takeFolder(change, address);
+    var volume = storage.find(new Address(Address.systemOf(change.directory()), address.path()));
+    var name = volume.name();
+    var data = volume.data();
+    var request =
+        new Mounts.Request(
+            name,
+            mountPoint.toAbsolutePath(),
+            fileSystem,
+            readOnly || volume.isSnapshot(),
+            data == null || data.usedBytes() > 0 || volume.attributes().externalOrigin() != null,
+            suid,
+            dev);
+    var mounts = new Mounts(change.directory(), new Tools());
+    mounts.check(request);
+    var owner = mounts.foreignOwner();
+    if (change.dryRun) {
+      var whose = owner.map(" of user %s"::formatted).orElse("");
+      return session.printer(change).would("mount '%s'%s at %s".formatted(name, whose, mountPoint));
+    }
+    if (owner.isPresent()) {
+      confirmForeign(name, owner.get());
+    }
+    var mounted = mounts.mount(request);
+    session
+        .printer(change)
+        .done(
+            "'%s' is mounted at %s; undo it with 'lumeo volume umount %s'"
+                .formatted(name, mountPoint, name),
+            mounted);
+    return ExitCode.OK.code();
+  }
+
+  /// The kernel trusts what a file system says, and the owner of a pool can make it say anything.
+  private void confirmForeign(String name, String owner) throws IOException {
+    var warning =
+        "the pool in %s belongs to user %s, who controls what the kernel reads from '%s'"
+            .formatted(change.directory(), owner, name);
+    if (change.yes) {
+      session.console().warn(warning);
+    }
+    session.console().requireConsent(change.yes, warning);
+    try (var pool = new DirectoryPool(change.directory()).connect()) {
+      pool.open(name).close(); // refused if its socket leads to somebody else's volumes
+    }
+  }
+
+  /// Takes the folder of an address as if it stood behind `--dir`.
+  static void takeFolder(PoolLocation where, Address address) throws StorageException {
+    var folder = Address.folderOf(address.system());
+    if (!where.isDirectory() || (folder.isEmpty() && !address.system().isEmpty())) {
+      throw new StorageException.Unsupported(
+          "only a pool in a directory can be mounted from; serve it with 'lumeo up' and name it with --dir");
+    }
+    folder.ifPresent(where::takeDirectory);
+  }
+}

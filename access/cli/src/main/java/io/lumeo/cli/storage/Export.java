@@ -1,0 +1,88 @@
+package io.lumeo.cli.storage;
+
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.Words;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+/// Where a client reaches a volume, as an address and in the forms that qemu and libvirt take.
+///
+/// @param address an NBD URI or the path of a block device
+/// @param qemu the value of `-drive`
+/// @param libvirt a `disk` element
+
+public record Export(String address, boolean readOnly, String qemu, String libvirt) {
+  private static final String SOCKET = "socket=";
+
+  /// @throws StorageFailure.Unreachable if no client can reach the volume now
+  static Export of(NameResolver names, Volume volume) throws StorageFailure {
+    var address = volume.attributes().address();
+    if (address == null) {
+      throw unreachable(names, volume);
+    }
+    var drive = "file=%s,format=raw,if=virtio,".formatted(address.replace(",", ",,"));
+    return new Export(
+        address,
+        volume.readOnly(),
+        drive + (volume.readOnly() ? "readonly=on" : "discard=unmap"),
+        disk(address, volume.readOnly()));
+  }
+
+  List<String> lines() {
+    var lines = new ArrayList<>(List.of(address, "", "qemu:", "  -drive " + Words.quoted(qemu)));
+    lines.addAll(List.of("", "libvirt:"));
+    libvirt.lines().forEach(line -> lines.add("  " + line));
+    return lines;
+  }
+
+  private static StorageFailure unreachable(NameResolver names, Volume volume) {
+    var name = names.address(volume).quoted();
+    var remedy =
+        names
+            .inventory()
+            .pool(volume.pool())
+            .map(pool -> pool.traits().remedies().commands().get("activate"))
+            .map(command -> "activate it: " + command.replace("{name}", name))
+            .orElse("serve its pool with 'lumeo up'");
+    return new StorageFailure.Unreachable("no client can reach %s now; %s".formatted(name, remedy));
+  }
+
+  private static String disk(String address, boolean readOnly) {
+    boolean isDevice = address.startsWith("/");
+    return """
+    <disk type='%s' device='disk'>
+      <driver name='qemu' type='raw' discard='unmap'/>
+    %s  <target dev='vdb' bus='virtio'/>
+    %s</disk>\
+    """
+        .formatted(
+            isDevice ? "block" : "network",
+            (isDevice ? "<source dev='%s'/>".formatted(xml(address)) : source(URI.create(address)))
+                .indent(2),
+            readOnly ? "  <readonly/>\n" : "");
+  }
+
+  private static String source(URI uri) {
+    var query = Objects.requireNonNullElse(uri.getQuery(), "");
+    var host =
+        query.startsWith(SOCKET)
+            ? "transport='unix' socket='%s'".formatted(xml(query.substring(SOCKET.length())))
+            : "name='%s' port='%d'"
+                .formatted(
+                    xml(uri.getHost().replaceAll("[\\[\\]]", "")),
+                    uri.getPort() < 0 ? 10_809 : uri.getPort());
+    return "<source protocol='nbd' name='%s'%s>\n  <host %s/>\n</source>"
+        .formatted(
+            xml(uri.getPath().substring(1)),
+            uri.getScheme().startsWith("nbds") ? " tls='yes'" : "",
+            host);
+  }
+
+  private static String xml(String text) {
+    return text.replace("&", "&amp;").replace("<", "&lt;").replace("'", "&apos;");
+  }
+}

@@ -1,0 +1,125 @@
+package io.lumeo.cli.storage;
+
+import io.lumeo.agent.ChangeResult;
+import io.lumeo.storage.Outcome;
+import io.lumeo.storage.Plan;
+import io.lumeo.storage.PlanView;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Plans and their outcomes as people read them.
+final class PlanText {
+  private static final Pattern PLAIN_WORD = Pattern.compile("[A-Za-z0-9_@%+:,./=-]+");
+
+  private PlanText() {}
+
+  /// What a dry run prints: one line for a plan of one step, else all of it.
+  static List<String> dryRun(PlanView plan, boolean detailed) {
+    if (detailed || plan.steps().size() != 1) {
+      return lines(plan);
+    }
+    return Stream.concat(
+            Stream.of("would " + plan.steps().getFirst().title()), warnings(plan.notes()))
+        .toList();
+  }
+
+  /// What a command prints after its changes: its summary if each was one step, else their effects.
+  static List<String> report(Request request, List<ChangeResult> results) {
+    var made = results.stream().filter(result -> !result.plan().isEmpty()).toList();
+    var summary = request.summary();
+    var lines = new ArrayList<String>();
+    if (summary != null && !made.isEmpty() && made.stream().allMatch(PlanText::isOneStep)) {
+      lines.add(summary);
+      made.forEach(result -> warnings(result.plan().notes()).forEach(lines::add));
+    } else {
+      for (var result : made.isEmpty() ? results : made) {
+        lines.addAll(outcome(result.plan(), result.outcome().orElseThrow()));
+      }
+    }
+    lines.addAll(request.hints());
+    return lines;
+  }
+
+  private static boolean isOneStep(ChangeResult result) {
+    return result.plan().steps().size() == 1
+        && result.outcome().orElseThrow().result() == Outcome.Result.DONE;
+  }
+
+  private static Stream<String> warnings(List<String> notes) {
+    return notes.stream().filter(note -> note.startsWith("warning: "));
+  }
+
+  /// All of a plan.
+  static List<String> lines(PlanView plan) {
+    var lines = new ArrayList<String>();
+    if (plan.steps().isEmpty()) {
+      return nothingToDo(plan.notes());
+    }
+    lines.add("plan %s for %s".formatted(plan.id(), plan.host()));
+    section(lines, "provided that", plan.preconditions());
+    lines.add("steps:");
+    for (int i = 0; i < plan.steps().size(); i++) {
+      step(lines, i + 1, plan.steps().get(i));
+    }
+    section(lines, "afterwards", plan.expected());
+    section(lines, "what is lost", plan.loss() == null ? List.of() : List.of(plan.loss()));
+    section(lines, "note", plan.notes());
+    return lines;
+  }
+
+  private static void section(List<String> lines, String title, List<String> items) {
+    if (!items.isEmpty()) {
+      lines.add(title + ":");
+      items.forEach(item -> lines.add("  " + item));
+    }
+  }
+
+  private static void step(List<String> lines, int number, Plan.Step step) {
+    lines.add("  %d. %s".formatted(number, step.title()));
+    if (!step.arguments().isEmpty()) {
+      lines.add("     " + command(step.arguments()));
+    }
+    if (!step.undo().isEmpty()) {
+      lines.add("     undone by: " + command(step.undo()));
+    }
+  }
+
+  /// An argument vector as one would type it.
+  static String command(List<String> arguments) {
+    return arguments.stream().map(PlanText::word).collect(Collectors.joining(" "));
+  }
+
+  private static String word(String argument) {
+    return PLAIN_WORD.matcher(argument).matches()
+        ? argument
+        : "'" + argument.replace("'", "'\"'\"'") + "'";
+  }
+
+  /// What came of a plan.
+  static List<String> outcome(Plan plan, Outcome outcome) {
+    return switch (outcome.result()) {
+      case DONE -> outcome.effects();
+      case UNCHANGED -> unchanged(plan, outcome);
+      case DELAYED -> {
+        var lines = new ArrayList<>(outcome.effects());
+        outcome.pending().forEach(pending -> lines.add("not yet: " + pending));
+        yield lines;
+      }
+      case UNDONE -> {
+        var why = String.join("; ", outcome.effects());
+        yield List.of("plan %s has ended: %s".formatted(outcome.plan(), why));
+      }
+    };
+  }
+
+  private static List<String> unchanged(Plan plan, Outcome outcome) {
+    return nothingToDo(outcome.effects().isEmpty() ? plan.notes() : outcome.effects());
+  }
+
+  private static List<String> nothingToDo(List<String> why) {
+    return List.of(why.isEmpty() ? "nothing to do" : "nothing to do: " + String.join("; ", why));
+  }
+}

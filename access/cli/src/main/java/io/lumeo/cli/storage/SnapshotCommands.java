@@ -1,0 +1,267 @@
+package io.lumeo.cli.storage;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cli.Printer.Column;
+import io.lumeo.cli.Size;
+import io.lumeo.cli.Tags;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Extent;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import java.io.IOException;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// `lumeo snapshot …`
+
+@Command(name = "snapshot", addMethodSubcommands = false, synopsisSubcommandLabel = "COMMAND")
+final class SnapshotCommands {
+  private static final List<Column<ChangedRange>> CHANGES =
+      List.of(
+          Column.number("OFFSET", ChangedRange::offset),
+          Column.number("LENGTH", range -> Size.human(range.lengthBytes())),
+          Column.text("CHANGE", ChangedRange::kind));
+
+  private final StorageSession session;
+
+  SnapshotCommands(StorageSession session) {
+    this.session = session;
+  }
+
+  @Command(
+      name = "create",
+      description = {
+        "Takes a snapshot: what a volume or snapshot holds at this moment.",
+        "Several are taken at the same instant, all or none, where the system can do that.",
+        "That of a volume outside a thin pool is classic: what its origin overwrites goes to a store of --store, and when that is full the snapshot is lost."
+      })
+  int create(
+      @Mixin ChangeOptions options,
+      @Parameters(
+              paramLabel = "VOLUME@NAME",
+              arity = "1..*",
+              description =
+                  "The volume's address and the snapshot's name; also as two words. A volume alone gets a name with the time.")
+          List<Address> words,
+      @Option(
+              names = "--store",
+              paramLabel = "SIZE|PERCENT",
+              converter = StoreOption.class,
+              description = "The store of a classic snapshot: 5G, or 20%% of its origin.")
+          Change.@Nullable StoreSize store,
+      @Option(
+              names = "--inactive",
+              description = "Leave a thin snapshot without a device until it is activated.")
+          boolean inactive,
+      @Option(
+              names = "--writable",
+              description =
+                  "Let it be written to, where the system allows that. It cannot be copied then.")
+          boolean writable,
+      @Mixin Tags tags)
+      throws StorageFailure, IOException {
+    var wanted = wanted(words);
+    return session.request(
+        options,
+        words.getFirst(),
+        names -> {
+          var all = new ArrayList<Change.CreateSnapshot>();
+          for (var one : wanted) {
+            var origin = names.volumeOrSnapshot(one.origin().path());
+            var name = one.name() == null ? nameByTime(names.inventory(), origin) : one.name();
+            all.add(
+                new Change.CreateSnapshot(
+                    origin.uuid(), name, store, !inactive, !writable, new TreeSet<>(tags.list())));
+          }
+          var taken =
+              all.stream().map(Change.CreateSnapshot::name).collect(Collectors.joining("', '"));
+          return Request.of(all.size() == 1 ? all.getFirst() : new Change.CreateSnapshots(all))
+              .saying("snapshot '%s' taken".formatted(taken));
+        });
+  }
+
+  /// @param name null for one with the time
+  private record Wanted(Address origin, @Nullable String name) {}
+
+  private static List<Wanted> wanted(List<Address> words) throws StorageException {
+    var wanted = new ArrayList<Wanted>();
+    for (var rest = words.iterator(); rest.hasNext(); ) {
+      var word = rest.next();
+      int at = word.path().lastIndexOf('@');
+      if (!word.system().equals(words.getFirst().system())) {
+        throw new StorageException.InvalidArgument(
+            "'%s' and '%s' name different systems; take their snapshots one by one"
+                .formatted(words.getFirst(), word));
+      } else if (at >= 0) {
+        var origin = new Address(word.system(), word.path().substring(0, at));
+        wanted.add(new Wanted(origin, word.path().substring(at + 1)));
+      } else if (rest.hasNext() || words.size() == 1) {
+        wanted.add(new Wanted(word, rest.hasNext() ? rest.next().toString() : null));
+      } else {
+        throw new StorageException.InvalidArgument(
+            "'%s' has no name for its snapshot; write VOLUME@NAME for each".formatted(word));
+      }
+    }
+    return wanted;
+  }
+
+  private static String nameByTime(Inventory inventory, Volume origin) {
+    var time =
+        DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+    return inventory
+        .snapshotNames(origin.pool())
+        .safe(origin.name() + "-" + time.format(inventory.takenAt()));
+  }
+
+  @Command(
+      name = "list",
+      description = {
+        "Lists the snapshots of every system you have, or those of a volume.",
+        "FREES is what deleting one for good would give back, COUNTED how old that figure is."
+      })
+  void list(
+      @Mixin ListOptions options,
+      @Parameters(
+              arity = "0..1",
+              paramLabel = "ADDRESS",
+              description = "Only those of this SYSTEM:, pool or volume.")
+          @Nullable Address address)
+      throws StorageFailure, IOException {
+    var listing = new VolumeListing(session, options);
+    listing.print(
+        listing.rows(
+            address,
+            options.exact,
+            volume -> volume.isSnapshot() && !NameResolver.isTrashed(volume)));
+  }
+
+  @Command(
+      name = "show",
+      description = "Shows a snapshot, with what deleting it would free (exclusive).")
+  void show(
+      @Mixin ReadOptions options,
+      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) Address address)
+      throws StorageFailure, IOException {
+    new VolumeListing(session, options).show(address, names -> names.snapshot(address.path()));
+  }
+
+  /// A range in which two snapshots differ.
+  ///
+  /// @param kind `written` or `emptied`
+  public record ChangedRange(long offset, long lengthBytes, String kind) {}
+
+  @Command(
+      name = "changes",
+      description = {
+        "Lists where a snapshot differs from an earlier one, or all that it holds.",
+        "That is what an incremental backup has to read: 'written' has other content now, 'emptied' reads as zeroes."
+      })
+  void changes(
+      @Mixin ReadOptions options,
+      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) Address address,
+      @Option(
+              names = "--since",
+              paramLabel = "OLDER",
+              description = "The snapshot that there is a backup of.")
+          @Nullable Address since)
+      throws StorageFailure, IOException {
+    var delta =
+        session.read(
+            options,
+            address,
+            (target, names) ->
+                target
+                    .reader()
+                    .delta(
+                        names.snapshot(address.path()).uuid(),
+                        since == null ? null : names.snapshot(since.path()).uuid()));
+    var ranges =
+        Stream.concat(ranges(delta.written(), "written"), ranges(delta.emptied(), "emptied"))
+            .sorted(Comparator.comparingLong(ChangedRange::offset))
+            .toList();
+    session.printer(options).list(ranges, CHANGES);
+  }
+
+  private static Stream<ChangedRange> ranges(List<Extent> extents, String kind) {
+    return extents.stream().map(one -> new ChangedRange(one.offset(), one.lengthBytes(), kind));
+  }
+
+  @Command(name = "rename", description = "Gives a snapshot another name.")
+  int rename(
+      @Mixin ChangeOptions options,
+      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) Address address,
+      @Parameters(paramLabel = "NEW", description = "Its new name.") String newName)
+      throws StorageFailure, IOException {
+    return session.request(
+        options,
+        address,
+        names -> StorageCommands.renaming(names.snapshot(address.path()), newName));
+  }
+
+  @Command(
+      name = "rollback",
+      description = {
+        "Makes a volume what it was when the snapshot was taken. Asks first.",
+        "A thin snapshot stays; a classic one is used up. A volume that is in use is not touched, or changes when it is activated anew, which is said."
+      })
+  int rollback(
+      @Mixin DestroyOptions options,
+      @Parameters(
+              paramLabel = "VOLUME@SNAPSHOT",
+              description = "The snapshot; with --to, the volume.")
+          Address address,
+      @Option(
+              names = "--to",
+              paramLabel = "SNAPSHOT",
+              description =
+                  "The snapshot: of the volume, or where the system allows it, of a relative.")
+          @Nullable Address to,
+      @Option(
+              names = "--safety",
+              paramLabel = "NAME",
+              description = "First keep what the volume holds now in a snapshot of this name.")
+          @Nullable String safety,
+      @Option(names = "--consume", description = "Use the snapshot up, as LVM's merge does.")
+          boolean consume)
+      throws StorageFailure, IOException {
+    return session.request(
+        options,
+        address,
+        names -> {
+          var snapshot = names.snapshot((to == null ? address : to).path());
+          var volume = to == null ? names.origin(snapshot) : names.volume(address.path());
+          boolean keep = !consume && snapshot.kind() != Volume.Kind.CLASSIC_SNAPSHOT;
+          return Request.of(new Change.RollBack(volume.uuid(), snapshot.uuid(), keep, safety))
+              .saying("'%s' is as it was at '%s'".formatted(volume.name(), snapshot.name()));
+        });
+  }
+
+  @Command(
+      name = "delete",
+      description = {
+        "Moves a snapshot to the trash, or with --now deletes it for good. Also called rm.",
+        "What others share with it stays. In the trash it keeps its space."
+      })
+  int delete(
+      @Mixin DeleteOptions options,
+      @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) Address address)
+      throws StorageFailure, IOException {
+    return session.request(
+        options, address, names -> options.request(names, names.snapshot(address.path())));
+  }
+}

@@ -1,0 +1,82 @@
+package io.lumeo.cli.storage;
+
+import io.lumeo.cli.Entry;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/// The commands that every kind of storage shares.
+
+public final class StorageCommands {
+  static final String VOLUME = "The volume: [SYSTEM:][POOL/]NAME.";
+  static final String SNAPSHOT = "The snapshot: [SYSTEM:][POOL/]VOLUME@NAME, or its name alone.";
+
+  private StorageCommands() {}
+
+  /// Their entries.
+  public static List<Entry> entries(StorageSession session) {
+    var clone = "Makes a writable volume that begins as what a snapshot or volume holds now.";
+    return List.of(
+        new Entry("pool", "Make, watch, grow and check pools.", () -> new PoolCommands(session)),
+        new Entry(
+            "volume",
+            "Make, list, resize, export and delete volumes.",
+            () -> new VolumeCommands(session)),
+        new Entry("volume clone", clone, () -> new CloneCommand(session)),
+        new Entry(
+            "snapshot",
+            "Take, roll back to and delete snapshots.",
+            () -> new SnapshotCommands(session)),
+        new Entry("clone", clone, () -> new CloneCommand(session)),
+        new Entry(
+            "trash", "See, restore and purge what was deleted.", () -> new TrashCommands(session)),
+        new Entry(
+            "host",
+            "Show all that one system has, and how it is.",
+            () -> new HostCommands(session)),
+        new Entry(
+            "plan",
+            "Finish or take back what was begun and not ended.",
+            () -> new PlanCommands(session)));
+  }
+
+  /// The pool of that name; without a name, the only one that `wanted` accepts.
+  ///
+  /// @throws StorageFailure.Refused if there are several
+  public static Pool pool(NameResolver names, String name, Predicate<Pool> wanted)
+      throws StorageFailure {
+    if (!name.isEmpty()) {
+      return names.pool(name);
+    }
+    var pools = names.inventory().pools().stream().filter(wanted).toList();
+    if (pools.size() == 1) {
+      return pools.getFirst();
+    }
+    var system = names.system().isEmpty() ? names.inventory().system() : names.system();
+    if (pools.isEmpty()) {
+      throw new StorageFailure.NotFound(
+          "there is no such pool on %s; make one with 'lumeo up', or name its folder with --dir"
+              .formatted(system));
+    }
+    throw new StorageFailure.Refused(
+        "%s has several pools; name one of: %s"
+            .formatted(
+                system,
+                pools.stream()
+                    .map(pool -> names.address(pool).quoted())
+                    .collect(Collectors.joining(", "))));
+  }
+
+  /// The renaming of a volume or snapshot.
+  static Request renaming(Volume volume, String newName) {
+    return Request.of(new Change.Rename(volume.uuid(), newName))
+        .saying(
+            "%s '%s' is called '%s' now"
+                .formatted(volume.isSnapshot() ? "snapshot" : "volume", volume.name(), newName));
+  }
+}

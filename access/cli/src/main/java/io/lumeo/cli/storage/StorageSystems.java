@@ -1,0 +1,47 @@
+package io.lumeo.cli.storage;
+
+import io.lumeo.agent.Author;
+import io.lumeo.agent.ChangeService;
+import io.lumeo.agent.SpaceCounts;
+import io.lumeo.cli.SystemOptions;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Consumer;
+
+/// Finds the storage systems that a command line names. The shared commands know systems only
+/// through this.
+
+public interface StorageSystems {
+  /// The system of an address. Nothing is asked of it yet.
+  ///
+  /// @param system [Address#system]; empty for the default system
+  Target locate(SystemOptions options, String system) throws StorageFailure, IOException;
+
+  /// Every system the user has, or the one that an option chooses.
+  ///
+  /// @param warnings is told of each that is left out
+  List<Target> all(SystemOptions options, Consumer<String> warnings)
+      throws StorageFailure, IOException;
+
+  /// One system.
+  interface Target {
+    /// The SYSTEM of its addresses; empty for the default system.
+    String prefix();
+
+    /// The system for reading only, which is quicker to get than [#writable].
+    StorageSystem reader();
+
+    Writable writable() throws StorageFailure, IOException;
+
+    /// The last counts of the pool of that uuid.
+    SpaceCounts counts(String pool);
+
+    /// Stores new counts.
+    void keep(String pool, SpaceCounts counts) throws StorageFailure, IOException;
+  }
+
+  /// A system, the service that changes it, and in whose name.
+  record Writable(StorageSystem system, ChangeService changes, Author author) {}
+}

@@ -1,0 +1,326 @@
+package io.lumeo.cli.storage;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cli.Size;
+import io.lumeo.cli.SizeChange;
+import io.lumeo.cli.Tags;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// `lumeo volume …`
+
+@Command(name = "volume", addMethodSubcommands = false, synopsisSubcommandLabel = "COMMAND")
+final class VolumeCommands {
+  private final StorageSession session;
+
+  VolumeCommands(StorageSession session) {
+    this.session = session;
+  }
+
+  @Command(
+      name = "create",
+      description = {
+        "Makes an empty volume. In a thin pool it takes space when it is written.",
+        "A name has letters, digits and + _ . -, 127 at most, and does not begin with a hyphen."
+      })
+  int create(
+      @Mixin ChangeOptions options,
+      @Parameters(
+              paramLabel = "NAME",
+              description =
+                  "[SYSTEM:][POOL/]NAME; the pool can be left out where there is only one.")
+          Address address,
+      @Parameters(
+              paramLabel = "SIZE",
+              converter = Size.Converter.class,
+              description = "Its size: 10G, 512MiB, 4096s, …")
+          Size size,
+      @Mixin Tags tags,
+      @Option(
+              names = "--quota",
+              paramLabel = "SIZE",
+              converter = Size.Converter.class,
+              description = "The most of the pool it may take.")
+          @Nullable Size quota,
+      @Option(
+              names = "--external-origin",
+              paramLabel = "FILE",
+              description =
+                  "A file or device, never written, that shows through where the volume has not been written.")
+          @Nullable Path externalOrigin,
+      @ArgGroup(exclusive = false) @Nullable Encryption encryption)
+      throws StorageFailure, IOException {
+    int slash = address.path().lastIndexOf('/');
+    var pool = address.path().substring(0, Math.max(0, slash));
+    var name = address.path().substring(slash + 1);
+    return session.request(
+        options,
+        address,
+        names ->
+            Request.of(
+                    new Change.CreateVolume(
+                        StorageCommands.pool(names, pool, _ -> true).uuid(),
+                        name,
+                        size.bytes(),
+                        new TreeSet<>(tags.list()),
+                        encryption == null ? null : encryption.keyFile,
+                        quota == null ? null : quota.bytes(),
+                        externalOrigin == null ? null : externalOrigin.toAbsolutePath().toString()))
+                .saying("volume '%s' of %s created".formatted(name, Size.human(size.bytes()))));
+  }
+
+  /// Both or none.
+  static final class Encryption {
+    @Option(names = "--encrypt", required = true, description = "Encrypt it, with LUKS2.")
+    boolean encrypt;
+
+    @Option(
+        names = "--key-file",
+        required = true,
+        paramLabel = "FILE",
+        description = "The file on the host that its key is in.")
+    String keyFile = "";
+  }
+
+  @Command(
+      name = "list",
+      description = {
+        "Lists the volumes and clones of every system you have.",
+        "FREES is what deleting one for good would give back, COUNTED how old that figure is."
+      })
+  void list(
+      @Mixin ListOptions options,
+      @Parameters(
+              arity = "0..1",
+              paramLabel = "ADDRESS",
+              description = "Only this SYSTEM:, pool or volume.")
+          @Nullable Address address,
+      @Option(
+              names = {"-a", "--all"},
+              description = "List the snapshots too.")
+          boolean all)
+      throws StorageFailure, IOException {
+    var listing = new VolumeListing(session, options);
+    listing.print(
+        listing.rows(
+            address,
+            options.exact,
+            volume -> !NameResolver.isTrashed(volume) && (all || !volume.isSnapshot())));
+  }
+
+  @Command(
+      name = "show",
+      description = "Shows a volume, with what deleting it would free (exclusive).")
+  void show(
+      @Mixin ReadOptions options,
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
+      throws StorageFailure, IOException {
+    new VolumeListing(session, options).show(address, names -> volume(names, address));
+  }
+
+  /// A snapshot is accepted only where the address says that one is meant.
+  private static Volume volume(NameResolver names, Address address) throws StorageFailure {
+    var path = address.path();
+    return path.contains("@") ? names.snapshot(path) : names.volume(path);
+  }
+
+  @Command(
+      name = "export",
+      description =
+          "Prints where a client reaches a volume or snapshot, and how to give it to qemu or libvirt.")
+  void export(
+      @Mixin ReadOptions options,
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
+      throws StorageFailure, IOException {
+    var export =
+        session.read(
+            options,
+            address,
+            (_, names) -> Export.of(names, names.volumeOrSnapshot(address.path())));
+    var printer = session.printer(options);
+    printer.document(export, () -> export.lines().forEach(printer::line));
+  }
+
+  @Command(
+      name = "set",
+      description =
+          "Changes the tags of a volume or snapshot, or the limit of what it may take of the pool.")
+  int set(
+      @Mixin ChangeOptions options,
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address,
+      @Mixin TagChange tags,
+      @Option(
+              names = "--quota",
+              paramLabel = "SIZE",
+              converter = Size.Converter.class,
+              description = "The most of the pool it may take; 0 for no limit.")
+          @Nullable Size quota)
+      throws StorageFailure, IOException {
+    if (tags.isEmpty() && quota == null) {
+      throw new StorageException.InvalidArgument(
+          "say what to set: --tag, --add-tag, --remove-tag or --quota");
+    }
+    return session.request(
+        options, address, names -> setting(names.volumeOrSnapshot(address.path()), tags, quota));
+  }
+
+  /// The options that change tags.
+  static final class TagChange {
+    @Option(
+        names = "--tag",
+        paramLabel = "TAG",
+        description = {
+          "All the tags it is to have; may be repeated.",
+          "An empty one, --tag '', leaves it none."
+        })
+    List<String> all = new ArrayList<>();
+
+    @Option(names = "--add-tag", paramLabel = "TAG", description = "A tag to add; may be repeated.")
+    List<String> add = new ArrayList<>();
+
+    @Option(
+        names = "--remove-tag",
+        paramLabel = "TAG",
+        description = "A tag to take away; may be repeated.")
+    List<String> remove = new ArrayList<>();
+
+    boolean isEmpty() {
+      return all.isEmpty() && add.isEmpty() && remove.isEmpty();
+    }
+
+    /// `--tag` leaves Lumeo's own records alone: a hold must not end by it.
+    Change.SetTags of(Volume volume) {
+      var added = new TreeSet<>(add);
+      all.stream().filter(tag -> !tag.isEmpty()).forEach(added::add);
+      var removed = new TreeSet<>(remove);
+      if (!all.isEmpty()) {
+        volume.tags().stream()
+            .filter(tag -> !OwnTags.isRecord(tag) && !added.contains(tag))
+            .forEach(removed::add);
+      }
+      return new Change.SetTags(volume.uuid(), added, removed);
+    }
+  }
+
+  private static Request setting(Volume volume, TagChange tags, @Nullable Size quota) {
+    var tagging = tags.of(volume);
+    var changes = new ArrayList<Change>();
+    if (quota != null) {
+      changes.add(new Change.SetQuota(volume.uuid(), quota.bytes()));
+    }
+    if (!tags.isEmpty()) {
+      changes.add(tagging);
+    }
+    var after = new TreeSet<>(volume.tags());
+    after.removeAll(tagging.remove());
+    after.addAll(tagging.add());
+    var shown = OwnTags.forPeople(after);
+    long limit =
+        quota == null
+            ? Objects.requireNonNullElse(volume.attributes().quotaBytes(), 0L)
+            : quota.bytes();
+    return Request.of(changes)
+        .saying(
+            "volume '%s' has %s and %s"
+                .formatted(
+                    volume.name(),
+                    shown.isEmpty() ? "no tags" : "the tags " + String.join(", ", shown),
+                    limit == 0 ? "no quota" : "a quota of " + Size.human(limit)));
+  }
+
+  @Command(name = "rename", description = "Gives a volume another name.")
+  int rename(
+      @Mixin ChangeOptions options,
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address,
+      @Parameters(paramLabel = "NEW", description = "Its new name, in the same pool.")
+          String newName)
+      throws StorageFailure, IOException {
+    return session.request(
+        options, address, names -> StorageCommands.renaming(volume(names, address), newName));
+  }
+
+  @Command(
+      name = "resize",
+      description = {
+        "Gives a volume another size; its data stays. Also called grow and extend.",
+        "An ext4 or XFS that the system can see grows with it. What lies beyond a smaller end is lost, so that is asked about."
+      })
+  int resize(
+      @Mixin DestroyOptions options,
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address,
+      @Parameters(
+              arity = "0..1",
+              paramLabel = "SIZE",
+              converter = SizeChange.Converter.class,
+              description = {
+                "The new size, or with a plus how much is added.",
+                "How much less is written last, after two dashes: -- -1G.",
+                "Without it, only the file system grows to fill the volume."
+              })
+          @Nullable SizeChange size,
+      @Option(names = "--volume-only", description = "Leave what lies on the volume as it is.")
+          boolean volumeOnly)
+      throws StorageFailure, IOException {
+    return session.request(
+        options,
+        address,
+        names -> {
+          var volume = names.volumeOrSnapshot(address.path());
+          return size == null
+              ? Request.of(new Change.GrowFileSystem(volume.uuid()))
+              : resizing(volume, size.applyTo(volume.sizeBytes()), volumeOnly);
+        });
+  }
+
+  private static Request resizing(Volume volume, long bytes, boolean volumeOnly) {
+    var fileSystem = volumeOnly ? Change.WithFileSystem.LEAVE : Change.WithFileSystem.GROW_IF_SEEN;
+    var later = volume.open() ? "; who has it open sees that when it is opened anew" : "";
+    return Request.of(
+            bytes < volume.sizeBytes()
+                ? new Change.ShrinkVolume(volume.uuid(), bytes)
+                : new Change.ExtendVolume(volume.uuid(), bytes, fileSystem))
+        .saying("volume '%s' has %s now%s".formatted(volume.name(), Size.human(bytes), later));
+  }
+
+  @Command(
+      name = "delete",
+      description = {
+        "Moves a volume to the trash, or with --now deletes it for good. Also called rm.",
+        "Its snapshots stay. In the trash it keeps its space."
+      })
+  int delete(
+      @Mixin DeleteOptions options,
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
+      throws StorageFailure, IOException {
+    return session.request(
+        options, address, names -> options.request(names, volume(names, address)));
+  }
+
+  @Command(
+      name = "trim",
+      description =
+          "Gives unused blocks back to the pool: what its file system has freed, or blocks of zeroes.")
+  int trim(
+      @Mixin ChangeOptions options,
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
+      throws StorageFailure, IOException {
+    return session.change(
+        options, address, names -> new Change.Trim(names.volumeOrSnapshot(address.path()).uuid()));
+  }
+}

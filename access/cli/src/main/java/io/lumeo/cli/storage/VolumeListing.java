@@ -1,0 +1,259 @@
+package io.lumeo.cli.storage;
+
+import io.lumeo.agent.SpaceCounts;
+import io.lumeo.agent.SpaceCounts.Count;
+import io.lumeo.cli.Printer.Column;
+import io.lumeo.cli.Size;
+import io.lumeo.cli.storage.StorageSystems.Target;
+import io.lumeo.storage.Address;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.Words;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Lists and shows volumes and snapshots, with what deleting each would free.
+final class VolumeListing {
+  private final StorageSession session;
+  private final ReadOptions options;
+
+  /// When the last system was read; ages are counted up to it.
+  private Instant now = Instant.EPOCH;
+
+  VolumeListing(StorageSession session, ReadOptions options) {
+    this.session = session;
+    this.options = options;
+  }
+
+  /// The volumes that `filter` accepts: of the system, pool or volume of an address, or of all
+  /// systems. The snapshots of a volume count as part of it.
+  List<VolumeRow> rows(@Nullable Address address, boolean exact, Predicate<Volume> filter)
+      throws StorageFailure, IOException {
+    return session.list(
+        options,
+        address,
+        (target, names) -> {
+          var wanted = filter.and(within(names, address == null ? "" : address.path()));
+          var volumes = names.inventory().volumes().stream().filter(wanted).toList();
+          return rows(names, volumes, counts(target, names.inventory(), volumes, exact));
+        });
+  }
+
+  void print(List<VolumeRow> rows) {
+    session
+        .printer(options)
+        .list(
+            rows,
+            columns(
+                Column.text("CREATED", row -> seconds(row.createdAt())),
+                Column.text("TAGS", row -> String.join(",", shown(row.tags())))));
+  }
+
+  void printTrash(List<VolumeRow> rows) {
+    session
+        .printer(options)
+        .list(
+            rows,
+            columns(
+                Column.text("UNTIL", VolumeRow::until),
+                Column.text("IN THE TRASH AS", VolumeRow::name).ifWide()));
+  }
+
+  /// Prints all of one volume, counted now.
+  void show(Address address, StorageSession.Lookup<Volume> lookup)
+      throws StorageFailure, IOException {
+    Map<String, @Nullable Object> fields =
+        session.read(options, address, (target, names) -> fields(target, names, lookup.in(names)));
+    session.printer(options).show(fields);
+  }
+
+  private Map<String, @Nullable Object> fields(Target target, NameResolver names, Volume volume)
+      throws StorageFailure, IOException {
+    var one = List.of(volume);
+    var counts = counts(target, names.inventory(), one, false);
+    try {
+      counts.putAll(count(target, names.inventory(), one));
+    } catch (StorageFailure failure) {
+      session.console().warn("what deleting it frees was not counted: " + failure.getMessage());
+    }
+    var row = rows(names, one, counts).getFirst();
+    var fields = new LinkedHashMap<String, @Nullable Object>(Records.fields(row));
+    fields.remove("until");
+    fields.put("tags", shown(row.tags()));
+    var mapped = row.mappedBytes();
+    var exclusive = row.exclusiveBytes();
+    fields.put(
+        "sharedBytes",
+        mapped == null || exclusive == null ? null : Math.max(0, mapped - exclusive));
+    target.reader().details(volume.uuid()).forEach(fields::putIfAbsent);
+    return fields;
+  }
+
+  private static Predicate<Volume> within(NameResolver names, String path) throws StorageFailure {
+    if (path.isEmpty()) {
+      return _ -> true;
+    }
+    var inventory = names.inventory();
+    // A pool and one of its volumes can have the same name; the volume is the likelier meaning.
+    if (names.isPool(path)
+        && inventory.volumes().stream().noneMatch(one -> one.name().equals(path))) {
+      var pool = names.pool(path).uuid();
+      return volume ->
+          volume.pool().equals(pool)
+              || inventory.pool(volume.pool()).map(Pool::parent).filter(pool::equals).isPresent();
+    }
+    var uuid = names.volumeOrSnapshot(path).uuid();
+    return volume ->
+        volume.uuid().equals(uuid) || (volume.isSnapshot() && uuid.equals(volume.origin()));
+  }
+
+  private Map<String, Count> counts(
+      Target target, Inventory inventory, List<Volume> volumes, boolean exact)
+      throws StorageFailure, IOException {
+    var counts = new HashMap<String, Count>();
+    for (var pool : inventory.pools()) {
+      var all = inventory.volumes().stream().filter(one -> one.pool().equals(pool.uuid())).toList();
+      if (sharesNothing(pool, all)) {
+        all.forEach(one -> counts.put(one.uuid(), new Count(taken(one), inventory.takenAt())));
+        continue;
+      }
+      var known = new HashMap<>(target.counts(pool.uuid()).byUuid());
+      var wanted = volumes.stream().filter(one -> one.pool().equals(pool.uuid())).toList();
+      if (exact && !wanted.isEmpty()) {
+        known.keySet().retainAll(all.stream().map(Volume::uuid).collect(Collectors.toSet()));
+        known.putAll(count(target, inventory, wanted));
+        keep(target, pool, new SpaceCounts(known));
+      }
+      counts.putAll(known);
+    }
+    return counts;
+  }
+
+  /// Whether each volume frees all that it takes, so that nothing has to be counted.
+  private static boolean sharesNothing(Pool pool, List<Volume> volumes) {
+    return !pool.isThin()
+        || (volumes.stream().allMatch(volume -> volume.data() != null)
+            && volumes.stream().mapToLong(VolumeListing::taken).sum() == pool.data().usedBytes());
+  }
+
+  private static long taken(Volume volume) {
+    var data = volume.data();
+    return switch (volume.kind()) {
+      case THIN, THIN_SNAPSHOT -> data == null ? 0 : data.usedBytes();
+      case CLASSIC_SNAPSHOT -> data == null ? volume.sizeBytes() : data.sizeBytes();
+      case THICK, OTHER -> volume.sizeBytes();
+    };
+  }
+
+  private Map<String, Count> count(Target target, Inventory inventory, List<Volume> volumes)
+      throws StorageFailure, IOException {
+    var uuids = volumes.stream().map(Volume::uuid).collect(Collectors.toSet());
+    var bytes = session.watched(options, bar -> target.reader().exclusiveBytes(uuids, bar));
+    return SpaceCounts.of(bytes, inventory.takenAt()).byUuid();
+  }
+
+  private void keep(Target target, Pool pool, SpaceCounts counts) {
+    try {
+      target.keep(pool.uuid(), counts);
+    } catch (StorageFailure | IOException failure) {
+      session.console().warn("the counts are not kept for later lists: " + failure.getMessage());
+    }
+  }
+
+  private List<VolumeRow> rows(
+      NameResolver names, List<Volume> volumes, Map<String, Count> counts) {
+    now = names.inventory().takenAt();
+    var byUuid = new HashMap<String, Volume>();
+    names.inventory().volumes().forEach(volume -> byUuid.put(volume.uuid(), volume));
+    var trashed =
+        names.inventory().volumes().stream()
+            .filter(NameResolver::isTrashed)
+            .collect(Collectors.groupingBy(VolumeListing::ownName, Collectors.counting()));
+    var rows = new ArrayList<VolumeRow>();
+    for (var volume : volumes) {
+      var address = names.address(volume).toString();
+      // Only the names in the trash tell two of the same former name apart.
+      if (NameResolver.isTrashed(volume) && trashed.getOrDefault(ownName(volume), 0L) == 1) {
+        address = address.substring(0, address.length() - volume.name().length()) + ownName(volume);
+      }
+      rows.add(row(volume, address, byUuid.get(volume.origin()), counts.get(volume.uuid())));
+    }
+    return rows;
+  }
+
+  private static VolumeRow row(
+      Volume volume, String address, @Nullable Volume origin, @Nullable Count count) {
+    var data = volume.data();
+    return new VolumeRow(
+        volume.name(),
+        volume.isSnapshot() ? "snapshot" : volume.origin() == null ? "volume" : "clone",
+        address,
+        volume.sizeBytes(),
+        data == null ? null : data.usedBytes(),
+        count == null ? null : count.exclusiveBytes(),
+        count == null ? null : count.countedAt(),
+        origin == null ? null : ownName(origin),
+        volume.createdAt(),
+        List.copyOf(volume.tags()),
+        volume.attributes().quotaBytes(),
+        volume.attributes().externalOrigin(),
+        volume.attributes().address(),
+        OwnTags.trashedUntilIn(volume.tags()).orElse(null),
+        volume.uuid());
+  }
+
+  private static String ownName(Volume volume) {
+    return OwnTags.trashedNameIn(volume.tags()).orElse(volume.name());
+  }
+
+  private List<Column<VolumeRow>> columns(Column<VolumeRow> time, Column<VolumeRow> last) {
+    return List.of(
+        Column.text("NAME", VolumeRow::address),
+        Column.text("KIND", VolumeRow::kind),
+        Column.number("SIZE", row -> Size.human(row.sizeBytes())),
+        Column.number("MAPPED", row -> size(row.mappedBytes())),
+        Column.number("FREES", row -> size(row.exclusiveBytes())),
+        Column.text("COUNTED", row -> age(row.countedAt())),
+        Column.text("ORIGIN", VolumeRow::origin),
+        time,
+        last,
+        Column.<VolumeRow>number("QUOTA", row -> size(row.quotaBytes())).ifWide(),
+        Column.text("BEHIND IT", VolumeRow::externalOrigin).ifWide(),
+        Column.text("UUID", VolumeRow::uuid).ifWide());
+  }
+
+  private String age(@Nullable Instant countedAt) {
+    if (countedAt == null) {
+      return "never";
+    }
+    var age = Duration.between(countedAt, now).truncatedTo(ChronoUnit.MINUTES);
+    return age.isPositive() ? Words.duration(age) + " ago" : "now";
+  }
+
+  private List<String> shown(List<String> tags) {
+    return options.output.isDetailed() ? tags : OwnTags.forPeople(tags);
+  }
+
+  private static @Nullable String size(@Nullable Long bytes) {
+    return bytes == null ? null : Size.human(bytes);
+  }
+
+  private static @Nullable Instant seconds(@Nullable Instant at) {
+    return at == null ? null : at.truncatedTo(ChronoUnit.SECONDS);
+  }
+}

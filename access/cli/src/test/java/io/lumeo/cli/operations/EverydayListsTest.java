@@ -1,0 +1,94 @@
+package io.lumeo.cli.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cli.lvm.HostFixture;
+import io.lumeo.thin.PoolFiles;
+import io.lumeo.thin.Volumes;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// `lumeo volume list` and its siblings in a folder with a pool, on a host with LVM and a
+/// configuration that names a second pool and a host that does not answer.
+class EverydayListsTest {
+  @TempDir Path folder;
+  private HostFixture lumeo;
+
+  @BeforeEach
+  void haveSomethingEverywhere() throws IOException {
+    lumeo = new HostFixture(folder, HostFixture.example());
+    lumeo.environment.put("PWD", folder.toString());
+    lumeo.ok("pool create --data-size 64M --dir " + folder.resolve("lumeo-data"));
+    lumeo.ok("pool create --data-size 64M --dir " + folder.resolve("images"));
+    Files.writeString(
+        folder.resolve("lumeo.yaml"),
+        """
+        state: %1$s/state
+        audit: {file: %1$s/audit.jsonl}
+        hosts:
+          - {name: images, kind: pool, folder: %1$s/images}
+        """
+            .formatted(folder));
+    lumeo.ok("volume create photos 1G");
+    write(3);
+    lumeo.ok("snapshot create photos@monday");
+    write(1);
+    lumeo.ok("volume create images:base 1G");
+  }
+
+  private void write(int blocks) throws IOException {
+    try (var volumes = Volumes.open(PoolFiles.in(folder.resolve("lumeo-data")), null);
+        var device = volumes.open("photos");
+        var arena = Arena.ofConfined()) {
+      device.write(0, arena.allocate(blocks * 65536L).fill((byte) 7));
+    }
+  }
+
+  @Test
+  void volumeListShowsEverythingIHaveWithAddressesThatCanBePasted() throws IOException {
+    var list = lumeo.ok("volume list");
+    var addresses = list.lines().skip(1).map(line -> line.split(" ", 2)[0]).toList();
+    assertThat(addresses).contains("photos", "local:vg/home", "images:base");
+    assertThat(list).doesNotContain("lumeo.managed");
+    assertThat(lumeo.ok("volume list -o wide")).contains("lumeo.managed");
+    for (var address : addresses) {
+      assertThat(lumeo.ok("volume list " + address)).hasLineCount(2).contains(address);
+    }
+    assertThat(lumeo.ok("snapshot list")).contains("\nphotos@monday ", "local:vg/home@home-snap");
+    assertThat(lumeo.ok("pool list")).contains("\npool ", "local:vg/pool", "images:pool");
+    assertThat(lumeo.ok("volume list images:")).hasLineCount(2);
+    assertThat(lumeo.ok("volume list --host images")).hasLineCount(2);
+
+    lumeo.addSilentHost();
+    var partly = lumeo.run("volume", "list");
+    assertThat(partly.exitCode()).isZero();
+    assertThat(partly.out()).isEqualTo(list);
+    assertThat(partly.err()).startsWith("lumeo: silent is left out: ").hasLineCount(1);
+    lumeo.fails(9, "does not answer", "volume list silent:");
+  }
+
+  @Test
+  void whatDeletingWouldFreeIsCountedOnDemandAndThenShownWithItsAge() {
+    assertThat(lumeo.ok("volume list")).containsPattern("photos +volume +1 GiB +192 KiB +- +never");
+    assertThat(lumeo.ok("volume list photos --exact")).containsPattern("192 KiB +64 KiB +now");
+    lumeo.now = lumeo.now.plus(Duration.ofHours(3));
+    assertThat(lumeo.ok("volume list")).containsPattern("photos .* 192 KiB +64 KiB +3 h ago");
+  }
+
+  @Test
+  void volumeExportGivesADeviceToAVirtualMachine() {
+    assertThat(lumeo.ok("volume export local:vg/home"))
+        .startsWith("/dev/vg/home\n")
+        .contains(
+            "file=/dev/vg/home,format=raw", "<disk type='block'", "<source dev='/dev/vg/home'/>");
+    lumeo.fails(15, "serve its pool with 'lumeo up'", "volume export photos");
+    lumeo.ok("lvm volume deactivate vg/home");
+    lumeo.fails(15, "lumeo lvm volume activate local:vg/home", "volume export local:vg/home");
+  }
+}
