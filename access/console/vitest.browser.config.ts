@@ -1,4 +1,16 @@
 import { defineConfig } from 'vitest/config';
+import type { TestSpecification } from 'vitest/node';
+import { BaseSequencer } from 'vitest/node';
+
+/** The pictures are taken before anything is changed, and the alerts are mended when nobody needs them any more. */
+const ORDER = ['pages', 'hostile', 'jobs', 'storage', 'remedies'];
+
+class InOrder extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const place = ({ moduleId }: TestSpecification): number => ORDER.findIndex((name) => moduleId.endsWith(`/${name}.test.ts`));
+    return files.toSorted((a, b) => place(a) - place(b));
+  }
+}
 
 /** The console in a real browser before a real server: `LUMEO_DIR=… LUMEO_ARCHIVE=… npm run browse`. */
 export default defineConfig({
@@ -6,6 +18,7 @@ export default defineConfig({
     include: ['src/test/browser/**/*.test.ts'],
     globalSetup: 'src/test/browser/prepare.ts',
     fileParallelism: false, // one server, and jobs that change it
+    sequence: { sequencer: InOrder },
     isolate: false, // and one browser
     testTimeout: 600_000,
     expect: { poll: { timeout: 120_000 } },

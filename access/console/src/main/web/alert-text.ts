@@ -22,9 +22,11 @@ const INSTANT = /\d{4}-\d\d-\d\dT[\d:.]+Z/g;
 /** In the reader's words, if there are any for its rule: the server says it in English. */
 export function alertText(alert: Alert, t: Words, language: string): AlertText {
   const words = t.alertTexts[alert.rule];
+  // The commands of remedies stand beside their buttons.
+  const next = alert.next.filter((step) => !alert.remedies.some(({ command }) => step === command));
   if (!words) {
     const meaning = alert.detail.replaceAll(INSTANT, (at) => moment(at, language));
-    return { title: alert.summary, meaning, next: alert.next };
+    return { title: alert.summary, meaning, next };
   }
   const gaps = gapsOf(alert, language);
   const fill = (text: string): string => text.replaceAll(/\{(\w+)\}/g, (_, name: string) => gaps[name] ?? '?');
@@ -32,7 +34,7 @@ export function alertText(alert: Alert, t: Words, language: string): AlertText {
   return {
     title: fill(words.title),
     meaning: fill(words.meaning) + (because ? t.alerts.because(because) : ''),
-    next: alert.next.flatMap((step) => commandIn(step)?.command ?? []),
+    next: next.flatMap((step) => commandIn(step)?.command.replace(/ # only looks$/, '') ?? []),
   };
 }
 

@@ -5,7 +5,6 @@ import { useResource } from './api/live.ts';
 import type { Alert, Task } from './api/model.ts';
 import { AlertsPage } from './pages/alerts.tsx';
 import { AuditPage } from './pages/audit.tsx';
-import { HostVolumePage } from './pages/host-volume.tsx';
 import { HostPage, HostsPage } from './pages/hosts.tsx';
 import { OverviewPage } from './pages/overview.tsx';
 import { ChangePassword } from './pages/password.tsx';
@@ -13,10 +12,10 @@ import { PoliciesPage, PolicyPage } from './pages/policies.tsx';
 import { PoolPage, PoolsPage } from './pages/pools.tsx';
 import { ReportsPage } from './pages/reports.tsx';
 import { SettingsPage } from './pages/settings.tsx';
-import { SnapshotsPage } from './pages/snapshots.tsx';
 import { TasksPage } from './pages/tasks.tsx';
+import { TrashPage } from './pages/trash.tsx';
 import { VolumePage } from './pages/volume.tsx';
-import { VolumesPage } from './pages/volumes.tsx';
+import { SnapshotsPage, VolumesPage } from './pages/volumes.tsx';
 import { Boundary, Empty, Page } from './parts/page.tsx';
 import { Begun } from './parts/work.tsx';
 import { Link, useAddress } from './router.tsx';
@@ -39,7 +38,7 @@ export function Console() {
 /** The pages in the order of the day: what is wrong, what there is, what keeps it, what was done. */
 const GROUPS: (keyof Words['pages'])[][] = [
   ['overview', 'alerts'],
-  ['volumes', 'snapshots', 'pools', 'hosts'],
+  ['volumes', 'snapshots', 'pools', 'hosts', 'trash'],
   ['policies', 'tasks', 'reports', 'audit'],
   ['settings'],
 ];
@@ -47,19 +46,11 @@ const GROUPS: (keyof Words['pages'])[][] = [
 const PAGES: Record<keyof Words['pages'], (rest: string[]) => ReactNode> = {
   overview: () => <OverviewPage />,
   alerts: () => <AlertsPage />,
-  volumes: ([name]) => (name === undefined ? <VolumesPage /> : <VolumePage key={name} name={name} />),
-  snapshots: ([name]) =>
-    name === undefined ? <SnapshotsPage /> : <VolumePage key={name} name={name} isSnapshot />,
-  pools: ([system, name]) =>
-    system === undefined || name === undefined ? <PoolsPage /> : <PoolPage system={system} name={name} />,
-  hosts: ([name, kind, uuid]) =>
-    name === undefined ? (
-      <HostsPage />
-    ) : uuid === undefined ? (
-      <HostPage name={name} />
-    ) : (
-      <HostVolumePage key={uuid} system={name} uuid={uuid} isSnapshot={kind === 'snapshots'} />
-    ),
+  volumes: ([system, id]) => (system && id ? <VolumePage what="volumes" system={system} id={id} /> : <VolumesPage />),
+  snapshots: ([system, id]) => (system && id ? <VolumePage what="snapshots" system={system} id={id} /> : <SnapshotsPage />),
+  pools: ([system, id]) => (system && id ? <PoolPage system={system} id={id} /> : <PoolsPage />),
+  hosts: ([name]) => (name ? <HostPage name={name} /> : <HostsPage />),
+  trash: () => <TrashPage />,
   policies: ([id]) => (id === undefined ? <PoliciesPage /> : <PolicyPage key={id} id={id} />),
   tasks: () => <TasksPage />,
   reports: () => <ReportsPage />,
@@ -129,7 +120,7 @@ function Shell() {
 function Firing() {
   const { t } = useWords();
   const { data } = useResource<Alert[]>('/alerts');
-  const firing = data?.filter((alert) => alert.state === 'firing' && !alert.silencedBy) ?? [];
+  const firing = data?.filter((alert) => alert.state === 'firing' && alert.severity !== 'info' && !alert.silencedBy) ?? [];
   return firing.length > 0 ? (
     <span className={firing.some((alert) => alert.severity === 'critical') ? 'tally critical' : 'tally'}>
       {firing.length} <span className="unseen">{t.alerts.states.firing}</span>

@@ -1,57 +1,40 @@
 import type { Volume } from './api/model.ts';
 import { grouped } from './grouped.ts';
 
+type Member = Pick<Volume, 'uuid' | 'originUuid' | 'createdAt' | 'isSnapshot'>;
+
 /** A volume or snapshot with what was made from it, oldest first. */
-export interface Descent {
-  volume: Volume;
-  children: Descent[];
+export interface Descent<T> {
+  volume: T;
+  children: Descent<T>[];
 }
 
 /** The family of one volume: from the oldest ancestor that is still there, down. */
-export function lineage(all: Volume[], name: string): Descent | null {
-  const byName = new Map(all.map((volume) => [volume.name, volume]));
-  const start = byName.get(name);
-  if (!start) {
-    return null;
+export function lineage<T extends Member>(all: T[], uuid: string): Descent<T> | null {
+  const byUuid = new Map<string | null, T>(all.map((volume) => [volume.uuid, volume]));
+  const ancestors = new Set<T>();
+  for (let up = byUuid.get(uuid); up && !ancestors.has(up); up = byUuid.get(up.originUuid)) {
+    ancestors.add(up);
   }
-  let root = start;
-  const seen = new Set([root.name]);
-  for (let up = parent(byName, root); up && !seen.has(up.name); up = parent(byName, up)) {
-    seen.add(up.name);
-    root = up;
-  }
-  const made = grouped(all, (volume) => volume.origin);
-  const descend = (volume: Volume, above: Set<string>): Descent => {
-    const path = new Set(above).add(volume.name);
-    const children = (made.get(volume.name) ?? [])
-      .filter((child) => !path.has(child.name))
+  const root = [...ancestors].at(-1);
+  const made = grouped(all, (volume) => volume.originUuid);
+  const descend = (volume: T): Descent<T> => {
+    const children = (made.get(volume.uuid) ?? [])
+      .filter((child) => child !== root) // where origins form a circle
       .toSorted((a, b) => (a.createdAt ?? '').localeCompare(b.createdAt ?? ''));
-    return { volume, children: children.map((child) => descend(child, path)) };
+    return { volume, children: children.map(descend) };
   };
-  return descend(root, new Set());
-}
-
-function parent(byName: Map<string, Volume>, volume: Volume): Volume | undefined {
-  return volume.origin === null ? undefined : byName.get(volume.origin);
+  return root ? descend(root) : null;
 }
 
 /** The snapshots that a volume can become: its own first, then those of its family; the newest first. */
-export function relatives(all: Volume[], volume: Volume): Volume[] {
-  const family = lineage(all, volume.name);
-  const found: Volume[] = [];
-  const walk = (each: Descent): void => {
-    if (each.volume.kind === 'snapshot' && each.volume.name !== volume.name) {
-      found.push(each.volume);
-    }
-    each.children.forEach(walk);
-  };
-  if (family) {
-    walk(family);
-  }
-  const isOthers = (snapshot: Volume): number => (snapshot.origin === volume.name ? 0 : 1);
-  return found.toSorted(
-    (a, b) => isOthers(a) - isOthers(b) || (b.createdAt ?? '').localeCompare(a.createdAt ?? ''),
-  );
+export function relatives<T extends Member>(all: T[], volume: T): T[] {
+  const members = (each: Descent<T>): T[] => [each.volume, ...each.children.flatMap(members)];
+  const family = lineage(all, volume.uuid);
+  const isOthers = (snapshot: T): number => (snapshot.originUuid === volume.uuid ? 0 : 1);
+  return (family ? members(family) : [])
+    .filter((each) => each.isSnapshot && each.uuid !== volume.uuid)
+    .toSorted((a, b) => isOthers(a) - isOthers(b) || (b.createdAt ?? '').localeCompare(a.createdAt ?? ''));
 }
 
 /** db-2026-12-18-1405: a name for what is taken now. */

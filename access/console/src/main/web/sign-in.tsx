@@ -3,6 +3,7 @@ import { useEffect, useState } from 'react';
 import { get } from './api/request.ts';
 import { Field } from './parts/dialog.tsx';
 import { Failure } from './parts/page.tsx';
+import { Command } from './parts/small.tsx';
 import type { SignIn as Body } from './session.tsx';
 import { leaveForProvider } from './session.tsx';
 import { useWords } from './words/index.ts';
@@ -75,6 +76,7 @@ export function SignIn({ enter, problem: first }: SignInProps) {
           </button>
         )}
         <p className="hint">{t.signIn.first}</p>
+        <Command text="lumeo login" />
       </form>
     </main>
   );

@@ -1,5 +1,7 @@
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Pool, Volume } from '../../main/web/api/model.ts';
 
 /** The server that is visited, asked as a program asks it: with the token of its owner. */
 
@@ -34,4 +36,18 @@ export async function api<T>(
     throw new Error(`${method} ${path}: ${response.status} ${text}`);
   }
   return (text === '' ? null : JSON.parse(text)) as T;
+}
+
+/** The system that the server serves itself. */
+export const LOCAL = '/systems/local';
+
+export async function createVolume(name: string, sizeBytes: number, tags: string[] = []): Promise<void> {
+  const [pool] = await api<Pool[]>('GET', `${LOCAL}/pools`);
+  await api('POST', `${LOCAL}/volumes`, { name, pool: pool?.uuid, sizeBytes, tags });
+}
+
+/** Speaks NBD to a volume, as a virtual machine does. */
+export async function nbd(volume: string, command: string): Promise<string> {
+  const { address } = await api<Volume>('GET', `${LOCAL}/volumes/${volume}`);
+  return execFileSync('qemu-io', ['-f', 'raw', '-c', command, address ?? ''], { encoding: 'utf8' });
 }

@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
 import type { Configuration, Report, Silence } from '../../main/web/api/model.ts';
-import { api } from './api.ts';
+import { LOCAL, api } from './api.ts';
 import { PAGES, Visit, test } from './visit.ts';
 
 /** What others write is shown as they wrote it, and never obeyed. */
@@ -23,7 +23,7 @@ test('what people can write anywhere stays text on every page and in reports', a
     comment: MARKUP,
   });
   const name = encodeURIComponent(MARKUP);
-  await expect(api('DELETE', `/volumes/${name}`)).rejects.toThrow('404'); // which the record keeps
+  await expect(api('DELETE', `${LOCAL}/volumes/${name}`)).rejects.toThrow('404'); // which the record keeps
   const holds = '/systems/local/snapshots/db-monday/holds';
   await api('POST', holds, { by: MARKUP }).catch(() => undefined); // it may refuse such a name
 
@@ -33,7 +33,7 @@ test('what people can write anywhere stays text on every page and in reports', a
     await visit.page.getByText(MARKUP).first().waitFor();
     expect(await isObeyed(visit), address).toBe(false);
   }
-  await visit.go('/snapshots/db-monday');
+  await visit.go('/snapshots/local/db-monday');
   expect(await isObeyed(visit)).toBe(false);
 
   const report = await api<Report>('POST', '/reports', {});
@@ -66,7 +66,7 @@ function spoilt(value: unknown, words: Set<string>, key = ''): unknown {
 const NAMES = ['name', 'system', 'host', 'pool', 'origin', 'policy', 'snapshot'];
 
 // Pages of one thing would not find it under another name.
-const OF_ONE_THING = new Set(['volume', 'snapshot', 'host', 'policy']);
+const OF_ONE_THING = new Set(['volume', 'snapshot', 'pool', 'host', 'policy']);
 const pages = Object.entries(PAGES);
 
 for (const [what, words, looked, least] of [
@@ -76,10 +76,12 @@ for (const [what, words, looked, least] of [
   test(`no page obeys the ${what} that a system gives`, async ({ browser }) => {
     const visit = await Visit.signedIn(browser, 'administrator');
     await visit.page.route('**/api/v1/**', async (route) => {
-      if (route.request().method() !== 'GET' || /\/(events|session)$/.test(route.request().url())) {
-        return route.continue();
+      // The pages ask for a system by the name that they were told.
+      const url = route.request().url().replace(/(?<=\/systems\/local)[^/]+/, '');
+      if (route.request().method() !== 'GET' || /\/(events|session)$/.test(url)) {
+        return route.continue({ url });
       }
-      const response = await route.fetch();
+      const response = await route.fetch({ url });
       return route.fulfill({ response, json: spoilt(await response.json(), words) });
     });
     await visit.page.goto('/');

@@ -3,59 +3,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import type { Export, Forecast, HostVolume, Role } from '../../main/web/api/model.ts';
-import { PASSWORD, api, server } from './api.ts';
+import type { Forecast, Role, Volume } from '../../main/web/api/model.ts';
+import { LOCAL, PASSWORD, api, createVolume, server } from './api.ts';
 import { DESK, Visit, test } from './visit.ts';
 
 /** What people come for, done as they do it. */
-
-/** Speaks NBD to the volume, as a virtual machine does. */
-async function nbd(volume: string, command: string): Promise<string> {
-  const served = await api<Export>('GET', `/exports/${volume}`);
-  return execFileSync('qemu-io', ['-f', 'raw', '-c', command, served.uri ?? ''], { encoding: 'utf8' });
-}
-
-test('a volume is made, snapshotted, written over NBD, and rolled back', async ({ browser }) => {
-  const visit = await Visit.signedIn(browser, 'operator');
-  const { page } = visit;
-  await visit.go('/volumes');
-  await page.getByRole('button', { name: 'New volume' }).first().click();
-  await page.getByLabel('Name', { exact: true }).fill('work');
-  await page.getByLabel('Size').fill('1 GiB');
-  await page.getByRole('button', { name: 'Create', exact: true }).click();
-  await page.getByRole('heading', { level: 1, name: 'work' }).waitFor();
-
-  await nbd('work', 'write -P 1 0 1M');
-  await page.getByRole('button', { name: 'Take snapshot' }).click();
-  await page.getByLabel('Name', { exact: true }).fill('before');
-  await page.locator('dialog').getByRole('button', { name: 'Take snapshot' }).click();
-  await page.getByRole('link', { name: /^before/ }).waitFor();
-
-  await nbd('work', 'write -P 2 0 8M');
-  await page.getByText(/^[1-9][\d.]* MiB\/s$/).first().waitFor(); // the chart moves
-  await page.getByText('8 MiB').first().waitFor(); // seen without loading anew
-  await page.getByRole('img', { name: 'Reading and writing now' }).waitFor();
-
-  await page.getByRole('button', { name: 'Roll back' }).click();
-  const dialog = page.getByRole('dialog');
-  await dialog.getByText('becomes what before holds').waitFor();
-  await dialog.getByText(/stays in work-before-rollback-/).waitFor();
-  const doIt = dialog.getByRole('button', { name: 'Roll back' });
-  expect(await doIt.isDisabled()).toBe(true);
-  await dialog.getByLabel('Type “work” to go on').fill('work');
-  await doIt.click();
-  await dialog.waitFor({ state: 'detached' });
-  await expect.poll(async () => nbd('work', 'read -P 1 0 1M')).not.toContain('verification failed');
-
-  await page.getByRole('button', { name: 'Delete' }).click();
-  await dialog.getByText('Everything in this volume is lost').waitFor();
-  await dialog.getByLabel('Type “work” to go on').fill('work');
-  await dialog.getByRole('button', { name: 'Delete' }).click();
-  await page.getByRole('heading', { level: 1, name: 'Volumes' }).waitFor();
-  await expect.poll(async () => (await api<{ name: string }[]>('GET', '/volumes')).map(({ name }) => name)).not.toContain('work');
-  visit.forgive(/404 \(Not Found\) at .*\/work$/); // its page may ask once more while it goes
-  await visit.end();
-});
 
 test('whoever closes a dialog is where it was opened, and whoever comes next sees nothing of what was there', async ({ browser }) => {
   const visit = await Visit.signedIn(browser, 'administrator');
@@ -116,7 +68,7 @@ test('a program gets a token for one thing only', async ({ browser }) => {
   const ask = async (path: string): Promise<number> =>
     (await fetch(server + path, { headers: { Authorization: `Bearer ${secret}` } })).status;
   expect(await ask('/metrics')).toBe(200);
-  expect(await ask('/api/v1/volumes')).toBe(403);
+  expect(await ask(`/api/v1${LOCAL}/volumes`)).toBe(403);
   await visit.end();
 });
 
@@ -125,7 +77,7 @@ test('a policy is edited, and its next runs are seen before it is saved', async 
   const { page } = visit;
   await visit.go('/policies/daily');
   await page.getByLabel('Time zone').fill('Asia/Tokyo');
-  await page.getByLabel('Schedule', { exact: true }).fill('30 4 * * *');
+  await page.getByLabel('Cron expression').fill('30 4 * * *');
   const runs = page.locator('.runs li');
   await expect.poll(async () => runs.allTextContents()).toSatisfy(
     (texts: string[]) => texts.length === 10 && texts.every((text) => text.includes('04:30')),
@@ -134,24 +86,42 @@ test('a policy is edited, and its next runs are seen before it is saved', async 
   await page.locator('.kept-of-day li').first().waitFor();
 
   await page.getByRole('button', { name: 'Save' }).click();
-  await page.getByLabel('Comment').fill('at night in Tokyo');
-  await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
-  await page.getByRole('dialog').waitFor({ state: 'detached' });
+  await page.getByRole('button', { name: 'Save' }).waitFor({ state: 'detached' });
   await visit.go('/settings/configuration');
-  await page.getByText('at night in Tokyo').waitFor();
-  expect(await page.locator('.editor').inputValue()).toContain('schedule: 30 4 * * *');
+  expect(await page.locator('.editor').inputValue()).toContain('30 4 * * *');
 
   await page.getByRole('button', { name: /^What changed: / }).nth(1).click();
-  await page.locator('dialog .removed', { hasText: 'schedule: 30 4 * * *' }).waitFor();
+  await page.locator('dialog .removed', { hasText: '30 4 * * *' }).waitFor();
   await page.getByRole('button', { name: 'Go back to this one' }).click();
   await expect.poll(async () => page.locator('.editor').inputValue()).toContain('schedule: 0 3 * * *');
+  await visit.end();
+});
+
+test('a volume is snapshotted hourly, and that is paused, resumed and removed', async ({ browser }) => {
+  const visit = await Visit.signedIn(browser, 'operator');
+  const { page } = visit;
+  const press = async (name: string, confirmation = name): Promise<void> => {
+    await page.getByRole('button', { name }).click();
+    await page.getByRole('dialog').getByRole('button', { name: confirmation }).click();
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+  };
+  await visit.go('/volumes/local/wiki');
+  await press('Schedule snapshots', 'Create');
+  expect(await page.getByLabel('How often').inputValue()).toBe('@hourly');
+  expect(await page.getByLabel('Keep the latest').inputValue()).toBe('24');
+  await press('Pause');
+  await page.getByText('Paused').waitFor();
+  await press('Resume');
+  await press('Remove');
+  await page.getByRole('heading', { level: 1, name: 'Policies' }).waitFor();
+  expect(await api<unknown[]>('GET', '/policies')).toHaveLength(1);
   await visit.end();
 });
 
 test('a snapshot is held in a name, and what was done is found in a record that nobody has changed', async ({ browser }) => {
   const visit = await Visit.signedIn(browser, 'operator');
   const { page } = visit;
-  await visit.go('/snapshots/db-monday');
+  await visit.go('/snapshots/local/db-monday');
   await page.getByRole('button', { name: 'Hold', exact: true }).click();
   await page.getByLabel('In whose name').fill('before-upgrade');
   await page.getByRole('dialog').getByRole('button', { name: 'Hold' }).click();
@@ -167,22 +137,22 @@ test('a snapshot is held in a name, and what was done is found in a record that 
 });
 
 test('a snapshot with a file system is proven to be readable, which can be stopped, and the map shows where it lies', async ({ browser }) => {
-  await api('POST', '/volumes', { name: 'papers', sizeBytes: 64 * 2 ** 20 });
+  await createVolume('papers', 64 * 2 ** 20);
   const folder = mkdtempSync(join(tmpdir(), 'papers-'));
   const image = join(folder, 'ext4');
   execFileSync('mkfs.ext4', ['-q', image, '64M']);
-  const { uri } = await api<Export>('GET', '/exports/papers');
-  execFileSync('qemu-img', ['convert', '-n', '-f', 'raw', '-O', 'raw', image, uri ?? '']);
+  const { address } = await api<Volume>('GET', `${LOCAL}/volumes/papers`);
+  execFileSync('qemu-img', ['convert', '-n', '-f', 'raw', '-O', 'raw', image, address ?? '']);
   rmSync(folder, { recursive: true });
-  await api('POST', '/snapshots', { name: 'papers-monday', origin: 'papers' });
+  await api('POST', `${LOCAL}/snapshots`, { name: 'papers-monday', origin: 'papers' });
 
   const visit = await Visit.signedIn(browser, 'operator');
   const { page } = visit;
-  await visit.go('/snapshots/papers-monday');
+  await visit.go('/snapshots/local/papers-monday');
   await page.getByRole('button', { name: 'Verify', exact: true }).click();
   await page.getByRole('status').getByText(/papers-monday can be read/).waitFor();
 
-  await visit.go('/pools');
+  await visit.go('/pools/local/pool');
   const map = page.getByRole('img', { name: /parts hold something/ });
   const [used, all] = ((await map.getAttribute('aria-label')) ?? '').match(/\d+/g) ?? [];
   expect(Number(used)).toBeGreaterThan(0);
@@ -190,7 +160,7 @@ test('a snapshot with a file system is proven to be readable, which can be stopp
   expect(await map.locator('rect.free').count()).toBe(Number(all));
 
   await visit.go('/tasks');
-  const seen = await api<HostVolume[]>('GET', '/systems/local/snapshots');
+  const seen = await api<Volume[]>('GET', '/systems/local/snapshots');
   const papers = seen.find(({ name }) => name === 'papers-monday')?.uuid;
   // A look takes a moment only, in which a page that is asked from here may not be fast enough: so it clicks by itself.
   await page.evaluate(() => {
@@ -205,15 +175,15 @@ test('a snapshot with a file system is proven to be readable, which can be stopp
   await api('POST', `/systems/local/snapshots/${papers}/verify`, undefined, { Prefer: 'respond-async' });
   await page.locator('.tasks li', { hasText: 'Stopped' }).waitFor();
   await visit.end();
-  await api('DELETE', '/snapshots/papers-monday');
-  await api('DELETE', '/volumes/papers');
+  await api('DELETE', `${LOCAL}/snapshots/papers-monday?now=true`);
+  await api('DELETE', `${LOCAL}/volumes/papers?now=true`);
 });
 
 test('what the pool will hold is drawn as a band, and told in words', async ({ browser }) => {
   const [forecast] = await api<Forecast[]>('GET', '/forecasts?system=local');
   expect(forecast?.growthBytesPerDay).not.toBeNull();
   const visit = await Visit.signedIn(browser, 'viewer');
-  await visit.go('/pools');
+  await visit.go('/pools/local/pool');
   const chart = visit.page.getByRole('img', { name: /: between [\d.]+ [KMG]iB and [\d.]+ [KMG]iB on / });
   await chart.waitFor();
   const shareOfBand = () => chart.locator('canvas').evaluate((canvas: HTMLCanvasElement) => {
@@ -269,7 +239,7 @@ test('an alert is silenced for a while, with a reason, and told of again', async
 });
 
 test('a link lets in once, and the address does not keep it', async ({ browser }) => {
-  const { path } = await api<{ path: string }>('POST', '/links');
+  const [path = ''] = execFileSync('../../bin/lumeo', ['login'], { encoding: 'utf8' }).split('\n');
   const first = await Visit.begin(browser, DESK);
   await first.page.goto(path);
   await first.page.getByRole('heading', { level: 1, name: 'Overview' }).waitFor();
@@ -282,6 +252,7 @@ test('a link lets in once, and the address does not keep it', async ({ browser }
   const second = await Visit.begin(browser, DESK);
   await second.page.goto(path);
   await second.page.getByText('the link was used before').waitFor();
+  await second.page.getByText('lumeo login').waitFor();
   second.forgive(/401 \(Unauthorized\)/);
   await second.end();
 });

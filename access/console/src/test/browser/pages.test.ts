@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { expect } from 'vitest';
 import type { Volume } from '../../main/web/api/model.ts';
-import { api } from './api.ts';
+import { LOCAL, api, createVolume } from './api.ts';
 import type { Look } from './visit.ts';
 import { DESK, NIGHT, PAGES, PHONE, Visit, test } from './visit.ts';
 
@@ -9,7 +9,7 @@ import { DESK, NIGHT, PAGES, PHONE, Visit, test } from './visit.ts';
 
 /** Where the manual's pictures go, when they are to be made anew. */
 const pictures = process.env['LUMEO_PICTURES'];
-const PICTURED = new Set(['overview', 'volume', 'snapshots', 'pools', 'policy']);
+const PICTURED = new Set(['overview', 'volume', 'snapshots', 'pool', 'policy']);
 
 /** Says another name in place of one: a folder of a test is none that people would have. */
 function call([one = '', another = '']: string[]): void {
@@ -50,8 +50,10 @@ test('every page can be read and used by everybody', async ({ browser }) => {
 test('the overview says what will be full first, and when', async ({ browser }) => {
   const visit = await Visit.signedIn(browser, 'viewer');
   const first = visit.page.getByRole('region', { name: 'First to be full' });
-  await first.getByText(/^[A-Z][a-z]{2} \d+, \d{4} to [A-Z][a-z]{2} \d+, \d{4} · local · data$/).waitFor();
+  await first.getByText(/^[A-Z][a-z]{2} \d+, \d{4} to [A-Z][a-z]{2} \d+, \d{4} · data$/).waitFor();
   await first.getByRole('img', { name: /: between .* on / }).waitFor();
+  await first.getByRole('link', { name: 'See what takes the space' }).click();
+  await visit.page.getByRole('region', { name: 'Largest volumes' }).waitFor();
   await visit.end();
 });
 
@@ -63,29 +65,35 @@ test('the console speaks Chinese to those who do', async ({ browser }) => {
   await visit.go('/audit');
   expect(await visit.page.locator('.result.done').first().textContent()).toBe('完成');
   await visit.go('/alerts');
-  await visit.page.getByText(/^local 上存储池 pool 的数据空间已用 \d/).first().waitFor();
+  await visit.page.getByText(/^local 上的?存储池 pool /).first().waitFor();
+  await visit.page.getByRole('button', { name: /^扩容到/ }).click();
+  await visit.page.getByRole('dialog').getByText(/的数据空间将扩大到/).waitFor();
+  await visit.page.getByRole('button', { name: '取消' }).click();
+
+  await visit.go('/volumes');
+  await visit.page.getByRole('button', { name: '新建卷' }).click();
+  await visit.page.getByLabel('名称').fill('db');
+  await visit.page.getByRole('dialog').getByText('名称已存在').waitFor();
+  expect(await visit.page.getByRole('button', { name: '创建', exact: true }).isDisabled()).toBe(true);
+  visit.forgive(/409 \(/);
+  await visit.page.getByRole('button', { name: '取消' }).click();
   await visit.page.getByLabel('语言').selectOption('en');
-  expect(await visit.page.locator('h1').textContent()).toBe('Alerts');
+  expect(await visit.page.locator('h1').textContent()).toBe('Volumes');
   await visit.end();
 });
 
 test('ten thousand volumes are a table that stays quick', async ({ browser }) => {
   const visit = await Visit.signedIn(browser, 'administrator');
-  const volumes = Array.from({ length: 10_000 }, (_, number): Volume => ({
+  const { poolUuid } = await api<Volume>('GET', `${LOCAL}/volumes/db`);
+  const shown = { pool: 'pool', poolUuid, status: 'ok', sizeBytes: 2 ** 30, storeSizeBytes: null, fileSystemUsedBytes: null } as const;
+  const volumes = Array.from({ length: 10_000 }, (_, number): Partial<Volume> => ({
+    ...shown,
     name: `machine-${String(number).padStart(5, '0')}`,
-    kind: 'volume',
-    id: number,
-    sizeBytes: 2 ** 30,
-    mappedBytes: number * 4096,
-    exclusiveBytes: null,
-    sharedBytes: null,
-    origin: null,
-    createdAt: '2026-12-01T00:00:00Z',
+    path: `pool/machine-${String(number).padStart(5, '0')}`,
     tags: number % 2 ? ['odd'] : [],
-    quotaBytes: null,
     uuid: String(number),
   }));
-  await visit.page.route('**/api/v1/volumes', (route) => route.fulfill({ json: volumes }));
+  await visit.page.route(`**${LOCAL}/volumes`, (route) => route.fulfill({ json: volumes }));
   await visit.page.goto('/volumes');
   const rows = visit.page.locator('.table').first().locator('tbody tr');
   await visit.page.getByRole('link', { name: 'machine-00000' }).waitFor();
@@ -106,14 +114,29 @@ test('ten thousand volumes are a table that stays quick', async ({ browser }) =>
   await visit.end();
 });
 
-test('a long name leaves room for the numbers on a phone', async ({ browser }) => {
+test('on a phone the state comes first, and a long name leaves room for the numbers', async ({ browser }) => {
   const visit = await Visit.signedIn(browser, 'viewer', PHONE);
   const name = 'n'.repeat(127);
-  await api('POST', '/volumes', { name, sizeBytes: 2 ** 30 });
+  await createVolume(name, 2 ** 30);
   await visit.go('/volumes');
+  expect(await visit.page.getByRole('row', { name }).getByRole('cell').first().textContent()).toBe('Healthy');
   const size = await visit.page.getByRole('row', { name }).getByRole('cell').last().boundingBox();
   expect((size?.x ?? Infinity) + (size?.width ?? 0)).toBeLessThanOrEqual(PHONE.width);
-  await api('DELETE', `/volumes/${name}`);
+  await api('DELETE', `${LOCAL}/volumes/${name}?now=true`);
+  await visit.end();
+});
+
+test('a first visit leads to a volume, a snapshot and a user', async ({ browser }) => {
+  const visit = await Visit.signedIn(browser, 'administrator');
+  const { page } = visit;
+  const systems = await api<object[]>('GET', '/systems');
+  await page.route('**/api/v1/systems', (route) => route.fulfill({ json: systems.map((each) => ({ ...each, volumes: 0, snapshots: 0 })) }));
+  await page.route('**/api/v1/users', (route) => route.fulfill({ json: [] }));
+  await page.goto('/');
+  const buttons = page.getByRole('region', { name: 'First steps' }).getByRole('button');
+  await expect.poll(async () => buttons.allTextContents()).toEqual(['New volume', 'Take snapshot', 'New user']);
+  await buttons.last().click();
+  expect(await page.getByLabel('Role').inputValue()).toBe('administrator');
   await visit.end();
 });
 
@@ -130,13 +153,12 @@ test('a page that does not exist, and one that fails, say so', async ({ browser 
   await visit.page.getByRole('heading', { level: 1, name: 'Volumes' }).waitFor();
 
   // What is empty says what to do next.
-  await visit.page.route('**/api/v1/volumes', (route) => route.fulfill({ json: [] }));
+  await visit.page.route(`**${LOCAL}/volumes`, (route) => route.fulfill({ json: [] }));
   await visit.page.goto('/volumes');
   await visit.page.getByText('No volumes yet').waitFor();
-  await visit.page.getByText(/^lumeo volume create data 100G --dir \//).waitFor();
 
   // Nor is a page empty when what it rests on cannot be had.
-  await visit.page.route('**/api/v1/pools', (route) => route.fulfill({ status: 500, json: { title: 'Damaged', detail: 'no pool' } }));
+  await visit.page.route('**/api/v1/systems', (route) => route.fulfill({ status: 500, json: { title: 'Damaged', detail: 'no pool' } }));
   await visit.page.goto('/volumes');
   await visit.page.locator('main').getByText('no pool').first().waitFor();
   await visit.page.context().close();

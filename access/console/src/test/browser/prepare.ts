@@ -1,6 +1,5 @@
-import { execFileSync } from 'node:child_process';
-import type { Configuration, Export, Role } from '../../main/web/api/model.ts';
-import { PASSWORD, api } from './api.ts';
+import type { Configuration, Role } from '../../main/web/api/model.ts';
+import { LOCAL, PASSWORD, api, createVolume, nbd } from './api.ts';
 
 /**
  * A small estate for the visitors: people, volumes that hold something, a family, a policy, and with them a pool of 760
@@ -11,24 +10,26 @@ export default async function prepare(): Promise<void> {
     await api('POST', '/users', { name: role, role, password: PASSWORD });
   }
   for (const [name, sizeBytes] of [['db', 200], ['mail', 80], ['builds', 40], ['wiki', 20]] as const) {
-    await api('POST', '/volumes', { name, sizeBytes: sizeBytes * 2 ** 30, tags: ['production'] });
+    await createVolume(name, sizeBytes * 2 ** 30, ['production']);
   }
   await write('db', 0, 300);
   await write('mail', 0, 120);
   await write('builds', 0, 60);
-  await api('POST', '/snapshots', { name: 'db-monday', origin: 'db' });
+  await api('POST', `${LOCAL}/snapshots`, { name: 'db-monday', origin: 'db' });
   await write('db', 40, 90);
-  await api('POST', '/snapshots', [
+  await api('POST', `${LOCAL}/snapshots`, [
     { name: 'db-tuesday', origin: 'db' },
     { name: 'mail-tuesday', origin: 'mail' },
   ]);
   await write('db', 100, 50);
-  await api('POST', '/volumes', { name: 'db-trial', origin: 'db-monday' });
+  await api('POST', `${LOCAL}/volumes`, { name: 'db-trial', origin: 'db-monday' });
   await write('db-trial', 0, 20);
-  await api('POST', '/snapshots', { name: 'db-trial-done', origin: 'db-trial' });
+  await api('POST', `${LOCAL}/snapshots`, { name: 'db-trial-done', origin: 'db-trial' });
 
+  // The data of a month are written in seconds. That is no runaway writer, and its alert would end only with time.
   const { text } = await api<Configuration>('GET', '/configuration');
   const more = `
+alerts: {rules: {pool-filling-fast: {enabled: false}}}
 monitors: {pollInterval: 5s, slowestPoll: 5s}
 policies:
   - id: daily
@@ -42,6 +43,5 @@ policies:
 
 /** Writes over NBD, as whoever uses the volume does; both in MiB. */
 async function write(volume: string, from: number, length: number): Promise<void> {
-  const { uri } = await api<Export>('GET', `/exports/${volume}`);
-  execFileSync('qemu-io', ['-f', 'raw', '-c', `write -P 7 ${from}M ${length}M`, uri ?? '']);
+  await nbd(volume, `write -P 7 ${from}M ${length}M`);
 }

@@ -5,7 +5,7 @@ import type { Browser, BrowserContext, Cookie, Page } from 'playwright-core';
 import { chromium } from 'playwright-core';
 import { test as base, expect } from 'vitest';
 import type { Role } from '../../main/web/api/model.ts';
-import { PASSWORD, server } from './api.ts';
+import { PASSWORD, api, server } from './api.ts';
 
 /** Visits of the console: each watched for whatever a visitor must never meet. */
 
@@ -49,10 +49,12 @@ export const PAGES: Record<string, string> = {
   overview: '/',
   alerts: '/alerts',
   volumes: '/volumes',
-  volume: '/volumes/db',
+  volume: '/volumes/local/db',
   snapshots: '/snapshots',
-  snapshot: '/snapshots/db-monday',
+  snapshot: '/snapshots/local/db-monday',
   pools: '/pools',
+  pool: '/pools/local/pool',
+  trash: '/trash',
   hosts: '/hosts',
   host: '/hosts/local',
   policies: '/policies',
@@ -142,6 +144,14 @@ export class Visit {
       dispatchEvent(new PopStateEvent('popstate'));
     }, address);
     await this.settled();
+  }
+
+  /** Presses a button of the dialog, and waits for the task that it may start: a plan made before its end is out of date. */
+  async confirm(name: string): Promise<void> {
+    const dialog = this.page.getByRole('dialog');
+    await dialog.getByRole('button', { name, exact: true }).click();
+    await dialog.waitFor({ state: 'detached' });
+    await expect.poll(async () => (await api<{ state: string }[]>('GET', '/tasks')).map(({ state }) => state)).not.toContain('running');
   }
 
   async settled(): Promise<void> {

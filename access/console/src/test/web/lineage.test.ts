@@ -1,26 +1,12 @@
 import { expect, test } from 'vitest';
-import type { Volume } from '../../main/web/api/model.ts';
 import type { Descent } from '../../main/web/lineage.ts';
 import { lineage, nameNow, relatives, safeOnHost } from '../../main/web/lineage.ts';
 
 let clock = 0;
 
-function made(name: string, kind: Volume['kind'], origin: string | null): Volume {
+function made(uuid: string, kind: 'volume' | 'clone' | 'snapshot', originUuid: string | null) {
   clock += 60_000;
-  return {
-    name,
-    kind,
-    origin,
-    id: clock,
-    sizeBytes: 1,
-    mappedBytes: 0,
-    exclusiveBytes: null,
-    sharedBytes: null,
-    createdAt: new Date(clock).toISOString(),
-    tags: [],
-    quotaBytes: null,
-    uuid: name,
-  };
+  return { uuid, originUuid, isSnapshot: kind === 'snapshot', createdAt: new Date(clock).toISOString() };
 }
 
 const db = made('db', 'volume', null);
@@ -32,7 +18,7 @@ const other = made('other', 'volume', null);
 const orphan = made('orphan', 'clone', 'gone');
 const all = [trialDone, other, tuesday, trial, monday, db, orphan];
 
-const drawn = ({ volume, children }: Descent): unknown[] => [volume.name, ...children.map(drawn)];
+const drawn = ({ volume, children }: Descent<typeof db>): unknown[] => [volume.uuid, ...children.map(drawn)];
 
 test('everybody in a family sees the same tree, oldest first', () => {
   const expected = ['db', ['monday', ['trial', ['trial-done']]], ['tuesday']];
@@ -55,8 +41,8 @@ test('origins that go round in a circle end somewhere', () => {
 });
 
 test('a volume can become any snapshot of its family, its own and the newest first', () => {
-  expect(relatives(all, db).map((each) => each.name)).toEqual(['tuesday', 'monday', 'trial-done']);
-  expect(relatives(all, trial).map((each) => each.name)).toEqual(['trial-done', 'tuesday', 'monday']);
+  expect(relatives(all, db).map((each) => each.uuid)).toEqual(['tuesday', 'monday', 'trial-done']);
+  expect(relatives(all, trial).map((each) => each.uuid)).toEqual(['trial-done', 'tuesday', 'monday']);
   expect(relatives(all, other)).toEqual([]);
 });
 

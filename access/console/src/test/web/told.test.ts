@@ -11,10 +11,12 @@ const ALERT: Alert = {
   state: 'firing',
   severity: 'warning',
   system: 'db1',
+  subject: null,
   object: 'vg0/before',
   summary: 'Snapshot vg0/before on db1 has used 71.2 % of its store',
   detail: 'At 100 % the snapshot becomes invalid. Why: many writes.',
   next: ['lvextend -L +1G vg0/before', 'Or remove it if it is no longer needed.'],
+  remedies: [],
   since: '2026-12-20T08:00:00Z',
   silencedBy: null,
   value: 0.712,
@@ -30,6 +32,11 @@ test('an alert is told in the language of who reads it', () => {
   const soon = alertText({ ...ALERT, rule: 'PoolFullSoon', value: 3 * 86_400, labels: { host: 'a', pool: 'pool' } }, zh, 'zh-CN');
   expect(soon.title).toBe('a 上的存储池 pool 可能在 3天内写满');
   expect(alertText({ ...ALERT, rule: 'OfTomorrow' }, zh, 'zh-CN').title).toBe(ALERT.summary);
+});
+
+test('the command of a remedy is not repeated among the advice', () => {
+  const remedy = { id: '1', action: 'extend', change: null, volume: null, sizeBytes: 1, policy: null, command: 'lvextend -L +1G vg0/before' } as const;
+  expect(alertText({ ...ALERT, remedies: [remedy] }, en, 'en').next).toEqual(['Or remove it if it is no longer needed.']);
 });
 
 test('a command is told from a sentence', () => {

@@ -24,7 +24,7 @@ test('every sentence is in Chinese, and tells the same things', () => {
   expect(english.length).toBeGreaterThan(250);
   for (const [place, sentence] of english) {
     const translated = chinese.get(place) ?? '';
-    expect(translated, place).toMatch(/\p{Script=Han}|^① \/ ②$/u);
+    expect(translated, place).toMatch(/\p{Script=Han}|^① \/ ②$|^①“②”$/u);
     expect(GAPS.filter((gap) => translated.includes(gap)), place).toEqual(
       GAPS.filter((gap) => sentence.includes(gap)),
     );
@@ -36,4 +36,10 @@ test('every rule has its alert in Chinese', () => {
   const names = new Set([...rules.matchAll(/alert: (\w+)/g)].map(([, name = '']) => name));
   expect(names.size).toBeGreaterThan(30);
   expect([...names].filter((name) => !(name in alerts))).toEqual([]);
+});
+
+test('every type of problem is in Chinese', () => {
+  const source = readFileSync('../rest/src/main/java/io/lumeo/rest/Problem.java', 'utf8');
+  const kinds = [...source.matchAll(/^ +([A-Z_]+)\(\d{3}, /gm)].map(([, name = '']) => name.toLowerCase().replaceAll('_', '-'));
+  expect(Object.keys(zh.problemTexts).toSorted()).toEqual(kinds.toSorted());
 });

@@ -7,10 +7,10 @@ export type Connection = 'connecting' | 'live' | 'lost';
 
 /** What an event may have changed, beside the object that it carries. */
 const TOUCHED: Record<string, string[]> = {
-  pool: ['/pools', '/systems', '/overview', '/forecasts', '/series'],
-  volume: ['/volumes/', '/snapshots/', '/exports', '/pools', '/systems', '/overview', '/retention'],
+  pool: ['/systems', '/overview', '/forecasts', '/series'],
+  volume: ['/systems', '/overview', '/retention'],
   task: ['/tasks/'],
-  alert: ['/alerts', '/silences', '/overview'],
+  alert: ['/alerts', '/silences', '/overview', '/systems'],
   audit: ['/audit'],
   system: ['/systems', '/overview', '/policies', '/growth', '/forecasts', '/series', '/retention'],
 };
@@ -66,7 +66,9 @@ export function listen(): () => void {
     source.addEventListener('reset', () => touch(['/'])); // something was missed
     for (const [type, paths] of Object.entries(TOUCHED)) {
       source.addEventListener(type, (event) => {
-        take(type, JSON.parse((event as MessageEvent<string>).data) as Record<string, unknown>);
+        if (type === 'task') {
+          merge(['/tasks'], 'id', JSON.parse((event as MessageEvent<string>).data) as Record<string, unknown>);
+        }
         touch(paths);
       });
     }
@@ -85,20 +87,6 @@ export function listen(): () => void {
     window.clearInterval(asking);
     become('connecting');
   };
-}
-
-function take(type: string, object: Record<string, unknown>): void {
-  if (type === 'task') {
-    merge(['/tasks'], 'id', object);
-  } else if (type === 'volume') {
-    const isSnapshot = object['kind'] === 'snapshot';
-    if (object['gone'] === true || isSnapshot) {
-      merge(['/snapshots'], 'name', object);
-    }
-    if (object['gone'] === true || !isSnapshot) {
-      merge(['/volumes'], 'name', object);
-    }
-  }
 }
 
 function become(next: Connection): void {

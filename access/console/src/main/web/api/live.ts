@@ -1,4 +1,4 @@
-import { useCallback, useSyncExternalStore } from 'react';
+import { useCallback, useMemo, useSyncExternalStore } from 'react';
 import type { Problem } from './request.ts';
 import { ask as request } from './request.ts';
 
@@ -10,17 +10,17 @@ import { ask as request } from './request.ts';
 export interface Resource<T> {
   data: T | undefined;
   problem: Problem | Error | undefined;
-  /** By which a change can say what was seen when it was decided; null when it has none. */
-  version: string | null;
   /** Asks again now. */
   reload: () => Promise<void>;
 }
 
 type Row = Record<string, unknown>;
 
+type State<T = unknown> = Omit<Resource<T>, 'reload'>;
+
 interface Entry {
   path: string;
-  state: { data: unknown; problem: Error | undefined; version: string | null };
+  state: State;
   listeners: Set<() => void>;
   asking: Promise<void> | undefined;
   /** The request that follows the one under way, whose answer may be older than a refresh. */
@@ -31,30 +31,48 @@ interface Entry {
 }
 
 const entries = new Map<string, Entry>();
-const NOTHING = { data: undefined, problem: undefined, version: null };
+const NOTHING = { data: undefined, problem: undefined };
 
 /** @param path below /api/v1, or null to ask for nothing yet */
 export function useResource<T>(path: string | null): Resource<T> {
-  const subscribe = useCallback(
-    (listener: () => void) => {
-      if (path === null) {
-        return () => undefined;
-      }
-      const found = entry(path);
-      found.listeners.add(listener);
-      if (found.isStale) {
-        void load(found);
-      }
-      return () => {
-        found.listeners.delete(listener);
-        found.isStale = true; // nobody tells it of events any more
-      };
-    },
-    [path],
-  );
+  const subscribe = useCallback((listener: () => void) => (path === null ? () => undefined : watch(path, listener)), [path]);
   const state = useSyncExternalStore(subscribe, () => (path === null ? NOTHING : entry(path).state));
   const reload = useCallback(async () => (path === null ? undefined : load(entry(path))), [path]);
   return { ...state, data: state.data as T | undefined, reload };
+}
+
+/** Several paths at once. The array stays the same until one of them changes. */
+export function useResources<T>(paths: string[]): State<T>[] {
+  const key = paths.join('\n');
+  const store = useMemo(() => storeOf(key.split('\n').filter(Boolean)), [key]);
+  return useSyncExternalStore(store.subscribe, store.states) as State<T>[];
+}
+
+function storeOf(paths: string[]) {
+  let known: State[] = [];
+  return {
+    subscribe: (listener: () => void) => {
+      const ends = paths.map((path) => watch(path, listener));
+      return () => ends.forEach((end) => end());
+    },
+    states: () => {
+      const now = paths.map((path) => entry(path).state);
+      known = now.every((state, place) => state === known[place]) ? known : now;
+      return known;
+    },
+  };
+}
+
+function watch(path: string, listener: () => void): () => void {
+  const found = entry(path);
+  found.listeners.add(listener);
+  if (found.isStale) {
+    void load(found);
+  }
+  return () => {
+    found.listeners.delete(listener);
+    found.isStale ||= found.listeners.size === 0; // nobody tells it of events any more
+  };
 }
 
 /** Asks again for everything shown whose path begins so. */
@@ -135,8 +153,8 @@ function load(found: Entry): Promise<void> {
 async function ask(found: Entry): Promise<void> {
   found.isStale = false;
   try {
-    const { body, etag } = await request('GET', found.path);
-    tell(found, found.edits.reduce((list, edit) => edit(list as Row[]), body), etag);
+    const { body } = await request('GET', found.path);
+    tell(found, found.edits.reduce((list, edit) => edit(list as Row[]), body));
   } catch (problem) {
     found.isStale = true;
     found.state = { ...found.state, problem: problem as Error };
@@ -144,7 +162,7 @@ async function ask(found: Entry): Promise<void> {
   }
 }
 
-function tell(found: Entry, data: unknown, version = found.state.version): void {
-  found.state = { data, problem: undefined, version };
+function tell(found: Entry, data: unknown): void {
+  found.state = { data, problem: undefined };
   found.listeners.forEach((listener) => listener());
 }

@@ -38,46 +38,6 @@ export interface Token {
   secret?: string;
 }
 
-/** The pool that the server itself serves. */
-export interface ServedPool {
-  name: string;
-  metadata: string;
-  data: string;
-  mode: 'write' | 'out-of-data-space' | 'out-of-metadata-space' | 'read-only' | 'fail';
-  needsCheck: boolean;
-  dataBlockSizeBytes: number;
-  dataSizeBytes: number;
-  dataUsedBytes: number;
-  dataFreeBytes: number;
-  metadataSizeBytes: number;
-  metadataUsedBytes: number;
-  lowWaterBytes: number;
-  autoExtendStepBytes: number | null;
-  autoExtendMaximumBytes: number | null;
-  volumeCount: number;
-  snapshotCount: number;
-  virtualSizeBytes: number;
-  overProvisioning: number;
-  overProvisioningWithoutSnapshots: number;
-  uuid: string;
-}
-
-export interface Volume {
-  name: string;
-  kind: 'volume' | 'clone' | 'snapshot';
-  id: number;
-  sizeBytes: number;
-  mappedBytes: number;
-  /** Counted only when it is asked for. */
-  exclusiveBytes: number | null;
-  sharedBytes: number | null;
-  origin: string | null;
-  createdAt: string | null;
-  tags: string[];
-  quotaBytes: number | null;
-  uuid: string;
-}
-
 export interface Export {
   name: string;
   uri: string | null;
@@ -115,59 +75,92 @@ export interface Task {
   startedAt: string;
   endedAt: string | null;
   by: string;
-  problem: { title: string; detail: string } | null;
+  problem: { type: string; title: string; status: number; detail: string } | null;
   result: unknown;
 }
 
-/** A host, or a pool of Lumeo's own, that the server looks after. */
+/** As bad as the worst alert. */
+export type Status = 'ok' | 'warning' | 'critical';
+
+/** The shares in use, 0 to 1, at which alerts begin. */
+export interface Thresholds {
+  warning: number | null;
+  critical: number | null;
+}
+
+/** A storage system that the server manages. */
 export interface System {
   name: string;
-  kind: string;
+  /** Its folder, its ssh host, or `this machine`. */
   where: string;
+  /** This server has its pool open, and so knows its exports and its allocation map. */
+  served: boolean;
+  /** Whether it answers. */
   state: 'ok' | 'failing' | 'unknown';
+  status: Status;
   problem: string | null;
   lookedAt: string | null;
   pools: number;
   volumes: number;
   snapshots: number;
   sizeBytes: number;
-  usedBytes: number;
   freeBytes: number;
-  capabilities: string[];
 }
 
-/** A pool, volume or snapshot of any system. */
-export interface StorageObject {
+interface StorageObject {
   name: string;
-  /** As commands name it: vg0/home. */
+  /** With its pool: vg0/home. */
   path: string;
   uuid: string;
+  /** For display only: what can be done is in `capabilities`. */
   kind: string;
-  pool: string | null;
+  capabilities: string[];
   sizeBytes: number;
-  usedBytes: number | null;
-  tags: string[];
   health: string;
   healthReason: string;
+  status: Status;
+  thresholds: Thresholds | null;
 }
 
-export interface HostPool extends StorageObject {
+export interface Pool extends StorageObject {
   /** Whether its volumes take space when they are written. */
   thin: boolean;
+  usedBytes: number;
   metadataSizeBytes: number | null;
   metadataUsedBytes: number | null;
+  metadataThresholds: Thresholds | null;
+  unitBytes: number;
+  /** The sizes of its volumes together, with snapshots and without. */
+  virtualBytes: number;
+  promisedBytes: number;
   options: { discards: string; zeroNewBlocks: boolean; errorIfNoSpace: boolean } | null;
 }
 
-export interface HostVolume extends StorageObject {
+/** A volume or a snapshot. */
+export interface Volume extends StorageObject {
+  isSnapshot: boolean;
+  pool: string;
+  poolUuid: string;
   origin: string | null;
+  originUuid: string | null;
+  usedBytes: number | null;
+  /** What deleting it would free, as counted at `countedAt`. */
+  exclusiveBytes: number | null;
+  countedAt: string | null;
+  /** Of a snapshot with a store of its own. */
+  storeSizeBytes: number | null;
+  quotaBytes: number | null;
+  /** Where a client reaches it: an NBD URI or a device. */
+  address: string | null;
   createdAt: string | null;
-  isOurs: boolean;
+  tags: string[];
   policy: string | null;
   /** In whose names it is kept. */
   held: string[];
   fileSystem: string | null;
   mountPoint: string | null;
+  fileSystemSizeBytes: number | null;
+  fileSystemUsedBytes: number | null;
   /** Whether what an encrypted volume holds can be read now. */
   isUnlocked: boolean | null;
 }
@@ -177,13 +170,16 @@ export interface TrashItem {
   name: string;
   was: string;
   uuid: string;
-  sizeBytes: number;
+  /** What deleting it for good would free. */
+  exclusiveBytes: number | null;
+  countedAt: string | null;
   until: string | null;
 }
 
 /** How a change of what a system holds is made: all that is going to happen, before anything does. */
 export interface Plan {
-  id: string;
+  /** The kind of change: `extend-volume`. */
+  change: string;
   sequence: number;
   steps: { title: string; arguments: string[]; undo: string[] }[];
   expected: string[];
@@ -193,34 +189,23 @@ export interface Plan {
 
 export interface Change {
   plan: Plan;
-  result: 'would' | 'done' | 'unchanged' | 'delayed' | 'undone';
-  effects: string[];
-  pending: string[];
+  /** The uuids of what was made. */
+  created: string[];
 }
 
 export type Severity = 'critical' | 'warning' | 'info';
 
-export interface Need {
-  severity: Severity;
-  title: string;
-  detail: string;
-  /** Empty when it is none's. */
-  system: string;
-  since: string;
-  command: string | null;
-  /** What to do, the command first if there is one. */
-  next: string[];
-}
-
 export interface Overview {
-  needs: Need[];
+  status: Status;
+  /** Without an alert: a system that has just stopped answering. */
+  needs: { alert: Alert | null }[];
   capacity: { sizeBytes: number; usedBytes: number; reservedBytes: number; freeBytes: number };
   earliestFull: Forecast | null;
   version: string;
 }
 
 /** How many of each are kept; 0 turns a rule off. */
-export type Bucket = 'hourly' | 'daily' | 'weekly' | 'monthly' | 'yearly' | 'minKeep';
+export type Bucket = 'last' | 'hourly' | 'daily' | 'weekly' | 'monthly' | 'yearly' | 'minKeep';
 export type Retention = Partial<Record<Bucket, number | null>>;
 
 /** @property local the moment in the policy's zone, as its clock shows it */
@@ -267,15 +252,35 @@ export interface Alert {
   state: 'pending' | 'firing' | 'resolved';
   severity: Severity;
   system: string;
+  /** The uuid of the pool or volume that it is about. */
+  subject: string | null;
   object: string;
   summary: string;
   detail: string;
   next: string[];
+  remedies: Remedy[];
   since: string;
   silencedBy: string | null;
   /** What the rule looks at: a share of 1, seconds, or a number; null when that has no end. */
   value: number | null;
   labels: Record<string, string>;
+}
+
+/** What a button of an alert does. */
+export interface Remedy {
+  id: string;
+  action: 'grow' | 'extend' | 'trim' | 'delete' | 'run' | 'fix';
+  change: string | null;
+  /** The uuid of the volume that is trimmed or deleted. */
+  volume: string | null;
+  sizeBytes: number | null;
+  policy: string | null;
+  command: string;
+}
+
+export interface RemedyResult {
+  change: Change | null;
+  runs: RunLine[];
 }
 
 export interface Silence {

@@ -1,13 +1,16 @@
 import { useState } from 'react';
-import { alertText } from '../alert-text.ts';
+import { alertText, commandIn } from '../alert-text.ts';
 import { refresh, useResource } from '../api/live.ts';
-import type { Alert, Silence } from '../api/model.ts';
+import type { Alert, Remedy, Silence } from '../api/model.ts';
 import { change } from '../api/request.ts';
-import { Dialog, Field } from '../parts/dialog.tsx';
+import { bytes } from '../format.ts';
+import { Choice, Dialog, Opener, TextField } from '../parts/dialog.tsx';
 import { Failure, Loaded, Page, Section } from '../parts/page.tsx';
-import { State, TONES, Time } from '../parts/small.tsx';
-import { Told, useAlertText } from '../parts/told.tsx';
+import { Planned } from '../parts/planned.tsx';
+import { Command, State, TONES, Time } from '../parts/small.tsx';
+import { Link, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
+import { find, useStorage } from '../storage.ts';
 import { useWords } from '../words/index.ts';
 
 const RANK = { critical: 0, warning: 1, info: 2 };
@@ -16,7 +19,6 @@ export function AlertsPage() {
   const { t } = useWords();
   const alerts = useResource<Alert[]>('/alerts');
   const silences = useResource<Silence[]>('/silences');
-  const [silencing, setSilencing] = useState<Alert | null>(null);
   return (
     <Page title={t.pages.alerts} about={t.alerts.about}>
       <Loaded of={alerts}>
@@ -32,7 +34,7 @@ export function AlertsPage() {
                   <State tone="good">{t.alerts.none}</State> {t.alerts.noneAbout}
                 </p>
               ) : (
-                <Alerts alerts={now} onSilence={setSilencing} />
+                <Alerts alerts={now} />
               )}
               {before.length > 0 && (
                 <Section title={t.alerts.past}>
@@ -46,41 +48,104 @@ export function AlertsPage() {
       <Section title={t.alerts.silences} about={t.alerts.silencesAbout}>
         <Loaded of={silences}>{(all) => <Silences silences={all} />}</Loaded>
       </Section>
-      {silencing && <SilenceAlert alert={silencing} onClose={() => setSilencing(null)} />}
     </Page>
   );
 }
 
-function Alerts({ alerts, onSilence }: { alerts: Alert[]; onSilence?: (alert: Alert) => void }) {
-  const { t } = useWords();
-  const { may } = useSession();
-  const textOf = useAlertText();
-  const told = alerts.map((alert) => ({ alert, text: textOf(alert) }));
+/** The alerts of one system, or of one of its pools or volumes. */
+export function AlertsOf({ system, subject }: { system: string; subject?: string }) {
+  const alerts = useResource<Alert[]>('/alerts').data?.filter(
+    (alert) => alert.state === 'firing' && alert.system === system && (subject ?? alert.subject) === alert.subject,
+  );
+  return alerts && alerts.length > 0 && <Alerts alerts={alerts} />;
+}
+
+export function Alerts({ alerts }: { alerts: Alert[] }) {
   return (
     <ol className="needs">
-      {told.map(({ alert, text }) => (
-        <li key={alert.id} className={alert.silencedBy ? 'silenced' : alert.severity}>
-          <State tone={alert.state === 'resolved' ? 'quiet' : TONES[alert.severity]}>
-            {t.severities[alert.severity]}
-          </State>
-          <Told text={alert.state === 'resolved' ? { ...text, next: [] } : text}>
-            <p>
-              {alert.rule} · {t.alerts.states[alert.state]}
-              {alert.silencedBy && ` · ${t.alerts.silenced}`}
-            </p>
-          </Told>
-          <p className="where">
-            {[alert.system, alert.object].filter(Boolean).join(' / ')}
-            <Time at={alert.since} />
-            {onSilence && !alert.silencedBy && may('operator') && (
-              <button type="button" onClick={() => onSilence(alert)} aria-label={`${t.alerts.silence}: ${text.title}`}>
-                {t.alerts.silence}
-              </button>
-            )}
-          </p>
-        </li>
+      {alerts.map((alert) => (
+        <AlertItem key={alert.id} alert={alert} />
       ))}
     </ol>
+  );
+}
+
+function AlertItem({ alert }: { alert: Alert }) {
+  const { t, language } = useWords();
+  const { title, meaning, next } = alertText(alert, t, language);
+  const isOver = alert.state === 'resolved';
+  const remarks = [alert.state !== 'firing' && t.alerts.states[alert.state], alert.silencedBy && t.alerts.silenced].filter(Boolean);
+  return (
+    <li className={alert.silencedBy ? 'silenced' : alert.severity} data-alert={alert.id}>
+      <State tone={isOver ? 'quiet' : TONES[alert.severity]}>{t.severities[alert.severity]}</State>
+      <div>
+        <strong>{title}</strong>
+        {remarks.length > 0 && ` · ${remarks.join(' · ')}`}
+        <p>{meaning}</p>
+        {!isOver && (
+          <ul className="steps">
+            {alert.remedies.map((remedy, place) => (
+              // A size that changes must not close the dialog.
+              <RemedyItem key={`${remedy.change} ${remedy.volume}`} alert={alert} remedy={remedy} isBest={place === 0} />
+            ))}
+            {next.map((step) => (
+              <Step key={step} text={step} />
+            ))}
+          </ul>
+        )}
+      </div>
+      <div className="where">
+        {alert.system && <Link href={to('hosts', alert.system)}>{alert.system}</Link>}
+        <Time at={alert.since} />
+        {!isOver && !alert.silencedBy && (
+          <Opener label={t.alerts.silence} of={title} dialog={(onClose) => <SilenceAlert alert={alert} onClose={onClose} />} />
+        )}
+      </div>
+    </li>
+  );
+}
+
+function RemedyItem({ alert, remedy, isBest }: { alert: Alert; remedy: Remedy; isBest: boolean }) {
+  const { t } = useWords();
+  const uuid = remedy.volume ?? '';
+  const volume = find(useStorage('volumes', alert.system).data, uuid);
+  const snapshot = find(useStorage('snapshots', alert.system).data, uuid);
+  const trashed = find(useStorage('trash', alert.system).data, uuid);
+  const name = remedy.policy ?? (remedy.volume === null ? alert.object || alert.system : ((volume ?? snapshot)?.name ?? trashed?.was ?? '…'));
+  const action = t.actions[remedy.action];
+  const size = bytes(remedy.sizeBytes);
+  const label = remedy.sizeBytes === null ? t.changes.of(action, name) : t.alerts.toSize(action, size);
+  const isDelete = remedy.action === 'delete';
+  return (
+    <li className="remedy">
+      <Opener
+        label={label}
+        style={isDelete ? 'dangerous' : isBest ? 'primary' : undefined}
+        dialog={(onClose) => (
+          <Planned
+            title={t.changes.of(action, name)}
+            action={action}
+            wish={{ method: 'POST', path: to('alerts', alert.id, 'remedies', remedy.id) }}
+            facts={{ name, size }}
+            isFinal={isDelete}
+            isLong
+            onClose={onClose}
+          />
+        )}
+      />
+      <Command text={remedy.command} />
+    </li>
+  );
+}
+
+/** Advice that no button carries out: a sentence, a command, or both. */
+function Step({ text }: { text: string }) {
+  const found = commandIn(text);
+  return (
+    <li>
+      {found?.sentence ?? text}
+      {found && <Command text={found.command} />}
+    </li>
   );
 }
 
@@ -106,20 +171,13 @@ function SilenceAlert({ alert, onClose }: { alert: Alert; onClose: () => void })
         <strong>{alertText(alert, t, language).title}</strong>
       </p>
       <p>{t.alerts.silenceAbout}</p>
-      <Field label={t.alerts.howLong}>
-        {(id) => (
-          <select id={id} value={hours} onChange={(event) => setHours(Number(event.target.value))}>
-            {HOURS.map((each) => (
-              <option key={each} value={each}>
-                {each < 48 ? t.hours(each) : t.days(each / 24)}
-              </option>
-            ))}
-          </select>
-        )}
-      </Field>
-      <Field label={t.alerts.why}>
-        {(id) => <input id={id} value={comment} required onChange={(event) => setComment(event.target.value)} />}
-      </Field>
+      <Choice
+        label={t.alerts.howLong}
+        value={String(hours)}
+        onChange={(value) => setHours(Number(value))}
+        of={HOURS.map((each) => [String(each), each < 48 ? t.hours(each) : t.days(each / 24)])}
+      />
+      <TextField label={t.alerts.why} value={comment} onChange={setComment} />
     </Dialog>
   );
 }

@@ -125,7 +125,7 @@ function Record({ record }: { record: AuditRecord }) {
           <span className="actor">{record.actor}</span>
           <span>
             <strong>{deed(record.verb, t)}</strong> {named(record.object)}
-            {record.reason && <small>{record.reason}</small>}
+            {record.reason && language === 'en' && <small>{record.reason}</small>}
           </span>
           <span className={`result ${record.result}`}>{t.results[record.result] ?? record.result}</span>
         </summary>
@@ -148,7 +148,7 @@ function Record({ record }: { record: AuditRecord }) {
           </div>
           <div>
             <dt>{t.audit.reason}</dt>
-            <dd>{record.reason || '–'}</dd>
+            <dd lang="en">{record.reason || '–'}</dd>
           </div>
         </dl>
         <div className="two">

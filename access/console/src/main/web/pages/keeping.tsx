@@ -1,32 +1,33 @@
 import { useState } from 'react';
-import { refresh, useResource } from '../api/live.ts';
-import type { HostVolume, RunLine, System } from '../api/model.ts';
+import { refresh } from '../api/live.ts';
+import type { RunLine, Volume } from '../api/model.ts';
 import { change } from '../api/request.ts';
-import { Dialog, Field } from '../parts/dialog.tsx';
+import { deed } from '../deeds.ts';
+import { Dialog, TextField } from '../parts/dialog.tsx';
 import { Failure, Section } from '../parts/page.tsx';
 import type { Tone } from '../parts/small.tsx';
 import { Fact, Facts, State } from '../parts/small.tsx';
-import { isServedHere, useServed } from '../served.ts';
 import { useSession } from '../session.tsx';
+import type { Located } from '../storage.ts';
+import { pathOf } from '../storage.ts';
 import { useWords } from '../words/index.ts';
 
 const RESULTS: Record<string, Tone> = { done: 'good', refused: 'warning', failed: 'critical' };
 
 /** Why a snapshot stays, who wants it to, and whether it can be read. */
-export function Keeping({ system, snapshot }: { system: string; snapshot: HostVolume }) {
-  const { t } = useWords();
+export function Keeping({ snapshot }: { snapshot: Located<Volume> }) {
+  const { t, language } = useWords();
   const { may, session } = useSession();
   const [isHolding, setHolding] = useState(false);
   const [isVerifying, setVerifying] = useState(false);
   const [line, setLine] = useState<RunLine | null>(null);
   const [problem, setProblem] = useState<Error | null>(null);
-  const at = `/systems/${encodeURIComponent(system)}/snapshots/${snapshot.uuid}`;
 
   const act = async (method: 'POST' | 'DELETE', path: string, body?: unknown): Promise<void> => {
     setProblem(null);
     setLine(null);
     try {
-      setLine(await change<RunLine>(method, at + path, body));
+      setLine(await change<RunLine>(method, pathOf(snapshot) + path, body));
       await refresh('/systems', '/retention', '/audit');
     } catch (failure) {
       setProblem(failure as Error);
@@ -58,7 +59,8 @@ export function Keeping({ system, snapshot }: { system: string; snapshot: HostVo
       {problem && <Failure problem={problem} />}
       {line && (
         <p className="calm" role="status">
-          <State tone={RESULTS[line.result] ?? 'quiet'}>{t.results[line.result] ?? line.result}</State> {line.reason}
+          <State tone={RESULTS[line.result] ?? 'quiet'}>{t.results[line.result] ?? line.result}</State>{' '}
+          {language === 'en' || line.result !== 'done' ? <span lang="en">{line.reason}</span> : deed(line.verb, t)}
         </p>
       )}
       <Facts>
@@ -114,25 +116,7 @@ function Hold({ name, by: proposed, onHold, onClose }: HoldProps) {
       onDo={() => onHold(by)}
     >
       <p>{t.keeping.holdAbout}</p>
-      <Field label={t.keeping.by} hint={t.keeping.byHint}>
-        {(id, about) => (
-          <input id={id} aria-describedby={about} value={by} onChange={(event) => setBy(event.target.value)} />
-        )}
-      </Field>
+      <TextField label={t.keeping.by} hint={t.keeping.byHint} value={by} onChange={setBy} />
     </Dialog>
   );
-}
-
-/** The same for a snapshot of the pool that is served here, if it is looked after. */
-export function KeepingServed({ uuid }: { uuid: string }) {
-  const pool = useServed().data?.[0];
-  const systems = useResource<System[]>('/systems').data ?? [];
-  const system = pool && systems.find((each) => isServedHere(each, pool));
-  return system ? <KeepingOf system={system.name} uuid={uuid} /> : null;
-}
-
-function KeepingOf({ system, uuid }: { system: string; uuid: string }) {
-  const snapshots = useResource<HostVolume[]>(`/systems/${encodeURIComponent(system)}/snapshots`).data;
-  const snapshot = snapshots?.find((each) => each.uuid === uuid);
-  return snapshot ? <Keeping system={system} snapshot={snapshot} /> : null;
 }

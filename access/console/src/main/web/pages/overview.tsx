@@ -1,42 +1,48 @@
 import { useState } from 'react';
-import type { AlertText } from '../alert-text.ts';
 import { useResource } from '../api/live.ts';
-import type { Alert, Need, Overview, System } from '../api/model.ts';
+import type { Forecast, Overview, System, User } from '../api/model.ts';
 import { bytes, count, day } from '../format.ts';
+import { Opener } from '../parts/dialog.tsx';
 import { Future } from '../parts/future.tsx';
 import { Empty, Loaded, Page, Section } from '../parts/page.tsx';
-import { Bar, State, TONES, Time } from '../parts/small.tsx';
-import { Told, useAlertText } from '../parts/told.tsx';
+import { Bar, State } from '../parts/small.tsx';
 import { Link, to } from '../router.tsx';
+import { useSession } from '../session.tsx';
+import { find, pageOf, useStorage } from '../storage.ts';
 import { useWords } from '../words/index.ts';
-import { Systems } from './hosts.tsx';
+import { Alerts } from './alerts.tsx';
+import { GrowVolume, canGrow } from './changes.tsx';
+import { Systems, Unanswered } from './hosts.tsx';
+import { ExtendPool } from './pools.tsx';
+import { UserDialog } from './settings.tsx';
+import { NewSnapshot, NewVolume } from './volumes.tsx';
 
 /** What needs a person, worst first; then how full it all is, and when it will be. */
 export function OverviewPage() {
   const { t } = useWords();
   const overview = useResource<Overview>('/overview');
-  const systems = useResource<System[]>('/systems');
   return (
     <Page title={t.pages.overview}>
       <Loaded of={overview}>
         {(all) => (
           <>
             <Section title={t.overview.needs}>
-              <Needs needs={all.needs} />
+              <Needs overview={all} />
             </Section>
+            <FirstSteps />
             <div className="two">
               <Section title={t.overview.capacity}>
                 <Capacity capacity={all.capacity} />
               </Section>
               <Section title={t.overview.earliest}>
-                <Earliest earliest={all.earliestFull} />
+                {all.earliestFull ? <Earliest forecast={all.earliestFull} /> : <Empty title={t.overview.never}>{t.overview.neverAbout}</Empty>}
               </Section>
             </div>
           </>
         )}
       </Loaded>
       <Section title={t.pages.hosts}>
-        <Loaded of={systems}>{(all) => <Systems systems={all} />}</Loaded>
+        <Systems />
       </Section>
     </Page>
   );
@@ -45,47 +51,72 @@ export function OverviewPage() {
 /** More than a person takes in at a glance. */
 const MANY = 6;
 
-function Needs({ needs }: { needs: Need[] }) {
+function Needs({ overview: { needs, status } }: { overview: Overview }) {
   const { t, language } = useWords();
-  const alerts = useResource<Alert[]>('/alerts').data ?? [];
-  const tell = useAlertText();
   const [isUnfolded, setUnfolded] = useState(false);
-  const textOf = (need: Need): AlertText => {
-    const alert = alerts.find(({ summary, system }) => summary === need.title && system === need.system);
-    return alert ? tell(alert) : { ...need, meaning: need.detail };
-  };
+  const alerts = needs.flatMap(({ alert }) => alert ?? []);
   if (needs.length === 0) {
-    return (
+    return status === 'ok' ? (
       <p className="calm">
         <State tone="good">{t.overview.nothing}</State> {t.overview.nothingAbout}
+      </p>
+    ) : (
+      <p className="calm">
+        <State tone={status}>{t.severities[status]}</State> <Link href="/alerts">{t.overview.onlySilenced}</Link>
       </p>
     );
   }
   return (
     <>
-      <ol className="needs">
-        {needs.slice(0, isUnfolded ? undefined : MANY).map((need) => (
-          <li key={`${need.title} ${need.system}`} className={need.severity}>
-            <State tone={TONES[need.severity]}>{t.severities[need.severity]}</State>
-            <Told text={textOf(need)} />
-            <p className="where">
-              {need.system && <Link href={to('hosts', need.system)}>{need.system}</Link>}
-              <Time at={need.since} />
-            </p>
-          </li>
-        ))}
-      </ol>
-      {needs.length > MANY && !isUnfolded && (
+      {alerts.length < needs.length && <Unanswered />}
+      <Alerts alerts={alerts.slice(0, isUnfolded ? undefined : MANY)} />
+      {alerts.length > MANY && !isUnfolded && (
         <button type="button" className="plain" onClick={() => setUnfolded(true)}>
-          {t.showAll(count(needs.length, language))}
+          {t.showAll(count(alerts.length, language))}
         </button>
       )}
     </>
   );
 }
 
+/** Shown until there is a volume, a snapshot and a user. */
+function FirstSteps() {
+  const { t } = useWords();
+  const { may } = useSession();
+  const systems = useResource<System[]>('/systems').data?.filter(({ pools }) => pools > 0) ?? [];
+  const users = useResource<User[]>(may('administrator') ? '/users' : null).data;
+  const steps = [
+    { ...t.firstSteps.volume, isDone: systems.some(({ volumes }) => volumes > 0), button: <NewVolume /> },
+    { ...t.firstSteps.snapshot, isDone: systems.some(({ snapshots }) => snapshots > 0), button: <NewSnapshot /> },
+    {
+      ...t.firstSteps.user,
+      isDone: users?.length !== 0,
+      button: <Opener label={t.settings.addUser} style="primary" dialog={(onClose) => <UserDialog user={null} isFirst onClose={onClose} />} />,
+    },
+  ];
+  if (!may('operator') || systems.length === 0 || steps.every(({ isDone }) => isDone)) {
+    return null;
+  }
+  return (
+    <Section title={t.firstSteps.title}>
+      <ol className="lines">
+        {steps.map(({ title, about, isDone, button }) => (
+          <li key={title}>
+            <div>
+              <strong>{title}</strong>
+              <p>{about}</p>
+            </div>
+            {isDone ? <State tone="good">{t.tasks.states.done}</State> : button}
+          </li>
+        ))}
+      </ol>
+    </Section>
+  );
+}
+
 function Capacity({ capacity }: { capacity: Overview['capacity'] }) {
   const { t } = useWords();
+  const thresholds = useStorage('pools').data?.find((pool) => pool.thresholds)?.thresholds;
   return (
     <>
       <p className="figure">
@@ -94,6 +125,7 @@ function Capacity({ capacity }: { capacity: Overview['capacity'] }) {
       <Bar
         label={t.overview.capacity}
         whole={capacity.sizeBytes}
+        thresholds={thresholds}
         shares={[
           { kind: 'used', label: t.used, value: capacity.usedBytes },
           { kind: 'reserved', label: t.reserved, value: capacity.reservedBytes },
@@ -105,24 +137,27 @@ function Capacity({ capacity }: { capacity: Overview['capacity'] }) {
   );
 }
 
-function Earliest({ earliest }: { earliest: Overview['earliestFull'] }) {
+/** What will be full first, with the button that prevents it. */
+function Earliest({ forecast }: { forecast: Forecast }) {
   const { t, language } = useWords();
-  if (!earliest?.fullAt) {
-    return <Empty title={t.overview.never}>{t.overview.neverAbout}</Empty>;
-  }
-  const range =
-    earliest.fullFrom && earliest.fullTo
-      ? t.overview.between(day(earliest.fullFrom, language), day(earliest.fullTo, language))
-      : t.overview.noRange;
+  const { system, uuid, target, fullAt, fullFrom, fullTo } = forecast;
+  const pool = find(useStorage('pools', system).data, uuid);
+  const volume = find(useStorage(target === 'snapshot-store' ? 'snapshots' : 'volumes', system).data, uuid);
+  const range = fullFrom && fullTo ? t.overview.between(day(fullFrom, language), day(fullTo, language)) : t.overview.noRange;
   return (
     <>
       <p className="figure">
-        {day(earliest.fullAt, language)} <span>{earliest.object}</span>
+        {fullAt && day(fullAt, language)} <span>{`${system}:${forecast.object}`}</span>
       </p>
       <p className="hint">
-        {range} · {earliest.system} · {t.targets[earliest.target] ?? earliest.target}
+        {range} · {t.targets[target] ?? target}
       </p>
-      <Future of={earliest} height={150} />
+      <Future of={forecast} height={150} />
+      <div className="actions">
+        {pool && <ExtendPool pool={pool} isMetadata={target === 'metadata'} />}
+        {volume && canGrow(volume) && <Opener label={t.actions.grow} dialog={(onClose) => <GrowVolume volume={volume} onClose={onClose} />} />}
+        <Link href={volume ? pageOf(volume) : to('pools', system, uuid)}>{t.overview.whatFills}</Link>
+      </div>
     </>
   );
 }

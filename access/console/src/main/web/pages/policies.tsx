@@ -1,32 +1,27 @@
 import { useEffect, useState } from 'react';
 import { refresh, useResource } from '../api/live.ts';
-import type { Configuration, Policy, PolicyPreview, Retention, RunLine } from '../api/model.ts';
-import { ask, change } from '../api/request.ts';
+import type { Policy, PolicyPreview, Retention, System, Volume } from '../api/model.ts';
+import { change } from '../api/request.ts';
 import type { CalendarDay } from '../calendar.ts';
 import { calendarOf, longestFirst } from '../calendar.ts';
-import { deed } from '../deeds.ts';
 import { clock, moment } from '../format.ts';
-import { Dialog, Field } from '../parts/dialog.tsx';
+import { Choice, Dialog, Field, Opener, TextField } from '../parts/dialog.tsx';
 import { Empty, Failure, Loaded, Page, Section } from '../parts/page.tsx';
+import { Planned } from '../parts/planned.tsx';
 import type { Tone } from '../parts/small.tsx';
-import { Command, Fact, Facts, State, Tags, Time } from '../parts/small.tsx';
+import { Fact, Facts, State, Tags, Time } from '../parts/small.tsx';
 import type { Column } from '../parts/table.tsx';
 import { Table } from '../parts/table.tsx';
-import { to } from '../router.tsx';
+import { go, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
+import type { Located } from '../storage.ts';
 import type { Words } from '../words/index.ts';
 import { useWords } from '../words/index.ts';
 
 export function PoliciesPage() {
   const { t } = useWords();
-  const { may } = useSession();
   const policies = useResource<Policy[]>('/policies');
-  const [isMaking, setMaking] = useState(false);
-  const make = may('administrator') && (
-    <button type="button" className="primary" onClick={() => setMaking(true)}>
-      {t.policies.make}
-    </button>
-  );
+  const make = <Opener label={t.policies.make} style="primary" dialog={(onClose) => <MakePolicy onClose={onClose} />} />;
   return (
     <Page title={t.pages.policies} about={t.policies.about} actions={make}>
       <Loaded of={policies}>
@@ -40,7 +35,6 @@ export function PoliciesPage() {
           )
         }
       </Loaded>
-      {isMaking && <MakePolicy onClose={() => setMaking(false)} />}
     </Page>
   );
 }
@@ -48,9 +42,9 @@ export function PoliciesPage() {
 function Policies({ policies }: { policies: Policy[] }) {
   const { t } = useWords();
   const columns: Column<Policy>[] = [
-    { key: 'title', title: t.name, show: (each) => each.title || each.id, by: (each) => each.title || each.id },
-    { key: 'schedule', title: t.policies.schedule, show: (each) => <code>{each.schedule}</code>, isExtra: true },
-    { key: 'next', title: t.policies.next, show: (each) => <Time at={each.next[0]?.due} />, by: (each) => each.next[0]?.due ?? '~' },
+    { key: 'name', title: t.name, show: (each) => each.title || each.id, by: (each) => each.title || each.id },
+    { key: 'schedule', title: t.policies.howOften, show: (each) => t.policies.periods[each.schedule] ?? <code>{each.schedule}</code>, isExtra: true },
+    { key: 'next', title: t.policies.next, show: (each) => (each.enabled ? <Time at={each.next[0]?.due} /> : <Paused />), by: (each) => each.next[0]?.due ?? '~' },
     { key: 'last', title: t.policies.last, show: (each) => <LastRun policy={each} />, isExtra: true },
     { key: 'volumes', title: t.pages.volumes, show: (each) => each.volumes.length, by: (each) => each.volumes.length, isNumber: true },
   ];
@@ -63,6 +57,11 @@ function Policies({ policies }: { policies: Policy[] }) {
       href={(each) => to('policies', each.id)}
     />
   );
+}
+
+function Paused() {
+  const { t } = useWords();
+  return <State tone="warning">{t.policies.paused}</State>;
 }
 
 const RESULTS: Record<string, Tone> = { succeeded: 'good', done: 'good', failed: 'critical' };
@@ -79,7 +78,7 @@ function LastRun({ policy }: { policy: Policy }) {
   );
 }
 
-const BUCKETS = ['hourly', 'daily', 'weekly', 'monthly', 'yearly', 'minKeep'] as const;
+const BUCKETS = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly', 'minKeep'] as const;
 
 /** Every place where a clock shows something of its own; a browser without a list has what is typed. */
 const ZONES = ['UTC', ...Intl.supportedValuesOf('timeZone').filter((zone) => zone !== 'UTC')];
@@ -87,15 +86,49 @@ const ZONES = ['UTC', ...Intl.supportedValuesOf('timeZone').filter((zone) => zon
 export function PolicyPage({ id }: { id: string }) {
   const { t } = useWords();
   const policies = useResource<Policy[]>('/policies');
+  const policy = policies.data?.find((each) => each.id === id);
   return (
-    <Page title={policies.data?.find((each) => each.id === id)?.title || id} within={{ title: t.pages.policies, href: '/policies' }}>
-      <Loaded of={policies}>
-        {(all) => {
-          const policy = all.find((each) => each.id === id);
-          return policy ? <Edited policy={policy} /> : <Empty title={t.policies.gone(id)} />;
-        }}
-      </Loaded>
+    <Page
+      title={policy?.title || id}
+      within={{ title: t.pages.policies, href: '/policies' }}
+      about={policy?.enabled === false && <Paused />}
+      actions={policy && <Actions policy={policy} />}
+    >
+      <Loaded of={policies}>{() => (policy ? <Edited policy={policy} /> : <Empty title={t.gone} />)}</Loaded>
     </Page>
+  );
+}
+
+async function write(method: 'POST' | 'PATCH' | 'DELETE', path: string, body?: unknown): Promise<void> {
+  await change(method, path, body);
+  await refresh('/policies', '/configuration', '/overview');
+}
+
+function Actions({ policy }: { policy: Policy }) {
+  const { t } = useWords();
+  const name = policy.title || policy.id;
+  const path = to('policies', policy.id);
+  const asking = (action: string, about: string, onDo: () => Promise<void>) => (onClose: () => void) => (
+    <Dialog title={t.changes.of(action, name)} action={action} onDo={onDo} onClose={onClose}>
+      <p>{about}</p>
+    </Dialog>
+  );
+  const [turn, turnAbout] = policy.enabled ? [t.policies.pause, t.policies.pauseAbout] : [t.policies.resume, t.policies.resumeAbout];
+  const remove = async (): Promise<void> => {
+    await write('DELETE', path);
+    go('/policies', 'replace');
+  };
+  return (
+    <>
+      <Opener
+        label={t.policies.run}
+        dialog={(onClose) => (
+          <Planned title={t.changes.of(t.actions.run, name)} action={t.policies.run} wish={{ method: 'POST', path: `${path}/run` }} facts={{ name }} onClose={onClose} />
+        )}
+      />
+      <Opener label={turn} dialog={asking(turn, turnAbout, () => write('PATCH', path, { paused: policy.enabled }))} />
+      <Opener label={t.policies.remove} style="dangerous" dialog={asking(t.policies.remove, t.policies.removeAbout, remove)} />
+    </>
   );
 }
 
@@ -111,25 +144,20 @@ function Edited({ policy }: { policy: Policy }) {
   const { may } = useSession();
   const [edited, setEdited] = useState<Partial<Draft>>({});
   const draft: Draft = { ...policy, ...edited, retention: { ...policy.retention, ...edited.retention } };
-  const [isSaving, setSaving] = useState(false);
-  const [running, setRunning] = useState(false);
+  const [problem, setProblem] = useState<Error | null>(null);
+  const [discarded, setDiscarded] = useState(0);
   const isChanged =
     draft.schedule !== policy.schedule ||
     draft.zone !== policy.zone ||
     BUCKETS.some((bucket) => draft.retention[bucket] !== policy.retention[bucket]);
-  const mayEdit = may('administrator');
+  const discard = (): void => {
+    setEdited({});
+    setProblem(null);
+    setDiscarded(discarded + 1);
+  };
   return (
     <>
-      <Section
-        title={t.policies.covers}
-        actions={
-          may('operator') && (
-            <button type="button" onClick={() => setRunning(true)}>
-              {t.policies.run}
-            </button>
-          )
-        }
-      >
+      <Section title={t.policies.covers}>
         <Facts>
           <Fact name={t.pages.volumes}>
             {policy.volumes.length === 0 ? t.policies.coversNothing : <Tags of={policy.volumes} />}
@@ -152,19 +180,9 @@ function Edited({ policy }: { policy: Policy }) {
         </Facts>
       </Section>
       <Section title={t.policies.when}>
-        <fieldset className="policy" disabled={!mayEdit}>
+        <fieldset className="policy" disabled={!may('operator')}>
           <legend className="unseen">{t.policies.when}</legend>
-          <Field label={t.policies.schedule} hint={t.policies.scheduleHint}>
-            {(field, about) => (
-              <input
-                id={field}
-                aria-describedby={about}
-                value={draft.schedule}
-                spellCheck={false}
-                onChange={(event) => setEdited({ ...edited, schedule: event.target.value })}
-              />
-            )}
-          </Field>
+          <ScheduleField key={discarded} value={draft.schedule} onChange={(schedule) => setEdited({ ...edited, schedule })} />
           <Field label={t.policies.zone}>
             {(field) => (
               <>
@@ -203,22 +221,19 @@ function Edited({ policy }: { policy: Policy }) {
             ))}
           </div>
         </fieldset>
+        {problem && <Failure problem={problem} />}
         {isChanged && (
           <div className="actions">
-            <button type="button" className="primary" onClick={() => setSaving(true)}>
+            <button type="button" className="primary" onClick={() => void write('PATCH', to('policies', policy.id), edited).then(discard, setProblem)}>
               {t.save}
             </button>
-            <button type="button" onClick={() => setEdited({})}>
+            <button type="button" onClick={discard}>
               {t.policies.discard}
             </button>
           </div>
         )}
       </Section>
       <Preview draft={draft} />
-      {isSaving && (
-        <SavePolicy policy={policy} edited={edited} onSaved={() => setEdited({})} onClose={() => setSaving(false)} />
-      )}
-      {running && <RunPolicy policy={policy} onClose={() => setRunning(false)} />}
     </>
   );
 }
@@ -355,122 +370,47 @@ function howLong({ kept, longestDays }: CalendarDay): string {
       : 'kept months';
 }
 
-interface SavePolicyProps {
-  policy: Policy;
-  edited: Partial<Draft>;
-  onSaved: () => void;
-  onClose: () => void;
-}
-
-/** Writes what was changed into the configuration, where the policy is kept and where its history is. */
-function SavePolicy({ policy, edited, onSaved, onClose }: SavePolicyProps) {
+/** Hourly, daily or weekly; cron only for those who ask for it. */
+function ScheduleField({ value, onChange }: { value: string; onChange: (schedule: string) => void }) {
   const { t } = useWords();
-  const [comment, setComment] = useState('');
+  const [wantsCron, setWantsCron] = useState(false);
+  const isCron = wantsCron || !(value in t.policies.periods);
+  const choose = (period: string): void => {
+    setWantsCron(period === '');
+    onChange(period || '0 3 * * *');
+  };
   return (
-    <Dialog
-      title={t.policies.saveTitle}
-      action={t.save}
-      onClose={onClose}
-      onDo={async () => {
-        const { withPolicy } = await import('../configuration.ts');
-        const retention = Object.fromEntries(
-          Object.entries(edited.retention ?? {}).map(([bucket, count]) => [bucket, count ?? 0]),
-        );
-        await edit(
-          (text) => withPolicy(text, policy.id, { ...edited, retention }),
-          comment || t.policies.saved(policy.id),
-        );
-        onSaved();
-      }}
-    >
-      <p>{t.policies.saveAbout}</p>
-      <Field label={t.comment}>
-        {(field) => <input id={field} value={comment} onChange={(event) => setComment(event.target.value)} />}
-      </Field>
-    </Dialog>
+    <div className="field">
+      <Choice label={t.policies.howOften} value={isCron ? '' : value} onChange={choose} of={[...Object.entries(t.policies.periods), ['', t.policies.other]]} />
+      {isCron && <TextField label={t.policies.cron} hint={t.policies.cronHint} value={value} onChange={onChange} />}
+    </div>
   );
 }
 
-/** Changes the text of the configuration, unless somebody else changed it meanwhile. */
-async function edit(how: (text: string) => string, comment: string): Promise<void> {
-  const now = await ask<Configuration>('GET', '/configuration');
-  await ask('PUT', '/configuration', { text: how(now.body.text), comment }, { ifMatch: now.etag });
-  await refresh('/policies', '/configuration', '/retention', '/overview');
-}
+/** A day of hours, a week of days, a month of weeks. */
+const USUALLY_KEPT: Record<string, string> = { '@hourly': '24', '@daily': '7', '@weekly': '4' };
 
-function MakePolicy({ onClose }: { onClose: () => void }) {
+/** @param volume the one that it is for; without it, the dialog asks */
+export function MakePolicy({ volume, onClose }: { volume?: Located<Volume>; onClose: () => void }) {
   const { t } = useWords();
-  const [id, setId] = useState('');
-  const [volumes, setVolumes] = useState('*');
-  const [schedule, setSchedule] = useState('@daily');
+  const systems = useResource<System[]>('/systems').data ?? [];
+  const [chosen, setSystem] = useState(volume?.system);
+  const [pattern, setPattern] = useState(volume?.uuid ?? '*');
+  const [schedule, setSchedule] = useState('@hourly');
+  const [typed, setKeep] = useState<string | null>(null);
+  const system = chosen ?? systems[0]?.name ?? '';
+  const keep = typed ?? USUALLY_KEPT[schedule] ?? '7';
+  const make = async (): Promise<void> => {
+    const { id } = await change<Policy>('POST', '/policies', { system, volumes: [pattern], schedule, keep: Number(keep) });
+    await refresh('/policies');
+    go(to('policies', id));
+  };
   return (
-    <Dialog
-      title={t.policies.make}
-      action={t.create}
-      isReady={/^[a-z0-9][a-z0-9-]*$/.test(id) && volumes !== ''}
-      onClose={onClose}
-      onDo={async () => {
-        const { withNewPolicy } = await import('../configuration.ts');
-        await edit((text) => withNewPolicy(text, id, volumes, schedule), t.policies.saved(id));
-      }}
-    >
-      <p>{t.policies.makeAbout}</p>
-      <Field label={t.policies.id} hint={t.policies.idHint}>
-        {(field, about) => (
-          <input id={field} aria-describedby={about} value={id} required onChange={(event) => setId(event.target.value)} />
-        )}
-      </Field>
-      <Field label={t.pages.volumes} hint={t.policies.volumesHint}>
-        {(field, about) => (
-          <input id={field} aria-describedby={about} value={volumes} required onChange={(event) => setVolumes(event.target.value)} />
-        )}
-      </Field>
-      <Field label={t.policies.schedule} hint={t.policies.scheduleHint}>
-        {(field, about) => (
-          <input id={field} aria-describedby={about} value={schedule} required onChange={(event) => setSchedule(event.target.value)} />
-        )}
-      </Field>
+    <Dialog title={volume ? t.policies.makeFor(volume.name) : t.policies.make} action={t.create} isReady={pattern !== '' && /^[1-9]\d*$/.test(keep)} onClose={onClose} onDo={make}>
+      {!volume && systems.length > 1 && <Choice label={t.hosts.one} value={system} onChange={setSystem} of={systems.map(({ name }) => [name, name])} />}
+      {!volume && <TextField label={t.pages.volumes} hint={t.policies.volumesHint} value={pattern} onChange={setPattern} />}
+      <ScheduleField value={schedule} onChange={setSchedule} />
+      <TextField label={t.policies.buckets.last} hint={t.policies.keepHint} value={keep} onChange={setKeep} />
     </Dialog>
   );
 }
-
-/** Shows first what a run would do, and then does it. */
-function RunPolicy({ policy, onClose }: { policy: Policy; onClose: () => void }) {
-  const { t } = useWords();
-  const [lines, setLines] = useState<RunLine[] | null>(null);
-  const [problem, setProblem] = useState<Error | null>(null);
-  const run = `/policies/${encodeURIComponent(policy.id)}/run`;
-  useEffect(() => {
-    change<RunLine[]>('POST', `${run}?dryRun=true`).then(setLines, setProblem);
-  }, [run]);
-  return (
-    <Dialog
-      title={t.policies.runTitle(policy.title || policy.id)}
-      action={t.policies.run}
-      isReady={lines !== null}
-      isWide
-      onClose={onClose}
-      onDo={async () => {
-        await change('POST', `${run}?dryRun=false`);
-        await refresh('/policies', '/snapshots', '/systems', '/retention', '/audit', '/overview');
-      }}
-    >
-      <p>{t.policies.runAbout}</p>
-      {problem && <Failure problem={problem} />}
-      {lines === null && !problem && <p className="loading">{t.loading}</p>}
-      {lines?.length === 0 && <p>{t.policies.runNothing}</p>}
-      {lines && lines.length > 0 && (
-        <ul className="preview">
-          {lines.map((line) => (
-            <li key={`${line.host} ${line.verb} ${line.object}`} className={line.result === 'failed' ? 'mistake' : ''}>
-              <strong>{deed(line.verb, t)}</strong> {[line.host, line.object].filter(Boolean).join(' / ')}
-              {line.reason && <p className="hint">{line.reason}</p>}
-            </li>
-          ))}
-        </ul>
-      )}
-      <Command text={`lumeo policy run ${policy.id} --dry-run`} />
-    </Dialog>
-  );
-}
-

@@ -3,10 +3,9 @@ import { refresh, useResource } from '../api/live.ts';
 import type { Report } from '../api/model.ts';
 import { change } from '../api/request.ts';
 import { day } from '../format.ts';
-import { Dialog, Field } from '../parts/dialog.tsx';
+import { Choice, Dialog, Opener } from '../parts/dialog.tsx';
 import { Empty, Loaded, Page } from '../parts/page.tsx';
 import { Time } from '../parts/small.tsx';
-import { useSession } from '../session.tsx';
 import { useWords } from '../words/index.ts';
 
 /** What a report is called that no schedule has made. */
@@ -15,14 +14,8 @@ const BY_HAND = 'now';
 /** Everything of every host on one page, for people who were not there. */
 export function ReportsPage() {
   const { t, language } = useWords();
-  const { may } = useSession();
   const reports = useResource<Report[]>('/reports');
-  const [isMaking, setMaking] = useState(false);
-  const make = may('operator') && (
-    <button type="button" className="primary" onClick={() => setMaking(true)}>
-      {t.reports.make}
-    </button>
-  );
+  const make = <Opener label={t.reports.make} style="primary" dialog={(onClose) => <MakeReport onClose={onClose} />} />;
   return (
     <Page title={t.pages.reports} about={t.reports.about} actions={make}>
       <Loaded of={reports}>
@@ -48,7 +41,6 @@ export function ReportsPage() {
           )
         }
       </Loaded>
-      {isMaking && <MakeReport onClose={() => setMaking(false)} />}
     </Page>
   );
 }
@@ -68,17 +60,7 @@ function MakeReport({ onClose }: { onClose: () => void }) {
         await refresh('/reports');
       }}
     >
-      <Field label={t.reports.span}>
-        {(id) => (
-          <select id={id} value={days} onChange={(event) => setDays(Number(event.target.value))}>
-            {DAYS.map((each) => (
-              <option key={each} value={each}>
-                {t.days(each)}
-              </option>
-            ))}
-          </select>
-        )}
-      </Field>
+      <Choice label={t.reports.span} value={String(days)} onChange={(value) => setDays(Number(value))} of={DAYS.map((each) => [String(each), t.days(each)])} />
     </Dialog>
   );
 }

@@ -3,7 +3,7 @@ import { useState } from 'react';
 import { refresh, useResource } from '../api/live.ts';
 import type { Role, Token, User } from '../api/model.ts';
 import { change } from '../api/request.ts';
-import { Destroy, Dialog, Field } from '../parts/dialog.tsx';
+import { Dialog, Field } from '../parts/dialog.tsx';
 import { Empty, Failure, Loaded, Page, Section } from '../parts/page.tsx';
 import { Command, Time } from '../parts/small.tsx';
 import { Link } from '../router.tsx';
@@ -103,6 +103,7 @@ function Users() {
       {(isAdding || changing) && (
         <UserDialog
           user={changing}
+          isFirst={users.data?.length === 0}
           onClose={() => {
             setAdding(false);
             setChanging(null);
@@ -110,9 +111,9 @@ function Users() {
         />
       )}
       {deleting && (
-        <Destroy
+        <Dialog
           title={t.settings.deleteUser(deleting.name)}
-          name={deleting.name}
+          confirm={deleting.name}
           action={t.delete}
           onClose={() => setDeleting(null)}
           onDo={async () => {
@@ -121,7 +122,7 @@ function Users() {
           }}
         >
           <p>{t.settings.deleteUserLoss}</p>
-        </Destroy>
+        </Dialog>
       )}
     </Section>
   );
@@ -151,10 +152,11 @@ function ShutOut({ user }: { user: User }) {
   );
 }
 
-function UserDialog({ user, onClose }: { user: User | null; onClose: () => void }) {
+/** @param isFirst it is for the owner, who must be able to come back and manage the rest */
+export function UserDialog({ user, isFirst, onClose }: { user: User | null; isFirst: boolean; onClose: () => void }) {
   const { t } = useWords();
   const [name, setName] = useState(user?.name ?? '');
-  const [role, setRole] = useState<Role>(user?.role ?? 'viewer');
+  const [role, setRole] = useState<Role>(user?.role ?? (isFirst ? 'administrator' : 'viewer'));
   const [password, setPassword] = useState('');
   const isLongEnough = password.length >= SHORTEST_PASSWORD || (user !== null && password === '');
   return (
@@ -275,9 +277,9 @@ function Tokens() {
       </Loaded>
       {isMaking && <MakeToken onClose={() => setMaking(false)} onMade={setMade} />}
       {deleting && (
-        <Destroy
+        <Dialog
           title={t.settings.deleteToken(deleting.name)}
-          name={deleting.name}
+          confirm={deleting.name}
           action={t.delete}
           onClose={() => setDeleting(null)}
           onDo={async () => {
@@ -286,7 +288,7 @@ function Tokens() {
           }}
         >
           <p>{t.settings.deleteTokenLoss}</p>
-        </Destroy>
+        </Dialog>
       )}
     </Section>
   );

@@ -1,7 +1,7 @@
 import { useState } from 'react';
 import { refresh, useResource } from '../api/live.ts';
 import type { Task } from '../api/model.ts';
-import { change } from '../api/request.ts';
+import { change, problemOf } from '../api/request.ts';
 import { titleOf } from '../deeds.ts';
 import { percent } from '../format.ts';
 import { Empty, Failure, Loaded, Page } from '../parts/page.tsx';
@@ -54,7 +54,7 @@ export function TasksPage() {
                           {...(task.total ? { value: task.done } : {})}
                         />
                       )}
-                      {task.problem && <p>{task.problem.detail}</p>}
+                      {task.problem && <Failure problem={problemOf(task.problem)} />}
                     </div>
                     <span>
                       {task.state === 'running' && task.total > 0 && `${percent(task.done, task.total)} · `}

@@ -1,161 +1,162 @@
-import { useState } from 'react';
-import { useResource } from '../api/live.ts';
-import type { Export, Volume } from '../api/model.ts';
+import { useMemo, useState } from 'react';
+import { refresh, useResource } from '../api/live.ts';
+import type { Export, Series, System, Volume } from '../api/model.ts';
 import { bytes, moment } from '../format.ts';
 import type { Descent } from '../lineage.ts';
 import { lineage, relatives } from '../lineage.ts';
-import { Failure, Loaded, Page, Section } from '../parts/page.tsx';
-import { Bar, Command, Fact, Facts, Tags, Time } from '../parts/small.tsx';
+import { Chart } from '../parts/chart.tsx';
+import { Counted, wouldFree } from '../parts/counted.tsx';
+import { Opener } from '../parts/dialog.tsx';
+import { Futures } from '../parts/future.tsx';
 import { LiveIo } from '../parts/live-io.tsx';
-import { work } from '../parts/work.tsx';
-import { Link } from '../router.tsx';
-import { inFolder, quoted, useServed } from '../served.ts';
-import { useSession } from '../session.tsx';
+import { Empty, Loaded, Page, Section } from '../parts/page.tsx';
+import { Bar, Command, Fact, Facts, Filled, Status, Tags, Time } from '../parts/small.tsx';
+import { Link, to } from '../router.tsx';
+import type { Located } from '../storage.ts';
+import { addressOf, at, find, isFolder, pageOf, quoted, useStorage, useSystem } from '../storage.ts';
 import { useWords } from '../words/index.ts';
-import { KeepingServed } from './keeping.tsx';
-import { ChangeVolume, DeleteVolume, MakeClone, RollBack, TakeSnapshot, path } from './volume-dialogs.tsx';
+import { AlertsOf } from './alerts.tsx';
+import { Clone, Delete, GrowVolume, Rename, RollBack, SetTags, Simple, TakeSnapshot, canGrow, canSnapshot } from './changes.tsx';
+import { Keeping } from './keeping.tsx';
+import { MakePolicy } from './policies.tsx';
+import { fillOf, takenBytes } from './volumes.tsx';
 
-type Doing = 'snapshot' | 'clone' | 'change' | 'roll-back' | 'delete' | null;
+interface Of {
+  volume: Located<Volume>;
+}
 
-/** One volume or snapshot: what it costs, what it came from, who uses it, and what can be done to it. */
-export function VolumePage({ name, isSnapshot = false }: { name: string; isSnapshot?: boolean }) {
+/** A volume or snapshot of any system: its state, its cost, how to reach it, and what its capabilities allow. */
+export function VolumePage({ system, id, what }: { system: string; id: string; what: 'volumes' | 'snapshots' }) {
   const { t } = useWords();
-  const { may } = useSession();
-  const kind = isSnapshot ? 'snapshot' : 'volume';
-  const volume = useResource<Volume>(`${path({ kind, name })}?usage=true`);
-  const volumes = useResource<Volume[]>('/volumes');
-  const snapshots = useResource<Volume[]>('/snapshots');
-  const all = [...(volumes.data ?? []), ...(snapshots.data ?? [])];
-  const [doing, setDoing] = useState<Doing>(null);
-  const [problem, setProblem] = useState<Error | null>(null);
-  const close = (): void => setDoing(null);
-  const within = isSnapshot
-    ? { title: t.pages.snapshots, href: '/snapshots' }
-    : { title: t.pages.volumes, href: '/volumes' };
-  const it = volume.data;
-  const origin = all.find((each) => each.name === it?.origin && each.kind !== 'snapshot');
-
-  const trim = async (): Promise<void> => {
-    setProblem(null);
-    try {
-      await work('POST', `${path({ kind, name })}/trim`);
-    } catch (failure) {
-      setProblem(failure as Error);
-    }
-  };
-
-  const actions = it && may('operator') && (
-    <>
-      {!isSnapshot && (
-        <button type="button" className="primary" onClick={() => setDoing('snapshot')}>
-          {t.snapshots.takeAction}
-        </button>
-      )}
-      <button type="button" onClick={() => setDoing('clone')}>
-        {t.volumes.clone}
-      </button>
-      {(isSnapshot ? origin : relatives(all, it).length > 0) && (
-        <button type="button" onClick={() => setDoing('roll-back')}>
-          {t.rollBack.begin}
-        </button>
-      )}
-      <button type="button" onClick={() => setDoing('change')}>
-        {t.change}
-      </button>
-      {!isSnapshot && (
-        <button type="button" onClick={() => void trim()} title={t.volumes.trimAbout}>
-          {t.volumes.trim}
-        </button>
-      )}
-      <button type="button" className="dangerous" onClick={() => setDoing('delete')}>
-        {t.delete}
-      </button>
-    </>
-  );
-
+  const lists = { volumes: useStorage('volumes', system), snapshots: useStorage('snapshots', system) };
+  const all = [...(lists.volumes.data ?? []), ...(lists.snapshots.data ?? [])];
+  // Once it is found it is followed by its uuid, also through a rename.
+  const [uuid, setUuid] = useState<string | null>(null);
+  const volume = find(lists[what].data, uuid ?? id);
+  if (volume && uuid === null) {
+    setUuid(volume.uuid);
+  }
   return (
-    <Page title={name} within={within} about={it && t.kinds[it.kind]} actions={actions}>
-      {problem && <Failure problem={problem} />}
-      <Loaded of={volume}>
-        {(found) => (
-          <>
-            <Space volume={found} />
-            <Section title={t.volumes.lineage} about={t.volumes.lineageAbout}>
-              <Family all={all} name={name} />
-            </Section>
-            {isSnapshot && <KeepingServed uuid={found.uuid} />}
-            <Use name={name} onWritten={volume.reload} />
-            <Section title={t.volumes.facts}>
-              <Facts>
-                <Fact name={t.created}>
-                  <Time at={found.createdAt} />
-                </Fact>
-                <Fact name={t.tags}><Tags of={found.tags} none={t.none} /></Fact>
-                <Fact name={t.volumes.quota}>{found.quotaBytes === null ? t.none : bytes(found.quotaBytes)}</Fact>
-                <Fact name={t.volumes.thinId}>{found.id}</Fact>
-                <Fact name="UUID">{found.uuid}</Fact>
-              </Facts>
-            </Section>
-          </>
-        )}
-      </Loaded>
-      {it && doing === 'snapshot' && <TakeSnapshot of={name} onClose={close} />}
-      {it && doing === 'clone' && <MakeClone of={it} onClose={close} />}
-      {it && doing === 'change' && <ChangeVolume volume={it} version={volume.version} onClose={close} />}
-      {it && doing === 'delete' && <DeleteVolume volume={it} onClose={close} />}
-      {it && doing === 'roll-back' && !isSnapshot && <RollBack volume={it} all={all} onClose={close} />}
-      {it && doing === 'roll-back' && isSnapshot && origin && (
-        <RollBack volume={origin} snapshot={it} all={all} onClose={close} />
-      )}
+    <Page
+      title={volume?.name ?? id}
+      within={{ title: t.pages[what], href: to(what) }}
+      about={volume && <Status of={volume} />}
+      actions={volume && <Actions volume={volume} all={all} />}
+    >
+      <Loaded of={lists[what]}>{() => (volume ? <Details volume={volume} all={all} /> : <Empty title={t.gone} />)}</Loaded>
     </Page>
   );
 }
 
-function Space({ volume }: { volume: Volume }) {
+function Actions({ volume, all }: Of & { all: Located<Volume>[] }) {
   const { t } = useWords();
+  const { isSnapshot, isUnlocked, capabilities } = volume;
+  const target = isSnapshot ? all.find((each) => each.uuid === volume.originUuid && !each.isSnapshot) : volume;
+  const snapshots = (isSnapshot ? [volume] : relatives(all, volume)).filter((each) => each.capabilities.includes('roll-back'));
+  const simple = (verb: string, action: string) => (
+    <Opener label={action} dialog={(onClose) => <Simple volume={volume} verb={verb} action={action} onClose={onClose} />} />
+  );
+  return (
+    <>
+      {!isSnapshot && canSnapshot(volume) && (
+        <>
+          <Opener label={t.snapshots.take} style="primary" dialog={(onClose) => <TakeSnapshot choices={[volume]} onClose={onClose} />} />
+          <Opener label={t.policies.schedule} dialog={(onClose) => <MakePolicy volume={volume} onClose={onClose} />} />
+        </>
+      )}
+      {target && snapshots.length > 0 && (
+        <Opener label={t.changes.rollBack} dialog={(onClose) => <RollBack volume={target} snapshots={snapshots} onClose={onClose} />} />
+      )}
+      {capabilities.includes('clone') && <Opener label={t.changes.clone} dialog={(onClose) => <Clone volume={volume} onClose={onClose} />} />}
+      {canGrow(volume) && <Opener label={t.actions.grow} dialog={(onClose) => <GrowVolume volume={volume} onClose={onClose} />} />}
+      {capabilities.includes('trim') && simple('trim', t.actions.trim)}
+      {!isSnapshot && isUnlocked !== null && (isUnlocked ? simple('lock', t.changes.lock) : simple('unlock', t.changes.unlock))}
+      <Opener label={t.changes.rename} dialog={(onClose) => <Rename volume={volume} onClose={onClose} />} />
+      <Opener label={t.tags} dialog={(onClose) => <SetTags volume={volume} onClose={onClose} />} />
+      {capabilities.includes('trash') && (
+        <Opener label={t.delete} style="dangerous" dialog={(onClose) => <Delete volume={volume} onClose={onClose} />} />
+      )}
+    </>
+  );
+}
+
+function Details({ volume, all }: Of & { all: Located<Volume>[] }) {
+  const { t } = useWords();
+  const system = useSystem(volume.system);
+  const family = lineage(all, volume.uuid);
+  const snapshot = volume.isSnapshot ? volume : relatives(all, volume).find(({ originUuid }) => originUuid === volume.uuid);
+  return (
+    <>
+      <AlertsOf system={volume.system} subject={volume.uuid} />
+      <Space volume={volume} others={all.length} />
+      {family && family.children.length > 0 && (
+        <Section title={t.volumes.lineage} about={t.volumes.lineageAbout}>
+          <ul className="family">
+            <Member descent={family} current={volume.uuid} />
+          </ul>
+        </Section>
+      )}
+      {system && snapshot && <Recovery address={addressOf(system, snapshot)} name={snapshot.name} />}
+      {volume.isSnapshot && <Keeping snapshot={volume} />}
+      {system && <Access volume={volume} system={system} />}
+      <Futures uuid={volume.uuid} />
+      <Properties volume={volume} />
+    </>
+  );
+}
+
+/** Measured against the pool: a thin size says little of what a volume costs. */
+function Space({ volume, others }: Of & { others: number }) {
+  const { t } = useWords();
+  const pool = find(useStorage('pools', volume.system).data, volume.poolUuid);
+  const taken = takenBytes(volume);
+  const freed = volume.exclusiveBytes === null ? null : Math.min(taken, volume.exclusiveBytes);
+  const fill = fillOf(volume);
   return (
     <Section title={t.volumes.space}>
-      <p className="figure">
-        {bytes(volume.mappedBytes)} <span>{t.volumes.usedOf(bytes(volume.sizeBytes))}</span>
-      </p>
-      <Bar
-        label={t.volumes.space}
-        whole={volume.sizeBytes}
-        shares={[
-          { kind: 'exclusive', label: t.exclusive, value: volume.exclusiveBytes ?? 0 },
-          { kind: 'shared', label: t.shared, value: volume.sharedBytes ?? 0 },
-          { kind: 'free', label: t.volumes.holes, value: volume.sizeBytes - volume.mappedBytes },
-        ]}
-      />
-      <p className="hint">{t.volumes.freedByDeleting(bytes(volume.exclusiveBytes))}</p>
+      {fill && <Filled title={t.targets[volume.storeSizeBytes === null ? 'file-system' : 'snapshot-store'] ?? ''} {...fill} thresholds={volume.thresholds} />}
+      {pool && (
+        <>
+          <p className="figure">
+            {bytes(taken)} <span>{t.volumes.ofPool(bytes(pool.sizeBytes))}</span>
+          </p>
+          <Bar
+            label={t.volumes.share}
+            whole={pool.sizeBytes}
+            shares={
+              freed === null
+                ? [{ kind: 'used', label: t.used, value: taken }]
+                : [
+                    { kind: 'exclusive', label: t.exclusive, value: freed },
+                    { kind: 'shared', label: t.shared, value: taken - freed },
+                  ]
+            }
+          />
+        </>
+      )}
+      {/* A write or a new snapshot changes what it holds alone. */}
+      <Counted key={`${taken} ${others}`} volumes={[volume]}>
+        {wouldFree(volume, t)}
+      </Counted>
     </Section>
   );
 }
 
-function Family({ all, name }: { all: Volume[]; name: string }) {
-  const family = lineage(all, name);
-  return family ? (
-    <ul className="family">
-      <Member descent={family} name={name} />
-    </ul>
-  ) : null;
-}
-
-function Member({ descent, name }: { descent: Descent; name: string }) {
+function Member({ descent: { volume, children }, current }: { descent: Descent<Located<Volume>>; current: string }) {
   const { t, language } = useWords();
-  const { volume, children } = descent;
+  const role = volume.isSnapshot ? 'snapshot' : volume.originUuid === null ? 'volume' : 'clone';
   return (
     <li>
-      <Link href={path(volume)} className={`member ${volume.kind}`} aria-current={volume.name === name ? 'true' : undefined}>
+      <Link href={pageOf(volume)} className={`member ${role}`} aria-current={volume.uuid === current ? 'true' : undefined}>
         <strong>{volume.name}</strong>
-        <span>{t.kinds[volume.kind]}</span>
-        <span>{bytes(volume.mappedBytes)}</span>
+        <span>{t.kinds[role]}</span>
+        <span>{bytes(takenBytes(volume))}</span>
         {volume.createdAt && <time dateTime={volume.createdAt}>{moment(volume.createdAt, language)}</time>}
       </Link>
       {children.length > 0 && (
         <ul>
           {children.map((child) => (
-            <Member key={child.volume.name} descent={child} name={name} />
+            <Member key={child.volume.uuid} descent={child} current={current} />
           ))}
         </ul>
       )}
@@ -163,28 +164,96 @@ function Member({ descent, name }: { descent: Descent; name: string }) {
   );
 }
 
-/** Where it is served, and who is there. */
-function Use({ name, onWritten }: { name: string; onWritten: () => unknown }) {
+/** These write to the server's own disks, which only a shell there may do. */
+function Recovery({ address, name }: { address: string; name: string }) {
   const { t } = useWords();
-  const served = useResource<Export[]>('/exports').data?.find((each) => each.name === name);
-  const uri = served?.tcpUri ?? served?.uri;
-  const pool = useServed().data?.[0];
   return (
-    <Section title={t.volumes.use}>
+    <Section title={t.snapshots.recovery} about={t.snapshots.recoveryAbout(name)}>
       <Facts>
-        <Fact name={t.volumes.clients}>
-          {served ? served.clients.join(', ') || t.volumes.noClients : t.volumes.notServed}
+        <Fact name={t.snapshots.restoreFile}>
+          <Command text={`lumeo snapshot restore ${address} --file PATH --to ./restored`} />
         </Fact>
-        {uri && (
-          <Fact name="NBD">
-            <Command text={uri} />
-          </Fact>
-        )}
-        <Fact name={t.volumes.mount}>
-          <Command text={`lumeo volume mount ${quoted(name)} /mnt${pool ? inFolder(pool) : ''}`} />
+        <Fact name={t.snapshots.copyTo}>
+          <Command text={`lumeo snapshot copy ${address} ./backup`} />
         </Fact>
       </Facts>
-      {served && <LiveIo name={name} onWritten={onWritten} />}
+    </Section>
+  );
+}
+
+function Access({ volume, system }: Of & { system: System }) {
+  const { t } = useWords();
+  const address = addressOf(system, volume);
+  const served = useResource<Export[]>(system.served ? at(system.name, 'exports') : null).data?.find(({ name }) => name === volume.name);
+  const endpoint = served?.tcpUri ?? volume.address;
+  return (
+    <Section title={t.volumes.access}>
+      <Facts>
+        <Fact name={t.volumes.forMachine}>
+          <Command text={endpoint ?? `lumeo volume export ${address}`} />
+        </Fact>
+        {endpoint && (
+          <Fact name="QEMU">
+            <Command text={`-drive ${quoted(`file=${endpoint.replaceAll(',', ',,')},format=raw,if=virtio,discard=unmap`)}`} />
+          </Fact>
+        )}
+        {isFolder(system) && (
+          <Fact name={t.volumes.mount}>
+            <Command text={`lumeo volume mount ${address} /mnt`} />
+          </Fact>
+        )}
+        {served && <Fact name={t.volumes.clients}>{served.clients.join(', ') || t.none}</Fact>}
+      </Facts>
+      {served ? <LiveIo path={at(system.name, 'exports', served.name)} onWritten={reload} /> : <Traffic volume={volume} />}
+    </Section>
+  );
+}
+
+const reload = (): Promise<void> => refresh('/systems/');
+
+/** Reads and writes of the last day, as often as the system is polled. */
+function Traffic({ volume: { system, uuid } }: Of) {
+  const { t } = useWords();
+  const [from] = useState(() => new Date(Date.now() - 86_400_000).toISOString());
+  const of = (measure: string): string =>
+    `/series?${new URLSearchParams({ system, object: uuid, measure, from, points: '300' }).toString()}`;
+  const read = useResource<Series>(of('read-rate')).data;
+  const written = useResource<Series>(of('write-rate')).data;
+  const lines = useMemo(
+    () => [
+      { label: t.volumes.read, points: read?.points ?? [] },
+      { label: t.volumes.written, points: written?.points ?? [] },
+    ],
+    [t, read, written],
+  );
+  return lines.some(({ points }) => points.length > 1) && <Chart label={t.volumes.ioToday} unit="bytes/s" height={150} lines={lines} hasLegend />;
+}
+
+function Properties({ volume }: Of) {
+  const { t } = useWords();
+  const encryption = volume.isUnlocked !== null && (volume.isUnlocked ? t.volumes.encrypted : t.volumes.locked);
+  return (
+    <Section title={t.volumes.facts}>
+      <Facts>
+        <Fact name={t.pool}>
+          <Link href={to('pools', volume.system, volume.poolUuid)}>{`${volume.system}:${volume.pool}`}</Link>
+        </Fact>
+        <Fact name={t.size}>{bytes(volume.sizeBytes)}</Fact>
+        <Fact name={t.kind}>{t.held[volume.kind] ?? volume.kind}</Fact>
+        {volume.fileSystem && (
+          <Fact name={t.volumes.fileSystem}>
+            {[volume.isUnlocked !== false && volume.fileSystem, volume.mountPoint, encryption].filter(Boolean).join(' · ')}
+          </Fact>
+        )}
+        {volume.quotaBytes !== null && <Fact name={t.volumes.quota}>{bytes(volume.quotaBytes)}</Fact>}
+        <Fact name={t.created}>
+          <Time at={volume.createdAt} />
+        </Fact>
+        <Fact name={t.tags}>
+          <Tags of={volume.tags} none={t.none} />
+        </Fact>
+        <Fact name="UUID">{volume.uuid}</Fact>
+      </Facts>
     </Section>
   );
 }

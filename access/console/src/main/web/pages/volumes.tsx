@@ -1,104 +1,138 @@
-import { useMemo, useState } from 'react';
-import { useResource } from '../api/live.ts';
-import type { ServedPool, System, Volume } from '../api/model.ts';
+import type { Volume } from '../api/model.ts';
 import { bytes } from '../format.ts';
-import { Empty, Loaded, Page, Section } from '../parts/page.tsx';
-import { Command, Tags, Time, Usage } from '../parts/small.tsx';
+import { Counted } from '../parts/counted.tsx';
+import { Opener } from '../parts/dialog.tsx';
+import { Empty, Loaded, Page } from '../parts/page.tsx';
+import { Status, Time, Usage, byStatus } from '../parts/small.tsx';
 import type { Column } from '../parts/table.tsx';
 import { Table } from '../parts/table.tsx';
-import { useSession } from '../session.tsx';
-import { inFolder, nameOf, useServed } from '../served.ts';
+import { Timeline } from '../parts/timeline.tsx';
+import type { Located } from '../storage.ts';
+import { pageOf, pathOf, useStorage } from '../storage.ts';
 import { useWords } from '../words/index.ts';
-import { OfHosts } from './hosts.tsx';
-import { CreateVolume, path, textOf } from './volume-dialogs.tsx';
+import { CreateVolume, TakeSnapshot, canSnapshot } from './changes.tsx';
+import { Unanswered } from './hosts.tsx';
 
-/** The volumes of the pool that is served here, with all that can be done to them; then those of the hosts. */
+/** The volumes of all systems in one list. */
 export function VolumesPage() {
   const { t } = useWords();
-  const { may } = useSession();
-  const served = useServed();
-  const systems = useResource<System[]>('/systems').data;
-  const [isCreating, setCreating] = useState(false);
-  const isServed = (served.data?.length ?? 0) > 0;
-  const create = isServed && may('operator') && (
-    <button type="button" className="primary" onClick={() => setCreating(true)}>
-      {t.volumes.create}
-    </button>
-  );
+  const volumes = useStorage('volumes');
   return (
-    <Page title={t.pages.volumes} about={t.volumes.about}>
-      <Loaded of={served}>
-        {(pools) => (
-          <>
-            {pools.map((pool) => (
-              <Section key={pool.uuid} title={nameOf(pool, systems)} actions={create}>
-                <ServedVolumes pool={pool} />
-              </Section>
-            ))}
-            <OfHosts what="volumes" isAll={!isServed} />
-          </>
-        )}
+    <Page title={t.pages.volumes} about={t.volumes.about} actions={<NewVolume />}>
+      <Unanswered />
+      <Loaded of={volumes}>
+        {(all) => (all.length === 0 ? <Empty title={t.volumes.none}>{t.volumes.noneNext}</Empty> : <Volumes volumes={all} />)}
       </Loaded>
-      {isCreating && <CreateVolume onClose={() => setCreating(false)} />}
     </Page>
   );
 }
 
-function ServedVolumes({ pool }: { pool: ServedPool }) {
+export function NewVolume() {
   const { t } = useWords();
-  const volumes = useResource<Volume[]>('/volumes');
+  return <Opener label={t.volumes.create} style="primary" dialog={(onClose) => <CreateVolume onClose={onClose} />} />;
+}
+
+/** The snapshots of all systems, in time and in one list. */
+export function SnapshotsPage() {
+  const { t } = useWords();
+  const snapshots = useStorage('snapshots');
   return (
-    <Loaded of={volumes}>
-      {(all) =>
-        all.length === 0 ? (
-          <Empty title={t.volumes.none}>
-            <p>{t.volumes.noneNext}</p>
-            <Command text={`lumeo volume create data 100G${inFolder(pool)}`} />
-          </Empty>
-        ) : (
-          <Volumes volumes={all} />
-        )
-      }
-    </Loaded>
+    <Page title={t.pages.snapshots} about={t.snapshots.about} actions={<NewSnapshot />}>
+      <Unanswered />
+      <Loaded of={snapshots}>
+        {(all) =>
+          all.length === 0 ? (
+            <Empty title={t.snapshots.none}>{t.snapshots.noneNext}</Empty>
+          ) : (
+            <>
+              <Timeline snapshots={all} />
+              <Volumes volumes={all} isSnapshots />
+            </>
+          )
+        }
+      </Loaded>
+    </Page>
   );
 }
 
-function Volumes({ volumes }: { volumes: Volume[] }) {
+export function NewSnapshot() {
   const { t } = useWords();
-  const columns = useMemo<Column<Volume>[]>(
-    () => [
-      { key: 'name', title: t.name, show: (each) => each.name, by: (each) => each.name },
-      { key: 'kind', title: t.kind, show: (each) => t.kinds[each.kind], by: (each) => each.kind, isExtra: true },
-      { key: 'origin', title: t.origin, show: (each) => each.origin ?? '', by: (each) => each.origin ?? '', isExtra: true },
-      { key: 'tags', title: t.tags, show: (each) => <Tags of={each.tags} />, isExtra: true },
-      {
-        key: 'created',
-        title: t.created,
-        show: (each) => <Time at={each.createdAt} />,
-        by: (each) => each.createdAt ?? '',
-        isExtra: true,
-      },
-      {
-        key: 'usage',
-        title: t.usage,
-        show: (each) => <Usage label={each.name} used={each.mappedBytes} whole={each.sizeBytes} />,
-        by: (each) => each.mappedBytes / (each.sizeBytes || 1),
-        isExtra: true,
-      },
-      { key: 'used', title: t.used, show: (each) => bytes(each.mappedBytes), by: (each) => each.mappedBytes, isNumber: true },
-      { key: 'size', title: t.size, show: (each) => bytes(each.sizeBytes), by: (each) => each.sizeBytes, isNumber: true },
-    ],
-    [t],
-  );
+  const choices = useStorage('volumes').data?.filter(canSnapshot) ?? [];
   return (
-    <Table
-      label={t.pages.volumes}
-      rows={volumes}
-      columns={columns}
-      id={(each) => each.name}
-      text={textOf}
-      href={path}
-      sortedBy="name"
-    />
+    choices.length > 0 && (
+      <Opener label={t.snapshots.take} style="primary" dialog={(onClose) => <TakeSnapshot choices={choices} onClose={onClose} />} />
+    )
   );
+}
+
+interface VolumesProps {
+  volumes: Located<Volume>[];
+  isSnapshots?: boolean;
+  /** On the page of a pool: the largest first, and only a few at once. */
+  isPart?: boolean;
+}
+
+export function Volumes({ volumes, isSnapshots = false, isPart = false }: VolumesProps) {
+  const { t } = useWords();
+  const poolSizes = new Map(useStorage('pools').data?.map(({ uuid, sizeBytes }) => [uuid, sizeBytes]));
+  const whereOf = (each: Located<Volume>): string => `${each.system}:${each.pool}`;
+  const columns: (Column<Located<Volume>> | false)[] = [
+    { key: 'state', title: t.state, show: (each) => <Status of={each} />, by: byStatus },
+    { key: 'name', title: t.name, show: (each) => each.name, by: (each) => each.name },
+    isSnapshots && { key: 'origin', title: t.origin, show: (each) => each.origin ?? '–', by: (each) => each.origin ?? '', isExtra: true },
+    !isPart && { key: 'pool', title: t.pool, show: whereOf, by: whereOf, isExtra: true },
+    isSnapshots && { key: 'created', title: t.created, show: (each) => <Time at={each.createdAt} />, by: (each) => each.createdAt ?? '', isExtra: true },
+    isSnapshots && { key: 'policy', title: t.keeping.policy, show: (each) => each.policy, by: (each) => each.policy ?? '', isExtra: true },
+    volumes.some((each) => fillOf(each) !== null) && {
+      key: 'fill',
+      title: t.volumes.fill,
+      show: (each) => {
+        const fill = fillOf(each);
+        return fill && <Usage label={each.name} {...fill} thresholds={each.thresholds} />;
+      },
+      isExtra: true,
+    },
+    !isSnapshots && {
+      key: 'share',
+      title: t.volumes.share,
+      show: (each) => <Usage label={each.name} used={takenBytes(each)} whole={poolSizes.get(each.poolUuid) ?? 0} />,
+      by: (each) => takenBytes(each) / (poolSizes.get(each.poolUuid) ?? Infinity),
+      isExtra: true,
+    },
+    { key: 'used', title: t.used, show: (each) => bytes(takenBytes(each)), by: takenBytes, isNumber: true, isExtra: true },
+    { key: 'size', title: t.size, show: (each) => bytes(each.sizeBytes), by: (each) => each.sizeBytes, isNumber: true, isExtra: true },
+    { key: 'freed', title: t.volumes.freed, show: (each) => bytes(each.exclusiveBytes), by: (each) => each.exclusiveBytes ?? -1, isNumber: true },
+  ];
+  return (
+    <>
+      <Table
+        label={isSnapshots ? t.pages.snapshots : t.pages.volumes}
+        rows={volumes}
+        columns={columns.filter((column) => column !== false)}
+        id={pathOf}
+        text={textOf}
+        href={pageOf}
+        sortedBy={isSnapshots ? 'created' : isPart ? 'used' : 'name'}
+        isDescending={isSnapshots || isPart}
+        isPart={isPart}
+      />
+      <Counted volumes={volumes}>{t.volumes.freedAbout}</Counted>
+    </>
+  );
+}
+
+/** What it takes of its pool, shared blocks included. */
+export function takenBytes(volume: Volume): number {
+  return volume.storeSizeBytes ?? volume.usedBytes ?? volume.sizeBytes;
+}
+
+/** What can run full in it: the store of a snapshot, or a mounted file system. */
+export function fillOf(volume: Volume): { used: number; whole: number } | null {
+  const [used, whole] =
+    volume.storeSizeBytes === null ? [volume.fileSystemUsedBytes, volume.fileSystemSizeBytes] : [volume.usedBytes, volume.storeSizeBytes];
+  return used === null || whole === null ? null : { used, whole };
+}
+
+function textOf({ system, path, origin, policy, tags }: Located<Volume>): string {
+  return [`${system}:${path}`, origin, policy, ...tags].join(' ');
 }

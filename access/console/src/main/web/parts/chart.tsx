@@ -22,10 +22,12 @@ interface ChartProps {
   height?: number;
   /** Of what has neither a forecast nor a limit. */
   hasLegend?: boolean;
+  /** The seconds since 1970 at both ends; without it, those of the values. */
+  span?: [number, number] | undefined;
 }
 
 /** Values over time. The canvas is for the eye; the same in words is in its label. */
-export function Chart({ label, lines, forecast = [], limit, unit = 'bytes', height = 200, hasLegend }: ChartProps) {
+export function Chart({ label, lines, forecast = [], limit, unit = 'bytes', height = 200, hasLegend, span }: ChartProps) {
   const box = useRef<HTMLDivElement>(null);
   const light = useLight();
   const { t, language } = useWords();
@@ -39,7 +41,7 @@ export function Chart({ label, lines, forecast = [], limit, unit = 'bytes', heig
     const draw = (): void => {
       plot?.destroy();
       plot = new UPlot(
-        options(element, { lines, forecast, limit, unit, height }, language, t.forecast),
+        options(element, { lines, forecast, limit, unit, height, span }, language, t.forecast),
         table(lines, forecast, limit?.value),
         element,
       );
@@ -54,7 +56,7 @@ export function Chart({ label, lines, forecast = [], limit, unit = 'bytes', heig
       resized.disconnect();
       plot?.destroy();
     };
-  }, [lines, forecast, limit, unit, height, light, language, t]);
+  }, [lines, forecast, limit, unit, height, span, light, language, t]);
 
   const last = lines[0]?.points.at(-1)?.[1];
   const end = forecast.at(-1);
@@ -104,7 +106,7 @@ export function table(
 
 function options(
   element: HTMLElement,
-  shown: { lines: Line[]; forecast: Series['forecast']; limit: ChartProps['limit']; unit: string; height: number },
+  shown: { lines: Line[]; forecast: Series['forecast']; unit: string; height: number } & Pick<ChartProps, 'limit' | 'span'>,
   language: string,
   forecastWord: string,
 ): UPlot.Options {
@@ -126,7 +128,10 @@ function options(
     legend: { show: false },
     plugins: [tip(language, shown.unit)],
     cursor: { y: false, points: { size: 6 }, drag: { x: false, y: false } },
-    scales: { y: { range: (_, __, high) => [0, Math.max(high * 1.08, 1)] } },
+    scales: {
+      x: shown.span ? { auto: false, min: shown.span[0], max: shown.span[1], range: shown.span } : {},
+      y: { range: (_, __, high) => [0, Math.max(high * 1.08, shown.unit === 'count' ? 1 : 1024)] },
+    },
     axes: [
       {
         ...axis,

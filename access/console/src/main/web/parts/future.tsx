@@ -4,27 +4,27 @@ import type { Forecast, Series } from '../api/model.ts';
 import { bytes, day } from '../format.ts';
 import { useWords } from '../words/index.ts';
 import { Chart } from './chart.tsx';
+import { Section } from './page.tsx';
 
 /** When each part of something is full, as far as that is foreseen: its data, its metadata, its file system. */
 export function Futures({ uuid }: { uuid: string }) {
   const { t } = useWords();
   const all = useResource<Forecast[]>('/forecasts').data;
   const forecasts = all?.filter((each) => each.uuid === uuid && each.growthBytesPerDay !== null) ?? [];
-  if (!all) {
-    return null;
-  }
-  return forecasts.length === 0 ? (
-    <p className="hint">{t.pools.noHistory}</p>
-  ) : (
-    forecasts.map((each) => (
-      <div key={each.target} className="future">
-        {forecasts.length > 1 && <h3 className="target">{t.targets[each.target] ?? each.target}</h3>}
-        <p>
-          <WhenFull forecast={each} />
-        </p>
-        <Future of={each} />
-      </div>
-    ))
+  return (
+    forecasts.length > 0 && (
+      <Section title={t.forecast}>
+        {forecasts.map((each) => (
+          <div key={each.target} className="future">
+            {forecasts.length > 1 && <h3 className="target">{t.targets[each.target] ?? each.target}</h3>}
+            <p>
+              <WhenFull forecast={each} />
+            </p>
+            <Future of={each} />
+          </div>
+        ))}
+      </Section>
+    )
   );
 }
 

@@ -6,7 +6,8 @@ import { useWords } from '../words/index.ts';
 import { Chart } from './chart.tsx';
 
 const EVERY_MILLIS = 2_000;
-const SHOWN = 90;
+const WINDOW_MILLIS = 180_000;
+const SHOWN = WINDOW_MILLIS / EVERY_MILLIS;
 
 interface Rate {
   at: number;
@@ -15,20 +16,22 @@ interface Rate {
 }
 
 interface LiveIoProps {
-  name: string;
+  /** Of the export, below /api/v1. */
+  path: string;
   /** Called when something was written, every few seconds as long as it is. */
   onWritten: () => unknown;
 }
 
 /** What clients read and write right now, for as long as one looks. */
-export function LiveIo({ name, onWritten }: LiveIoProps) {
+export function LiveIo({ path, onWritten }: LiveIoProps) {
   const { t } = useWords();
   const [rates, setRates] = useState<Rate[]>([]);
+  const [opened] = useState(Date.now);
 
   useEffect(() => {
     let before: { at: number; io: Io } | undefined;
     const look = async (): Promise<void> => {
-      const { io } = await get<Export>(`/exports/${encodeURIComponent(name)}`);
+      const { io } = await get<Export>(path);
       const now = { at: Date.now(), io };
       if (before) {
         const next = rate(before, now);
@@ -43,12 +46,9 @@ export function LiveIo({ name, onWritten }: LiveIoProps) {
     const looking = window.setInterval(() => void look().catch(() => undefined), EVERY_MILLIS);
     void look().catch(() => undefined);
     return () => window.clearInterval(looking);
-  }, [name, onWritten]);
+  }, [path, onWritten]);
 
-  const last = rates.at(-1);
-  if (!last) {
-    return <p className="hint">{t.volumes.ioSoon}</p>;
-  }
+  const last = rates.at(-1) ?? { at: opened, read: 0, written: 0 };
   return (
     <>
       <dl className="legend">
@@ -61,12 +61,13 @@ export function LiveIo({ name, onWritten }: LiveIoProps) {
           <dd>{bytes(last.written)}/s</dd>
         </div>
       </dl>
-      <RatesChart rates={rates} />
+      <RatesChart rates={rates.length > 0 ? rates : [last]} until={last.at} />
     </>
   );
 }
 
-function RatesChart({ rates }: { rates: Rate[] }) {
+/** Always three minutes wide, so that the first values do not look like a trend. */
+function RatesChart({ rates, until }: { rates: Rate[]; until: number }) {
   const { t } = useWords();
   const column = (which: 'read' | 'written'): [number, number][] =>
     rates.map((each) => [each.at / 1000, each[which]]);
@@ -75,6 +76,7 @@ function RatesChart({ rates }: { rates: Rate[] }) {
       label={t.volumes.io}
       unit="bytes/s"
       height={130}
+      span={[(until - WINDOW_MILLIS) / 1000, until / 1000]}
       lines={[
         { label: t.volumes.read, points: column('read') },
         { label: t.volumes.written, points: column('written') },

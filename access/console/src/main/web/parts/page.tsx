@@ -94,16 +94,17 @@ interface FailureProps {
 
 export function Failure({ problem, retry, isOld = false }: FailureProps) {
   const { t } = useWords();
-  const title =
+  const own =
     problem instanceof Problem
-      ? problem.title
+      ? t.problemTexts[problem.kind]
       : problem instanceof Unreachable
-        ? t.failure.unreachable
-        : t.failure.unexpected;
+        ? { title: t.failure.unreachable, meaning: t.failure.unreachableAbout }
+        : { title: t.failure.unexpected, meaning: problem.message };
   return (
     <div className="failure" role="alert">
-      <strong>{title}</strong>
-      <p>{problem instanceof Unreachable ? t.failure.unreachableAbout : problem.message}</p>
+      <strong>{own?.title ?? (problem as Problem).title}</strong>
+      {own && <p>{own.meaning}</p>}
+      {problem instanceof Problem && <p lang="en">{problem.message}</p>}
       {isOld && <p>{t.failure.old}</p>}
       {retry && (
         <button type="button" onClick={() => void retry()}>

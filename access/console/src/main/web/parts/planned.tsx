@@ -1,130 +1,166 @@
 import type { ReactNode } from 'react';
 import { useEffect, useState } from 'react';
-import type { Change, Plan } from '../api/model.ts';
-import { ask } from '../api/request.ts';
+import type { Change, Plan, RemedyResult, RunLine } from '../api/model.ts';
+import { change } from '../api/request.ts';
+import { deed } from '../deeds.ts';
+import type { ChangeFacts } from '../words/index.ts';
 import { useWords } from '../words/index.ts';
-import { Destroy, Dialog } from './dialog.tsx';
-import { work } from './work.tsx';
+import { Dialog } from './dialog.tsx';
+import { Failure } from './page.tsx';
+import { changed, work } from './work.tsx';
 
-/** A change of what a system holds, with the plan that the server makes of it shown before anything is done. */
+/** The one dialog for changes of storage: it shows the server's plan, and applies that plan or nothing. */
 
 export interface Wish {
   method: 'POST' | 'PATCH' | 'DELETE';
   /** Below /api/v1. */
   path: string;
+  query?: Record<string, string>;
   body?: unknown;
 }
 
 interface PlannedProps {
   title: string;
   action: string;
-  /** Null while what was typed makes no sense yet. */
+  /** Null while the input is incomplete. */
   wish: Wish | null;
-  /** What has to be typed, if something is lost by it. */
-  name?: string;
+  /** For the languages that the server does not speak. */
+  facts: ChangeFacts;
+  /** It cannot be undone, so the name has to be typed. */
+  isFinal?: boolean;
+  /** It may take minutes, so it goes on as a task. */
+  isLong?: boolean;
   children?: ReactNode;
   onClose: () => void;
-  /** Called once it has begun. */
-  leave?: () => void;
+  /** Called when it is done, with the uuid of what was made; or when it has begun as a task. */
+  leave?: (uuid: string) => void;
 }
 
-export function Planned({ title, action, wish, name, children, onClose, leave }: PlannedProps) {
-  const { plan, problem } = usePlan(wish);
-  const inside = (
-    <>
-      {children}
-      <Preview plan={plan} problem={problem} isWanted={wish !== null} />
-    </>
-  );
-  const onDo = async (): Promise<void> => {
-    if (wish && plan) {
-      // What was looked at is done, or nothing.
-      await work(wish.method, `${wish.path}?sequence=${plan.sequence}`, wish.body, leave);
+export function Planned({ title, action, wish, facts, isFinal, isLong, children, onClose, leave }: PlannedProps) {
+  const { t } = useWords();
+  const { plan, runs, problem } = useDryRun(wish);
+  const apply = async (): Promise<void> => {
+    if (wish) {
+      const path = withQuery(wish, plan ? { sequence: String(plan.sequence) } : { dryRun: 'false' });
+      const done = await (isLong ? work(wish.method, path, wish.body) : change<Partial<Change>>(wish.method, path, wish.body));
+      await changed();
+      leave?.(done?.created?.[0] ?? '');
     }
   };
-  const shared = { title, action, onDo, onClose, isReady: plan !== null && plan.steps.length > 0 };
-  return name === undefined ? (
-    <Dialog {...shared}>{inside}</Dialog>
-  ) : (
-    <Destroy {...shared} name={name}>
-      {inside}
-    </Destroy>
+  return (
+    <Dialog
+      title={title}
+      action={action}
+      confirm={isFinal ? facts.name : undefined}
+      isReady={plan ? plan.steps.length > 0 : runs !== undefined}
+      onDo={apply}
+      onClose={onClose}
+    >
+      {children}
+      {problem && <Failure problem={problem} />}
+      {plan && <Steps plan={plan} facts={facts} />}
+      {runs && <Runs runs={runs} />}
+      {wish && !(plan ?? runs ?? problem) && (
+        <p className="hint" role="status">
+          {t.plan.making}
+        </p>
+      )}
+    </Dialog>
   );
 }
 
-interface Planning {
-  plan: Plan | null;
-  problem: Error | null;
+function withQuery({ path, query }: Wish, more: Record<string, string>): string {
+  return `${path}?${new URLSearchParams({ ...query, ...more }).toString()}`;
+}
+
+/** A change has a plan; the run of a policy has a line for each thing it does. */
+interface DryRun {
+  plan?: Plan;
+  runs?: RunLine[];
+  problem?: Error;
 }
 
 const TYPING_MILLIS = 300;
 
-/** What a wish would take, asked for anew when it changes. */
-function usePlan(wish: Wish | null): Planning {
+function useDryRun(wish: Wish | null): DryRun {
   const text = wish && JSON.stringify(wish);
-  const [known, setKnown] = useState<Planning & { of: string | null }>({ of: null, plan: null, problem: null });
+  const [known, setKnown] = useState<DryRun & { of: string | null }>({ of: null });
   useEffect(() => {
     if (text === null) {
       return undefined;
     }
     let isOver = false;
-    const { method, path, body } = JSON.parse(text) as Wish;
-    const tell = (next: Planning): void => {
-      if (!isOver) {
-        setKnown({ ...next, of: text });
-      }
-    };
+    const asked = JSON.parse(text) as Wish;
     const soon = window.setTimeout(() => {
-      ask<Change>(method, `${path}?dryRun=true`, body).then(
-        (answer) => tell({ plan: answer.body.plan, problem: null }),
-        (problem: unknown) => tell({ plan: null, problem: problem as Error }),
-      );
+      void change<Change | RemedyResult | RunLine[]>(asked.method, withQuery(asked, { dryRun: 'true' }), asked.body)
+        .then(dryRunOf, (problem: Error) => ({ problem }))
+        .then((next) => isOver || setKnown({ ...next, of: text }));
     }, TYPING_MILLIS);
     return () => {
       isOver = true;
       window.clearTimeout(soon);
     };
   }, [text]);
-  return known.of === text ? known : { plan: null, problem: null };
+  return known.of === text ? known : {};
 }
 
-function Preview({ plan, problem, isWanted }: Planning & { isWanted: boolean }) {
+function dryRunOf(answer: Change | RemedyResult | RunLine[]): DryRun {
+  if (Array.isArray(answer)) {
+    return { runs: answer };
+  }
+  return 'plan' in answer ? { plan: answer.plan } : dryRunOf(answer.change ?? answer.runs);
+}
+
+/** The server's notes are shown in every language: they may warn of something that only the driver knows. */
+function Steps({ plan, facts }: { plan: Plan; facts: ChangeFacts }) {
   const { t } = useWords();
-  if (problem) {
-    return (
-      <p className="mistake" role="alert">
-        {problem.message}
-      </p>
-    );
+  if (plan.steps.length === 0) {
+    return <p>{t.plan.nothing}</p>;
   }
-  if (!plan) {
-    return (
-      <p className="hint" role="status">
-        {isWanted ? t.plan.making : ''}
-      </p>
-    );
-  }
+  const translated = t.changeTexts[plan.change]?.(facts);
+  const summary = translated ?? plan.loss;
+  const lines = [...(translated ? [] : plan.expected), ...plan.notes];
   return (
     <>
-      {plan.loss && <p className="mistake">{plan.loss}</p>}
-      <ul className="preview" aria-label={t.plan.title}>
-        {[...(plan.steps.length === 0 ? [t.plan.nothing] : []), ...plan.expected, ...plan.notes].map((line) => (
-          <li key={line}>{line}</li>
-        ))}
-      </ul>
-      {plan.steps.length > 0 && (
-        <details>
-          <summary>{t.plan.commands}</summary>
-          <ol className="commands">
-            {plan.steps.map((step) => (
-              <li key={step.title}>
-                {step.title}
-                {step.arguments.length > 0 && <code>{step.arguments.join(' ')}</code>}
-              </li>
-            ))}
-          </ol>
-        </details>
+      {summary && <p className={plan.loss ? 'mistake' : ''}>{summary}</p>}
+      {lines.length > 0 && (
+        <ul className="preview" lang="en" aria-label={t.plan.title}>
+          {lines.map((line) => (
+            <li key={line}>{line}</li>
+          ))}
+        </ul>
       )}
+      <details>
+        <summary>{t.plan.commands}</summary>
+        <ol className="commands" lang="en">
+          {plan.steps.map((step) => (
+            <li key={step.title}>
+              {step.title}
+              {step.arguments.length > 0 && <code>{step.arguments.join(' ')}</code>}
+            </li>
+          ))}
+        </ol>
+      </details>
     </>
+  );
+}
+
+function Runs({ runs }: { runs: RunLine[] }) {
+  const { t, language } = useWords();
+  return runs.length === 0 ? (
+    <p>{t.plan.nothing}</p>
+  ) : (
+    <ul className="preview" aria-label={t.plan.title}>
+      {runs.map((line) => (
+        <li key={`${line.host} ${line.verb} ${line.object}`} className={line.result === 'would' ? '' : 'mistake'}>
+          <strong>{deed(line.verb, t)}</strong> {[line.host, line.object].filter(Boolean).join(':')}
+          {(language === 'en' || line.result !== 'would') && (
+            <p className="hint" lang="en">
+              {line.reason}
+            </p>
+          )}
+        </li>
+      ))}
+    </ul>
   );
 }

@@ -1,7 +1,8 @@
 import type { ReactNode } from 'react';
 import { useState } from 'react';
-import type { Severity, StorageObject } from '../api/model.ts';
+import type { Severity, Status as Level, Thresholds } from '../api/model.ts';
 import { ago, bytes, moment, percent } from '../format.ts';
+import { levelOf } from '../storage.ts';
 import { useWords } from '../words/index.ts';
 
 /** A moment as people say it, with the exact one behind it; what `none` says when there is none. */
@@ -29,35 +30,28 @@ export const TONES: Record<Severity, Tone> = {
   info: 'quiet',
 };
 
-const HEALTHS: Record<string, Tone> = {
-  ok: 'good',
-  degraded: 'warning',
-  'read-only': 'warning',
-  'out-of-space': 'critical',
-  invalid: 'critical',
-  failed: 'critical',
-};
-
-/** How a pool, volume or snapshot of a host is, and why. */
-export function Health({ of }: { of: Pick<StorageObject, 'health' | 'healthReason'> }) {
-  const { t } = useWords();
+/** The state of a system, pool or volume: as bad as its worst alert, and named after its health if that is the cause. */
+export function Status({ of: { status, health = 'ok', healthReason } }: { of: { status: Level; health?: string; healthReason?: string } }) {
+  const { t, language } = useWords();
+  const isAlerted = status !== 'ok' && (health === 'ok' || health === 'unknown');
   return (
-    <span title={of.healthReason}>
-      <State tone={HEALTHS[of.health] ?? 'quiet'}>{t.healths[of.health] ?? of.health}</State>
+    <span title={language === 'en' ? healthReason : undefined}>
+      <State tone={status === 'ok' ? (health === 'ok' ? 'good' : 'quiet') : status}>
+        {isAlerted ? t.severities[status] : (t.healths[health] ?? health)}
+      </State>
     </span>
   );
 }
 
-/** What people gave it; those by which Lumeo knows its own are nobody's to set. */
-export function ownTags(all: string[]): string[] {
-  return all.filter((tag) => !tag.startsWith('lumeo.'));
+/** Sorts the worst first. */
+export function byStatus({ status }: { status: Level }): number {
+  return ['critical', 'warning', 'ok'].indexOf(status);
 }
 
 export function Tags({ of, none = '' }: { of: string[]; none?: string }) {
-  const own = ownTags(of);
-  return own.length === 0
+  return of.length === 0
     ? none
-    : own.map((tag) => (
+    : of.map((tag) => (
         <span key={tag} className="tag">
           {tag}
         </span>
@@ -76,19 +70,20 @@ export function Bar({
   shares,
   whole,
   label,
-  mark,
+  thresholds,
   isSmall = false,
 }: {
   shares: Share[];
   whole: number;
   label: string;
-  /** Where something happens, such as the low-water mark. */
-  mark?: number;
+  /** By which the first share changes its colour. */
+  thresholds?: Thresholds | null | undefined;
   isSmall?: boolean;
 }) {
   const text = shares.map((share) => `${share.label} ${bytes(share.value)}`).join(', ');
+  const level = levelOf((shares[0]?.value ?? 0) / whole, thresholds);
   return (
-    <div className={isSmall ? 'bar small' : 'bar'}>
+    <div className={['bar', isSmall && 'small', level].filter(Boolean).join(' ')}>
       <div className="track" role="img" aria-label={`${label}: ${text} / ${bytes(whole)}`}>
         {shares.map((share) => (
           <span
@@ -97,9 +92,6 @@ export function Bar({
             style={{ width: `${whole > 0 ? (100 * share.value) / whole : 0}%` }}
           />
         ))}
-        {mark !== undefined && whole > 0 && mark > 0 && mark < whole && (
-          <span className="mark" style={{ left: `${(100 * mark) / whole}%` }} />
-        )}
       </div>
       {!isSmall && (
         <dl className="legend">
@@ -117,12 +109,33 @@ export function Bar({
   );
 }
 
+interface Fill {
+  used: number;
+  whole: number;
+  thresholds?: Thresholds | null;
+}
+
+/** How full something is, under a heading. */
+export function Filled({ title, used, whole, thresholds }: Fill & { title: string }) {
+  const { t } = useWords();
+  const shares = [
+    { kind: 'used', label: t.used, value: used },
+    { kind: 'free', label: t.free, value: whole - used },
+  ];
+  return (
+    <div>
+      <h3 className="target">{title}</h3>
+      <Bar label={title} whole={whole} thresholds={thresholds} shares={shares} />
+    </div>
+  );
+}
+
 /** How full something is, in a cell of a table. */
-export function Usage({ label, used, whole }: { label: string; used: number; whole: number }) {
+export function Usage({ label, used, whole, thresholds }: Fill & { label: string }) {
   const { t } = useWords();
   return (
     <span className="usage">
-      <Bar isSmall label={label} whole={whole} shares={[{ kind: 'used', label: t.used, value: used }]} />
+      <Bar isSmall label={label} whole={whole} thresholds={thresholds} shares={[{ kind: 'used', label: t.used, value: used }]} />
       <span>{percent(used, whole)}</span>
     </span>
   );

@@ -20,7 +20,7 @@ interface TableProps<T> {
   columns: Column<T>[];
   rows: T[];
   id: (row: T) => string;
-  /** Where a row leads. */
+  /** Where a row leads, from its column `name`. */
   href?: (row: T) => string;
   sortedBy?: string;
   isDescending?: boolean;
@@ -131,9 +131,9 @@ function Rows<T>(props: TableProps<T> & { most: number }) {
           <Spacer rows={first} columns={columns.length} />
           {sorted.slice(first, last).map((row, index) => (
             <tr key={id(row)} aria-rowindex={first + index + 2}>
-              {columns.map((column, place) => (
+              {columns.map((column) => (
                 <td key={column.key} className={style(column)}>
-                  {place === 0 && href ? (
+                  {column.key === 'name' && href ? (
                     <Link href={href(row)} className="row-link" onKeyDown={onKey}>
                       {column.show(row)}
                     </Link>
@@ -168,7 +168,7 @@ function onKey(event: KeyboardEvent<HTMLElement>): void {
 }
 
 function style<T>(column: Column<T>): string {
-  return `${column.isNumber ? 'number' : ''} ${column.isExtra ? 'extra' : ''}`.trim();
+  return [column.key === 'name' && 'name', column.isNumber && 'number', column.isExtra && 'extra'].filter(Boolean).join(' ');
 }
 
 function Spacer({ rows, columns }: { rows: number; columns: number }) {

@@ -1,16 +1,11 @@
 import { useState } from 'react';
+import type { Volume } from '../api/model.ts';
 import { clock, day, moment } from '../format.ts';
 import { grouped } from '../grouped.ts';
 import { Link } from '../router.tsx';
+import type { Located } from '../storage.ts';
+import { pageOf } from '../storage.ts';
 import { useWords } from '../words/index.ts';
-
-/** A snapshot as a dot. */
-export interface Moment {
-  name: string;
-  origin: string | null;
-  at: string | null;
-  href: string;
-}
 
 const LANES = 12;
 const DOTS_PER_LANE = 150;
@@ -18,10 +13,10 @@ const TICKS = [0, 1, 2, 3] as const;
 const TWO_DAYS_MILLIS = 172_800_000;
 
 /** A lane for each volume, from the first snapshot of any to now. */
-export function Timeline({ moments }: { moments: Moment[] }) {
+export function Timeline({ snapshots }: { snapshots: Located<Volume>[] }) {
   const { t, language } = useWords();
-  const dated = moments.filter((each) => each.at !== null);
-  const lanes = [...grouped(dated, (each) => each.origin ?? '–')].toSorted(
+  const dated = snapshots.filter((each) => each.createdAt !== null);
+  const lanes = [...grouped(dated, (each) => `${each.system}:${each.originUuid}`)].toSorted(
     ([, a], [, b]) => b.length - a.length,
   );
   const [opened] = useState(Date.now);
@@ -33,8 +28,8 @@ export function Timeline({ moments }: { moments: Moment[] }) {
     <div className="timeline" role="group" aria-label={t.snapshots.timeline}>
       {lanes.slice(0, LANES).map(([origin, taken]) => (
         <div key={origin} className="lane">
-          <span className="origin" title={origin}>
-            {origin}
+          <span className="origin" title={taken[0]?.system}>
+            {taken[0]?.origin ?? '–'}
           </span>
           <div className="line">
             {taken
@@ -42,8 +37,8 @@ export function Timeline({ moments }: { moments: Moment[] }) {
               .slice(-DOTS_PER_LANE)
               .map((each) => (
                 <Link
-                  key={each.name}
-                  href={each.href}
+                  key={each.uuid}
+                  href={pageOf(each)}
                   style={{ left: place(timeOf(each)) }}
                   aria-label={`${each.name}, ${moment(timeOf(each), language)}`}
                   title={`${each.name}\n${moment(timeOf(each), language)}`}
@@ -69,6 +64,6 @@ export function Timeline({ moments }: { moments: Moment[] }) {
   );
 }
 
-function timeOf(each: Moment): number {
-  return Date.parse(each.at ?? '');
+function timeOf(each: Volume): number {
+  return Date.parse(each.createdAt ?? '');
 }

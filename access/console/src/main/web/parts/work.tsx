@@ -1,10 +1,11 @@
 import { useEffect, useSyncExternalStore } from 'react';
 import { refresh, useResource } from '../api/live.ts';
 import type { Task } from '../api/model.ts';
-import { begin } from '../api/request.ts';
+import { begin, problemOf } from '../api/request.ts';
 import { titleOf } from '../deeds.ts';
 import { Link } from '../router.tsx';
 import { useWords } from '../words/index.ts';
+import { Failure } from './page.tsx';
 
 /** What was begun on this page and goes on while one does something else. */
 
@@ -16,24 +17,18 @@ function become(next: string[]): void {
   listeners.forEach((listener) => listener());
 }
 
-/**
- * Does something that may take long; what it touches is asked for again now and at its end.
- *
- * @param leave called once it has begun: what is being deleted is not to be asked for again
- */
-export async function work(
-  method: 'POST' | 'PATCH' | 'DELETE',
-  path: string,
-  body?: unknown,
-  leave?: () => void,
-): Promise<void> {
+/** Starts a change that may take long. What it touches is loaded again at its end. */
+export async function work(method: 'POST' | 'PATCH' | 'DELETE', path: string, body?: unknown): Promise<null> {
   const task = await begin(method, path, body);
   if (task) {
     become([...begun, task.id]);
   }
-  leave?.();
-  await new Promise((resolve) => window.setTimeout(resolve)); // until nobody shows what was left
-  await refresh('/volumes', '/snapshots', '/pools', '/systems', '/tasks', '/overview', '/exports');
+  return null;
+}
+
+/** Loads everything again that a change of storage may touch. */
+export function changed(): Promise<void> {
+  return refresh('/systems', '/overview', '/alerts', '/policies', '/tasks');
 }
 
 export function Begun() {
@@ -67,7 +62,7 @@ function BegunTask({ id }: { id: string }) {
       const looking = window.setInterval(() => void reload(), LOOK_MILLIS);
       return () => window.clearInterval(looking);
     }
-    void refresh('/volumes', '/snapshots', '/pools', '/systems', '/overview', '/exports', '/tasks');
+    void changed();
     if (state === 'done') {
       const leaving = window.setTimeout(() => become(begun.filter((each) => each !== id)), GOODBYE_MILLIS);
       return () => window.clearTimeout(leaving);
@@ -83,7 +78,7 @@ function BegunTask({ id }: { id: string }) {
       <Link href="/tasks">{titleOf(task, t)}</Link>
       <span>{t.tasks.states[state]}</span>
       {state === 'running' && <progress max={task.total || 1} {...(task.total ? { value: task.done } : {})} />}
-      {task.problem && <p>{task.problem.detail}</p>}
+      {task.problem && <Failure problem={problemOf(task.problem)} />}
       {state !== 'running' && (
         <button type="button" onClick={leave}>
           {t.close}

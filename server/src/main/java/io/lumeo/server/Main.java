@@ -71,8 +71,13 @@ public final class Main {
             "serve",
             "Serves and looks after everything that a configuration names.",
             () -> new ServeCommand(surroundings, console, stop));
+    var login =
+        new Entry(
+            "login",
+            "Prints a link that signs you in to the web console.",
+            () -> new LoginCommand(surroundings, console));
     return Stream.of(
-            List.of(up, serve),
+            List.of(up, serve, login),
             AllCommands.entries(
                 surroundings,
                 console,

@@ -183,6 +183,18 @@ public record RunningServer(
     }
   }
 
+  /// Asks it for the path of a new link that signs its owner in to the console.
+  public String signInLink(Token token) throws IOException {
+    var response =
+        new HttpClient(rest(), token)
+            .send("POST", "/api/v1/links", null, ReadTimeout.of(HEALTH_LIMIT));
+    var body = Json.read(response.body());
+    if (response.status() >= 400) {
+      throw Records.fromTree(body, Problem.class).toException();
+    }
+    return Records.fromTree(body, LinkView.class).path();
+  }
+
   InetSocketAddress rest() {
     return new InetSocketAddress(restHost, restPort);
   }

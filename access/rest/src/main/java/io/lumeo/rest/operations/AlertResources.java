@@ -124,6 +124,7 @@ final class AlertResources implements ResourceGroup {
   ///
   /// @param id changes when the target or the size does
   /// @param change its kind, such as `extend-pool-data`; null for the run of a policy
+  /// @param volume the uuid of what is trimmed or deleted, or null
   /// @param sizeBytes what the target has afterwards, or null
   /// @param policy the one that is run, or null
   /// @param command does the same in a shell
@@ -131,6 +132,7 @@ final class AlertResources implements ResourceGroup {
       String id,
       Remedy.Action action,
       @Nullable String change,
+      @Nullable String volume,
       @Nullable Long sizeBytes,
       @Nullable String policy,
       String command) {
@@ -140,6 +142,7 @@ final class AlertResources implements ResourceGroup {
           remedy.id(),
           remedy.action(),
           change == null ? null : change.kind(),
+          remedy.volume(),
           remedy.sizeBytes(),
           remedy.policy(),
           remedy.command());

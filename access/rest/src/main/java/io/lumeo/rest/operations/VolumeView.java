@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// @param path as people name it: `vg0/home`
 /// @param pool the name of the pool that it draws from
 /// @param usedBytes of its own space, or null when the system does not say
+/// @param storeSizeBytes of a snapshot with a store of its own; else null
 /// @param origin the name of what it is a snapshot of, or null
 /// @param originUuid the uuid of the same, also when it is deleted; or null
 /// @param tags without those in which Lumeo keeps its records
@@ -51,10 +52,12 @@ public record VolumeView(
     String path,
     String uuid,
     Volume.Kind kind,
+    boolean isSnapshot,
     String pool,
     String poolUuid,
     long sizeBytes,
     @Nullable Long usedBytes,
+    @Nullable Long storeSizeBytes,
     @Nullable String origin,
     @Nullable String originUuid,
     @Nullable Instant createdAt,
@@ -76,6 +79,7 @@ public record VolumeView(
     boolean isReadOnly,
     @Nullable String fileSystem,
     @Nullable String mountPoint,
+    @Nullable Long fileSystemSizeBytes,
     @Nullable Long fileSystemUsedBytes,
     @Nullable Boolean isUnlocked) {
 
@@ -104,6 +108,7 @@ public record VolumeView(
       @Nullable Counted counted) {
     var fileSystem = volume.fileSystem();
     var mounted = fileSystem == null ? null : fileSystem.usage();
+    boolean hasStore = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT;
     var policy = facts == null ? null : facts.owner();
     return new VolumeView(
         inventory.system(),
@@ -111,10 +116,12 @@ public record VolumeView(
         inventory.nameOf(volume),
         volume.uuid(),
         volume.kind(),
+        volume.isSnapshot(),
         inventory.pool(volume.pool()).map(pool -> pool.name()).orElse(volume.pool()),
         volume.pool(),
         volume.sizeBytes(),
         used(volume.data()),
+        hasStore ? size(volume.data()) : null,
         volume.origin() == null ? null : names.get(volume.origin()),
         volume.origin(),
         volume.createdAt(),
@@ -128,9 +135,7 @@ public record VolumeView(
         volume.health().state(),
         volume.health().reason(),
         statuses.of(inventory.system(), volume),
-        volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT
-            ? statuses.snapshotStore()
-            : mounted == null ? null : statuses.fileSystem(),
+        hasStore ? statuses.snapshotStore() : mounted == null ? null : statuses.fileSystem(),
         policy != null,
         policy,
         facts == null ? List.of() : List.copyOf(facts.holds()),
@@ -138,6 +143,7 @@ public record VolumeView(
         volume.readOnly(),
         fileSystem == null ? null : fileSystem.type(),
         fileSystem == null ? null : fileSystem.mountPoint(),
+        size(mounted),
         used(mounted),
         isUnlocked(fileSystem));
   }
@@ -147,6 +153,10 @@ public record VolumeView(
       return null;
     }
     return !fileSystem.isLocked();
+  }
+
+  private static @Nullable Long size(@Nullable Usage usage) {
+    return usage == null ? null : Long.valueOf(usage.sizeBytes());
   }
 
   private static @Nullable Long used(@Nullable Usage usage) {

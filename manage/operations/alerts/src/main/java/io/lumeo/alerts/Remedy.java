@@ -57,6 +57,17 @@ public record Remedy(
     return Alert.fingerprint(command + change, Map.of());
   }
 
+  /// The uuid of the volume that is trimmed or deleted; null for other actions.
+  public @Nullable String volume() {
+    return switch (change) {
+      case Change.Trim trim -> trim.volume();
+      case Change.Trash trash -> trash.volume();
+      case Change.Purge purge -> purge.volume();
+      case Change.Delete delete -> delete.volume();
+      case null, default -> null;
+    };
+  }
+
   /// The size that something has afterwards; null where no size changes.
   public @Nullable Long sizeBytes() {
     return switch (change) {

@@ -44,7 +44,7 @@ public final class HtmlReport {
       td:first-child,td:last-child{overflow-wrap:anywhere;min-width:7rem}
       .bar{display:block;width:100%;min-width:5rem;height:.5rem;margin-top:.2rem}
       .track{fill:var(--line)}.bar .good{fill:var(--good)}.bar .warn{fill:var(--warn)}.bar .bad{fill:var(--bad)}
-      .charts{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(100%,22rem),1fr));gap:1rem}
+      .charts{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(100%,22rem),1fr));gap:1rem}
       figure{margin:.6rem 0}figcaption{font-size:.9rem}
       .chart{width:100%;height:auto;font:14px system-ui,sans-serif}.chart text{fill:var(--soft)}
       .axis{stroke:var(--soft)}.grid{stroke:var(--line)}.now{stroke:var(--soft);stroke-dasharray:2 3}

@@ -1,0 +1,241 @@
+import { useState } from 'react';
+import type { Pool, Volume } from '../api/model.ts';
+import { bytes, moment, parseBytes } from '../format.ts';
+import { nameNow, safeOnHost } from '../lineage.ts';
+import { Counted, wouldFree } from '../parts/counted.tsx';
+import { Check, Choice, TextField } from '../parts/dialog.tsx';
+import { Planned } from '../parts/planned.tsx';
+import { go, to } from '../router.tsx';
+import type { Located } from '../storage.ts';
+import { at, pathOf, useStorage } from '../storage.ts';
+import { useWords } from '../words/index.ts';
+
+/** The dialogs that change volumes, snapshots and pools, the same for every system. */
+
+interface Closing {
+  onClose: () => void;
+}
+
+type OfVolume = Closing & { volume: Located<Volume> };
+
+export function CreateVolume({ onClose }: Closing) {
+  const { t } = useWords();
+  const pools = useStorage('pools').data ?? [];
+  const [chosen, setChosen] = useState('');
+  const [name, setName] = useState('');
+  const [size, setSize] = useState('10 GiB');
+  const idOf = (each: Located<Pool>): string => `${each.system}:${each.uuid}`;
+  const pool = pools.find((each) => idOf(each) === chosen) ?? pools.find(({ thin }) => thin) ?? pools[0];
+  const sizeBytes = parseBytes(size);
+  const body = { name, pool: pool?.uuid, sizeBytes };
+  return (
+    <Planned
+      title={t.volumes.create}
+      action={t.create}
+      wish={pool && name && sizeBytes ? { method: 'POST', path: at(pool.system, 'volumes'), body } : null}
+      facts={{ name, size }}
+      onClose={onClose}
+      leave={(uuid) => go(to('volumes', pool?.system ?? '', uuid))}
+    >
+      {pool && pools.length > 1 && (
+        <Choice label={t.pool} value={idOf(pool)} onChange={setChosen} of={pools.map((each) => [idOf(each), `${each.system}:${each.path}`])} />
+      )}
+      <TextField label={t.name} value={name} onChange={setName} />
+      <TextField label={t.size} value={size} onChange={setSize} hint={t.volumes.sizeHint} mistake={sizeBytes ? null : t.sizeMistake} />
+    </Planned>
+  );
+}
+
+export function canSnapshot({ capabilities }: Volume): boolean {
+  return capabilities.includes('thin-snapshot') || capabilities.includes('classic-snapshot');
+}
+
+export function TakeSnapshot({ choices, onClose }: Closing & { choices: Located<Volume>[] }) {
+  const { t } = useWords();
+  const [chosen, setChosen] = useState('');
+  const [typed, setName] = useState<string | null>(null);
+  const [percent, setPercent] = useState('20');
+  const [now] = useState(() => new Date());
+  const volume = choices.find((each) => pathOf(each) === chosen) ?? choices[0];
+  if (!volume) {
+    return null;
+  }
+  const name = typed ?? safeOnHost(nameNow(volume.name, now));
+  const needsStore = !volume.capabilities.includes('thin-snapshot');
+  const body = { name, origin: volume.uuid, ...(needsStore ? { storePercent: Number(percent) } : {}) };
+  return (
+    <Planned
+      title={t.snapshots.takeOf(volume.name)}
+      action={t.snapshots.take}
+      wish={name && /^\d+$/.test(percent) ? { method: 'POST', path: at(volume.system, 'snapshots'), body } : null}
+      facts={{ name: volume.name, other: name }}
+      onClose={onClose}
+    >
+      {choices.length > 1 && (
+        <Choice label={t.volume} value={pathOf(volume)} onChange={setChosen} of={choices.map((each) => [pathOf(each), `${each.system}:${each.path}`])} />
+      )}
+      <TextField label={t.name} value={name} onChange={setName} />
+      {needsStore && <TextField label={t.changes.store} hint={t.changes.storeHint} value={percent} onChange={setPercent} />}
+    </Planned>
+  );
+}
+
+export function Clone({ volume, onClose }: OfVolume) {
+  const { t } = useWords();
+  const [name, setName] = useState(safeOnHost(`${volume.name}-clone`));
+  return (
+    <Planned
+      title={t.changes.of(t.changes.clone, volume.name)}
+      action={t.changes.clone}
+      wish={name ? { method: 'POST', path: at(volume.system, 'volumes'), body: { name, origin: volume.uuid } } : null}
+      facts={{ name: volume.name, other: name }}
+      onClose={onClose}
+      leave={(uuid) => go(to('volumes', volume.system, uuid))}
+    >
+      <TextField label={t.name} value={name} onChange={setName} />
+    </Planned>
+  );
+}
+
+export function canGrow(volume: Volume): boolean {
+  return volume.capabilities.includes('extend-online') || volume.storeSizeBytes !== null;
+}
+
+export function GrowVolume({ volume, onClose }: OfVolume) {
+  const nowBytes = volume.storeSizeBytes ?? volume.sizeBytes;
+  return <Grow verb="grow" name={volume.name} path={pathOf(volume)} field="sizeBytes" nowBytes={nowBytes} onClose={onClose} />;
+}
+
+export function GrowPool({ pool, isMetadata = false, onClose }: Closing & { pool: Located<Pool>; isMetadata?: boolean }) {
+  return (
+    <Grow
+      verb="extend"
+      name={`${pool.system}:${pool.path}`}
+      path={at(pool.system, 'pools', pool.uuid)}
+      field={isMetadata ? 'metadataSizeBytes' : 'dataSizeBytes'}
+      nowBytes={isMetadata ? (pool.metadataSizeBytes ?? 0) : pool.sizeBytes}
+      onClose={onClose}
+    />
+  );
+}
+
+/** A fifth more, as the server advises. */
+const GROWTH = 1.2;
+
+interface GrowProps extends Closing {
+  verb: 'grow' | 'extend';
+  name: string;
+  path: string;
+  field: string;
+  nowBytes: number;
+}
+
+function Grow({ verb, name, path, field, nowBytes, onClose }: GrowProps) {
+  const { t } = useWords();
+  const [size, setSize] = useState(bytes(nowBytes * GROWTH));
+  const sizeBytes = parseBytes(size);
+  const mistake = sizeBytes === null ? t.sizeMistake : sizeBytes <= nowBytes ? t.changes.shrinkMistake : null;
+  return (
+    <Planned
+      title={t.changes.of(t.actions[verb], name)}
+      action={t.actions[verb]}
+      wish={mistake ? null : { method: 'PATCH', path, body: { [field]: sizeBytes } }}
+      facts={{ name, size }}
+      isLong
+      onClose={onClose}
+    >
+      <TextField label={t.size} value={size} onChange={setSize} hint={t.changes.sizeNow(bytes(nowBytes))} mistake={mistake} />
+    </Planned>
+  );
+}
+
+export function Rename({ volume, onClose }: OfVolume) {
+  const { t } = useWords();
+  const [name, setName] = useState(volume.name);
+  return (
+    <Planned
+      title={t.changes.of(t.changes.rename, volume.name)}
+      action={t.changes.rename}
+      wish={name && name !== volume.name ? { method: 'PATCH', path: pathOf(volume), body: { name } } : null}
+      facts={{ name: volume.name, other: name }}
+      onClose={onClose}
+    >
+      <TextField label={t.name} value={name} onChange={setName} />
+    </Planned>
+  );
+}
+
+export function SetTags({ volume, onClose }: OfVolume) {
+  const { t } = useWords();
+  const [text, setText] = useState(volume.tags.join(' '));
+  const tags = text.split(/[\s,]+/).filter(Boolean);
+  return (
+    <Planned
+      title={t.changes.tagsOf(volume.name)}
+      action={t.save}
+      wish={text === volume.tags.join(' ') ? null : { method: 'PATCH', path: pathOf(volume), body: { tags } }}
+      facts={{ name: volume.name, other: text }}
+      onClose={onClose}
+    >
+      <TextField label={t.tags} value={text} onChange={setText} hint={t.volumes.tagsHint} />
+    </Planned>
+  );
+}
+
+/** A change that needs no input. */
+export function Simple({ volume, verb, action, onClose }: OfVolume & { verb: string; action: string }) {
+  const { t } = useWords();
+  return (
+    <Planned
+      title={t.changes.of(action, volume.name)}
+      action={action}
+      wish={{ method: 'POST', path: `${pathOf(volume)}/${verb}` }}
+      facts={{ name: volume.name }}
+      isLong
+      onClose={onClose}
+    />
+  );
+}
+
+export function Delete({ volume, onClose }: OfVolume) {
+  const { t } = useWords();
+  const [isNow, setNow] = useState(false);
+  return (
+    <Planned
+      title={t.changes.of(t.delete, volume.name)}
+      action={t.delete}
+      wish={{ method: 'DELETE', path: pathOf(volume), query: isNow ? { now: 'true' } : {} }}
+      facts={{ name: volume.name }}
+      isFinal={isNow}
+      isLong={isNow}
+      onClose={onClose}
+      leave={() => go(volume.isSnapshot ? '/snapshots' : '/volumes', 'replace')}
+    >
+      <p>{t.changes.deleteAbout}</p>
+      <Counted volumes={[volume]}>{wouldFree(volume, t)}</Counted>
+      <Check label={t.changes.now} value={isNow} onChange={setNow} />
+    </Planned>
+  );
+}
+
+export function RollBack({ volume, snapshots, onClose }: OfVolume & { snapshots: Volume[] }) {
+  const { t, language } = useWords();
+  const [chosen, setChosen] = useState('');
+  const [keepContent, setKept] = useState(true);
+  const snapshot = snapshots.find(({ uuid }) => uuid === chosen) ?? snapshots[0];
+  const label = ({ name, createdAt }: Volume): string => (createdAt ? `${name} · ${moment(createdAt, language)}` : name);
+  return (
+    <Planned
+      title={t.changes.of(t.changes.rollBack, volume.name)}
+      action={t.changes.rollBack}
+      wish={{ method: 'POST', path: `${pathOf(volume)}/rollback`, body: { snapshot: snapshot?.uuid, keepContent } }}
+      facts={{ name: volume.name, other: snapshot?.name ?? '', isKept: keepContent }}
+      isFinal
+      isLong
+      onClose={onClose}
+    >
+      <Choice label={t.changes.rollBackTo} value={snapshot?.uuid ?? ''} onChange={setChosen} of={snapshots.map((each) => [each.uuid, label(each)])} />
+      <Check label={t.changes.keep} value={keepContent} onChange={setKept} />
+    </Planned>
+  );
+}

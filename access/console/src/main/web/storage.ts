@@ -1,0 +1,79 @@
+import { useMemo } from 'react';
+import type { Resource } from './api/live.ts';
+import { refresh, useResource, useResources } from './api/live.ts';
+import type { Pool, System, Thresholds, TrashItem, Volume } from './api/model.ts';
+import { to } from './router.tsx';
+
+/** The pools, volumes, snapshots and trash of all systems, and where each is in the API and in the console. */
+
+/** An object with the name of its system. */
+export type Located<T> = T & { system: string };
+
+interface Collections {
+  pools: Pool;
+  volumes: Volume;
+  snapshots: Volume;
+  trash: TrashItem;
+}
+
+/** A path below /api/v1. */
+export function at(system: string, ...parts: string[]): string {
+  return `/systems${to(system, ...parts)}`;
+}
+
+export function pathOf(volume: Located<Volume>): string {
+  return at(volume.system, volume.isSnapshot ? 'snapshots' : 'volumes', volume.uuid);
+}
+
+export function pageOf(volume: Located<Volume>): string {
+  return to(volume.isSnapshot ? 'snapshots' : 'volumes', volume.system, volume.uuid);
+}
+
+/** One collection of one system, or of all that have ever answered. A system that fails does not hide the others. */
+export function useStorage<K extends keyof Collections>(what: K, only?: string): Resource<Located<Collections[K]>[]> {
+  const systems = useResource<System[]>('/systems');
+  const names = useMemo(
+    () => systems.data?.filter(({ name, lookedAt }) => lookedAt !== null && (only ?? name) === name).map(({ name }) => name),
+    [systems.data, only],
+  );
+  const lists = useResources<Collections[K][]>(names?.map((name) => at(name, what)) ?? []);
+  const data = useMemo(
+    () =>
+      lists.length > 0 && lists.every((list) => !list.data)
+        ? undefined
+        : names?.flatMap((system, place) => lists[place]?.data?.map((each) => ({ ...each, system })) ?? []),
+    [names, lists],
+  );
+  const problem = systems.problem ?? lists.find((list) => list.problem)?.problem;
+  return { data, problem, reload: () => refresh('/systems') };
+}
+
+export function useSystem(name: string): System | undefined {
+  return useResource<System[]>('/systems').data?.find((system) => system.name === name);
+}
+
+/** By uuid, or by name for an address that somebody typed. */
+export function find<T extends { uuid: string; name: string }>(all: T[] | undefined, id: string): T | undefined {
+  return all?.find(({ uuid }) => uuid === id) ?? all?.find(({ name }) => name === id);
+}
+
+/** The address for a command, as one word for a shell. A folder is found from anywhere, a name only by its configuration. */
+export function addressOf(system: Pick<System, 'name' | 'where'>, volume: Pick<Volume, 'path' | 'name' | 'origin' | 'isSnapshot'>): string {
+  const pool = volume.path.slice(0, volume.path.lastIndexOf('/') + 1);
+  const name = volume.isSnapshot && volume.origin !== null ? `${volume.origin}@${volume.name}` : volume.name;
+  return quoted(`${isFolder(system) ? system.where : system.name}:${pool}${name}`);
+}
+
+export function isFolder({ where }: Pick<System, 'where'>): boolean {
+  return where.startsWith('/');
+}
+
+/** As one word for a shell. */
+export function quoted(word: string): string {
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
+}
+
+/** The highest threshold that a share of 0 to 1 has reached. */
+export function levelOf(share: number, thresholds: Thresholds | null | undefined): 'critical' | 'warning' | null {
+  return (['critical', 'warning'] as const).find((level) => share >= (thresholds?.[level] ?? Infinity)) ?? null;
+}

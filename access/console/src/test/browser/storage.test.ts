@@ -1,0 +1,105 @@
+import { execSync } from 'node:child_process';
+import { afterAll, beforeAll, expect, vi } from 'vitest';
+import type { Configuration, System } from '../../main/web/api/model.ts';
+import { api, nbd } from './api.ts';
+import { Visit, test } from './visit.ts';
+
+/** The same pages and buttons for every system: the pool that the server serves, and one that it only manages. */
+
+/** A folder with an empty pool. */
+const archive = process.env['LUMEO_ARCHIVE'] ?? '';
+
+let before = '';
+
+beforeAll(async () => {
+  before = (await api<Configuration>('GET', '/configuration')).text;
+  const one = `{name: archive, kind: pool, folder: '${archive}'}`;
+  const text = before.replace(/^hosts: \[/m, `hosts: [${one}, `);
+  await api('PUT', '/configuration', { text, comment: 'the archive' });
+  await vi.waitFor(
+    async () => {
+      const systems = await api<System[]>('GET', '/systems');
+      expect(systems.find(({ name }) => name === 'archive')?.state).toBe('ok');
+    },
+    { timeout: 120_000, interval: 200 },
+  );
+});
+
+afterAll(async () => {
+  await api('PUT', '/configuration', { text: before, comment: 'without the archive' });
+});
+
+for (const system of ['local', 'archive']) {
+  test(`a volume of ${system} is made, snapshotted, rolled back, deleted, restored and deleted for good`, async ({ browser }) => {
+    const visit = await Visit.signedIn(browser, 'operator');
+    const { page } = visit;
+    const dialog = page.getByRole('dialog');
+    const isServed = system === 'local';
+    const open = async (name: string): Promise<void> => page.getByRole('button', { name, exact: true }).click();
+
+    await visit.go('/volumes');
+    await open('New volume');
+    await dialog.getByLabel('Pool').selectOption({ label: `${system}:pool` });
+    await dialog.getByLabel('Name').fill('work');
+    await dialog.getByLabel('Size').fill('100 MiB');
+    await dialog.getByText('The exact commands').click();
+    await dialog.getByText(/^lumeo volume create .*work/).waitFor();
+    await visit.confirm('Create');
+    await page.getByRole('heading', { level: 1, name: 'work' }).waitFor();
+
+    if (isServed) {
+      await page.getByText(/^nbd\+unix:.*work/).waitFor();
+      await page.getByRole('img', { name: 'Reading and writing now' }).waitFor();
+      await nbd('work', 'write -P 1 0 1M');
+    }
+    await open('Take snapshot');
+    await dialog.getByLabel('Name').fill('before');
+    await visit.confirm('Take snapshot');
+    await page.getByRole('link', { name: /^before/ }).waitFor();
+    await page.getByText(/^lumeo snapshot restore \/.*:pool\/work@before --file/).waitFor();
+    if (isServed) {
+      await nbd('work', 'write -P 2 0 8M');
+      await page.getByText(/^[1-9][\d.]* MiB\/s$/).first().waitFor(); // the chart moves
+      await page.getByText('Deleting it for good would free 8 MiB').waitFor(); // seen without loading anew
+    } else {
+      const copy = await page.getByText(/^lumeo snapshot copy /).textContent();
+      execSync(`${process.cwd()}/../../bin/${copy}`, { cwd: archive }); // as it is pasted
+    }
+
+    await open('Roll back');
+    await dialog.getByText(/becomes what .*before is; what it holds now is kept in the snapshot/).waitFor();
+    expect(await dialog.getByRole('button', { name: 'Roll back' }).isDisabled()).toBe(true);
+    await dialog.getByLabel('Type “work” to go on').fill('work');
+    await visit.confirm('Roll back');
+    if (isServed) {
+      expect(await nbd('work', 'read -P 1 0 1M')).not.toContain('verification failed');
+    }
+
+    await open('Delete');
+    await dialog.getByText('work goes into the trash and nobody can use it there').waitFor();
+    expect(await visit.barriers()).toEqual([]);
+    await visit.confirm('Delete');
+    await page.getByRole('heading', { level: 1, name: 'Volumes' }).waitFor();
+    await visit.go('/trash');
+    await open('Restore: work');
+    await visit.confirm('Restore');
+
+    await visit.go(`/volumes/${system}/work`);
+    await open('Delete');
+    if (isServed) {
+      await dialog.getByLabel('Free the space now').check();
+    } else {
+      await visit.confirm('Delete');
+      await page.getByRole('heading', { level: 1, name: 'Volumes' }).waitFor();
+      await visit.go('/trash');
+      await open('Delete for good: work');
+    }
+    await dialog.getByText('work is lost for good').waitFor();
+    await dialog.getByLabel('Type “work” to go on').fill('work');
+    await visit.confirm(isServed ? 'Delete' : 'Delete for good');
+    expect(JSON.stringify(await api('GET', `/systems/${system}/volumes`))).not.toContain('"work"');
+    expect(await api('GET', `/systems/${system}/trash`)).toEqual([]);
+    visit.forgive(/404 \(Not Found\) at .*\/work$/); // the live chart may ask once more while it goes
+    await visit.end();
+  });
+}

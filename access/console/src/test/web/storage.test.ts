@@ -1,0 +1,16 @@
+import { expect, test, vi } from 'vitest';
+import { addressOf, levelOf } from '../../main/web/storage.ts';
+
+vi.mock('../../main/web/router.tsx', () => ({})); // it needs a window
+
+test('an address can be pasted into any shell on the server', () => {
+  const monday = { name: 'monday', path: 'vg0/monday', origin: 'home', isSnapshot: true };
+  expect(addressOf({ name: 'db1', where: 'root@db1' }, monday)).toBe('db1:vg0/home@monday');
+  expect(addressOf({ name: 'local', where: '/srv/my pool' }, { ...monday, isSnapshot: false })).toBe("'/srv/my pool:vg0/monday'");
+});
+
+test('a bar changes its colour at the thresholds of the alerts', () => {
+  const levels = [0.79, 0.8, 0.9].map((share) => levelOf(share, { warning: 0.8, critical: 0.9 }));
+  expect(levels).toEqual([null, 'warning', 'critical']);
+  expect(levelOf(1, null)).toBeNull();
+});

@@ -1,0 +1,72 @@
+package io.lumeo.server;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cli.Console;
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.PoolLocation;
+import io.lumeo.cli.operations.ConfigurationFile;
+import io.lumeo.cli.operations.ProcessEnvironment;
+import io.lumeo.configuration.ServerSettings;
+import io.lumeo.nbd.SocketAddresses;
+import io.lumeo.rest.RunningServer;
+import io.lumeo.rest.Token;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/// `lumeo login`: prints a new sign-in link for the console of a running server.
+@Command(
+    name = "login",
+    footer = {
+      "",
+      "The link works once, within ten minutes. To use it from another machine, replace its"
+          + " beginning with the address at which you reach the console."
+    })
+final class LoginCommand implements Callable<Integer> {
+  private final ProcessEnvironment surroundings;
+  private final Console console;
+
+  @Parameters(
+      paramLabel = "DIR",
+      arity = "0..1",
+      description =
+          "The server's folder (default: $LUMEO_DIR, else the pool of this folder, else the one"
+              + " that the configuration names).")
+  private @Nullable Path directory;
+
+  LoginCommand(ProcessEnvironment surroundings, Console console) {
+    this.surroundings = surroundings;
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    var folder = directory == null ? usualFolder() : directory;
+    var server =
+        RunningServer.find(folder)
+            .orElseThrow(() ->
+                new StorageException.NotFound(
+                    "no server runs in %s; name its folder, or start one with 'lumeo up'"
+                        .formatted(folder)));
+    var address = new InetSocketAddress(server.restHost(), server.restPort());
+    var link = server.signInLink(Token.read(folder));
+    console.out().println("http://" + SocketAddresses.toText(address) + link);
+    return ExitCode.OK.code();
+  }
+
+  /// `lumeo serve` keeps its token with its pool, or with its state if it serves no pool.
+  private Path usualFolder() throws IOException {
+    var pool = PoolLocation.defaultDirectory();
+    var file = ConfigurationFile.of(null, surroundings);
+    if (Files.isDirectory(pool) || !Files.exists(file.path())) {
+      return pool;
+    }
+    var read = file.read();
+    return read.server().pool().map(ServerSettings.ServedPool::folder).orElse(read.state());
+  }
+}
