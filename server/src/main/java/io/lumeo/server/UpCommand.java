@@ -25,12 +25,14 @@ import picocli.CommandLine.Parameters;
 /// `lumeo up`: the server in the foreground, until Ctrl-C or SIGTERM.
 @Command(name = "up")
 final class UpCommand implements Callable<Integer> {
+  private static final Path UNNAMED = Path.of("");
+
   private final ProcessEnvironment surroundings;
   private final Console console;
   private final StopSignal stop;
 
   @Parameters(paramLabel = "DIR", arity = "0..1", description = PoolLocation.DIRECTORY)
-  private Path directory = PoolLocation.defaultDirectory();
+  private Path directory = UNNAMED;
 
   @Mixin private TwoFiles twoFiles = new TwoFiles();
 
@@ -94,6 +96,9 @@ final class UpCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
+    if (directory.equals(UNNAMED)) {
+      directory = PoolLocation.defaultDirectory();
+    }
     try (var log = verbose ? null : LogFile.begin(directory);
         var server = Server.start(options(), this::openOperations);
         var _ = HeapWatch.begin(Server.HEAP_WATCHED_EVERY)) {

@@ -230,7 +230,7 @@ class FullStateDiskTest {
       lumeo("snapshot create vol0 old --dir DIR");
       for (var command :
           List.of(
-              "snapshot delete old --yes --dir DIR",
+              "snapshot delete old --now --yes --dir DIR",
               "volume resize vol0 +1M --dir DIR",
               "up DIR --rest 0",
               "audit verify --config DIR/lumeo.yaml")) {

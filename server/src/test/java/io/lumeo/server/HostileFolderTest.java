@@ -52,6 +52,7 @@ class HostileFolderTest {
           entry("pool.catalogue", List.of(UP, UP + " --read-only", LIST, CHANGE, REPAIR)),
           entry("server.json", List.of(UP, LIST, CHANGE, CHECK, DUMP, REPAIR, MOUNT)),
           entry("token", List.of(UP)),
+          entry("lumeo.log", List.of(UP)),
           entry("first-start", List.of(UP)),
           entry("nbd.sock", List.of(UP)),
           entry("lumeo.yaml", List.of(UP, CHANGE)),

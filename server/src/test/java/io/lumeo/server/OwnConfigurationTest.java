@@ -54,7 +54,12 @@ class OwnConfigurationTest {
     lumeo("pool check --clear-needs-check DIR/copy/pool.meta", parent);
 
     assertThat(lumeo("audit list --config DIR/copy/lumeo.yaml", parent))
-        .containsSubsequence(" pool.check", "volumes/c", "volumes/b", " pool.restore", "volumes/a");
+        .containsSubsequence(
+            " pool.check",
+            "make volume 'c'",
+            "make volume 'b'",
+            " pool.restore",
+            "make volume 'a'");
     assertThat(copy.resolve(OwnConfiguration.NAME)).content().doesNotContain("link/copy");
     assertThat(first.resolve("state/audit.jsonl")).hasContent(original);
   }

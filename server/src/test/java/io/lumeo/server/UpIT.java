@@ -69,7 +69,13 @@ class UpIT {
           .isNull();
       var list = LumeoProcess.runIn(scratch, "volume", "list");
       assertThat(list.exitCode()).as(list.output()).isZero();
-      assertThat(list.output()).containsPattern("vol0 +volume +0 +10 GiB");
+      assertThat(list.output()).containsPattern("vol0 +volume +10 GiB");
+      var socket = scratch.toRealPath().resolve("lumeo-data/nbd.sock");
+      assertThat(LumeoProcess.runIn(scratch, "volume", "export", "vol0").output())
+          .startsWith("nbd+unix:///vol0?socket=" + socket + "\n")
+          .contains("-drive 'file=nbd+unix:///vol0?socket=" + socket + ",format=raw")
+          .contains("<source protocol='nbd' name='vol0'>")
+          .contains("<host transport='unix' socket='" + socket + "'/>");
       assertThat(up.signal("TERM")).isZero();
     }
     var classes = scratch.resolve("classes");
@@ -94,7 +100,7 @@ class UpIT {
       up.awaitNoClients();
       ok("snapshot rollback vol0 --to before --yes", "'vol0' is as it was at 'before'");
       assertThat(read(up, 0)).isEqualTo(1);
-      ok("volume delete more --yes", "volume 'more' deleted");
+      ok("volume delete more --now --yes", "volume 'more' deleted");
       ok("volume list", "copy  clone");
       var check = lumeo("pool check");
       assertThat(check.exitCode()).as(check.output()).isEqualTo(7);
@@ -108,7 +114,7 @@ class UpIT {
       up.signal("TERM");
     }
     ok("volume list", "copy  clone");
-    ok("snapshot delete before --yes", "snapshot 'before' deleted");
+    ok("snapshot delete before --now --yes", "snapshot 'before' deleted");
     ok("pool check", "sound: 2 devices");
   }
 

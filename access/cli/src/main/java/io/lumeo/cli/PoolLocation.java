@@ -2,6 +2,7 @@ package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.PoolFiles;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -22,16 +23,42 @@ public class PoolLocation {
   public PoolLocation() {}
 
   @Option(names = "--dir", paramLabel = "DIR", description = DIRECTORY)
-  Path directory = defaultDirectory();
+  private @Nullable Path directory;
 
   @Mixin TwoFiles twoFiles = new TwoFiles();
 
   /// The directory of a command that names none, whether it holds a pool or not.
-  public static Path defaultDirectory() {
+  ///
+  /// @throws StorageException.Denied if the working folder has a [stranger's][#whyUntrusted] pool
+  public static Path defaultDirectory() throws IOException {
     var named = System.getenv("LUMEO_DIR");
-    return named != null && !named.isEmpty()
-        ? Path.of(named)
-        : poolIn(Path.of(".")).filter(Path.of(".")::equals).orElse(Path.of(DEFAULT_DIRECTORY));
+    if (named != null && !named.isEmpty()) {
+      return Path.of(named);
+    }
+    var found = poolIn(Path.of("."));
+    if (found.isPresent()) {
+      var why = whyUntrusted(found.get(), Optional.ofNullable(System.getenv("SUDO_UID")));
+      if (why.isPresent()) {
+        throw new StorageException.Denied(why.get());
+      }
+    }
+    return found.filter(Path.of(".")::equals).orElse(Path.of(DEFAULT_DIRECTORY));
+  }
+
+  /// Why a pool that was found in the working folder is not used unless it is named; empty if it
+  /// may be. Anybody can leave a pool in `/tmp`, and would get what was meant for this host. As
+  /// with git's `safe.directory`, the folder must be the caller's, root's, or that of who ran
+  /// `sudo`.
+  public static Optional<String> whyUntrusted(Path folder, Optional<String> sudoUid)
+      throws IOException {
+    var owner = Files.getAttribute(folder, "unix:uid").toString();
+    return owner.equals("0")
+            || owner.equals(Files.getAttribute(Path.of("/proc/self"), "unix:uid").toString())
+            || sudoUid.filter(owner::equals).isPresent()
+        ? Optional.empty()
+        : Optional.of(
+            "the pool in %s belongs to user %s and is used only if it is named; add --dir with that folder, or --host local for this host"
+                .formatted(folder, Files.getOwner(folder).getName()));
   }
 
   /// The pool of someone who stands in `folder`: that folder, or its `lumeo-data`.
@@ -52,7 +79,10 @@ public class PoolLocation {
     return !twoFiles.areGiven();
   }
 
-  public Path directory() {
+  public Path directory() throws IOException {
+    if (directory == null) {
+      directory = defaultDirectory();
+    }
     return directory;
   }
 
@@ -62,10 +92,10 @@ public class PoolLocation {
   }
 
   /// The folder whose record is told of changes: also when its metadata is named as a file.
-  public Optional<Path> home() {
+  public Optional<Path> home() throws IOException {
     var metadata = twoFiles.metadata;
     if (metadata == null) {
-      return Optional.of(directory).filter(Files::isDirectory);
+      return Optional.of(directory()).filter(Files::isDirectory);
     }
     var file = metadata.toAbsolutePath();
     return Optional.ofNullable(file.getParent())
@@ -73,12 +103,12 @@ public class PoolLocation {
             folder -> Files.isDirectory(folder) && PoolFiles.in(folder).metadata().equals(file));
   }
 
-  public PoolFiles files() throws StorageException {
-    return isDirectory() ? PoolFiles.in(directory) : twoFiles.files();
+  public PoolFiles files() throws IOException {
+    return isDirectory() ? PoolFiles.in(directory()) : twoFiles.files();
   }
 
   /// For what needs only the metadata, which may then be named alone.
-  public PoolFiles filesOrMetadata() throws StorageException {
+  public PoolFiles filesOrMetadata() throws IOException {
     return twoFiles.metadata == null ? files() : PoolFiles.ofMetadata(twoFiles.metadata);
   }
 
@@ -93,9 +123,9 @@ public class PoolLocation {
     }
   }
 
-  /// As the user would write it to name the same pool again.
+  /// As the user would write it to name the same pool again, once [#directory] has been asked.
   @Override
   public String toString() {
-    return isDirectory() ? directory.toString() : twoFiles.toString();
+    return isDirectory() ? String.valueOf(directory) : twoFiles.toString();
   }
 }

@@ -67,14 +67,14 @@ public final class SystemOptions {
   }
 
   /// The folder of that pool, if its files are those of a pool's folder.
-  public Optional<Path> folderOfFiles() {
+  public Optional<Path> folderOfFiles() throws IOException {
     return files().home();
   }
 
   /// Opens that pool.
   public PoolAccess filesAccess() throws StorageException {
     var where = files();
-    var files = where.files();
+    var files = twoFiles.files();
     return new PoolAccess() {
       @Override
       public VolumeService connect() throws IOException {

@@ -310,6 +310,9 @@ class CommandsTest {
     assertThat(ok("trash", "list").out())
         .containsPattern("\nv +volume +1 GiB +128 KiB +128 KiB +now");
     fails(3, "in the trash; restore it first", lumeo.run("volume", "show", "v"));
+    ok("volume", "create", "v", "1M");
+    fails(11, "rename that one first", pasted(hints.get(1), null));
+    ok("volume", "rename", "v", "other");
     assertThat(pasted(hints.get(1), null).out()).isEqualTo("'v' is back\n");
 
     ok("volume", "delete", "v");

@@ -87,6 +87,11 @@ final class TrashPlans {
             .orElseThrow(() -> new Refused("%s is not in the trash".formatted(volume.fullName())));
     builder.touching(volume).backUp();
     if (!volume.name().equals(name)) {
+      if (context.group().volume(name).isPresent()) {
+        throw new Refused(
+            "there is a volume %s already; rename that one first, then restore"
+                .formatted(context.in(name)));
+      }
       Guards.newNameIsFree(context, volume, name);
       builder.step(VolumePlans.renaming(context, volume, name));
     }

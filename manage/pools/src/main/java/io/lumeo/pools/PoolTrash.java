@@ -75,6 +75,10 @@ final class PoolTrash {
     draft.touching(volume);
     // thin-N is reserved for the device with that id, so it is free.
     if (!volume.name().equals(name) && !name.equals("thin-" + volume.id())) {
+      if (state.named(name).isPresent()) {
+        throw new StorageFailure.AlreadyExists(
+            "there is a volume '%s' already; rename that one first, then restore".formatted(name));
+      }
       PoolGuards.nameIsFree(state, name);
     }
     var tags = new TreeSet<>(volume.tags());

@@ -68,9 +68,9 @@ final class LumeoServer implements Contestant {
     }
     var snapshots = lumeo("snapshot", "list", spent, "--output=json");
     if (snapshots.contains(before(spent))) {
-      lumeo("snapshot", "delete", before(spent), "--yes");
+      lumeo("snapshot", "delete", before(spent), "--now", "--yes");
     }
-    lumeo("volume", "delete", spent, "--yes");
+    lumeo("volume", "delete", spent, "--now", "--yes");
     spent = null;
   }
 

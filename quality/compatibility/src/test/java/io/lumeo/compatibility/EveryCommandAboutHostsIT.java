@@ -35,7 +35,7 @@ class EveryCommandAboutHostsIT {
     try (var rig = KernelRig.boot(List.of(disk("sdb", 1500), disk("sdc", 200)))) {
       var host = new HostShell(rig, folder);
       for (var step : document.steps()) {
-        if (step.commands().contains("autoextend")) {
+        if (step.commands().contains("--auto-extend-at")) {
           rig.letDmeventdWatch(); // before, it would only make each command slower
         }
         if (step.commands().contains("--encrypt")) {

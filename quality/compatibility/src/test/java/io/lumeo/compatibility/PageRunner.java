@@ -52,7 +52,7 @@ record PageRunner(Path scratch) {
   void run(Document document) throws IOException, InterruptedException {
     var folder = Files.createTempDirectory(scratch, "page");
     var errors = folder.resolveSibling(folder.getFileName() + ".err").toFile();
-    var output = runScript(folder, PRELUDE + document.script(), errors);
+    var output = runScript(folder, PRELUDE + withoutLvm(document.script()), errors);
     var process = output.process();
     if (process.exitValue() != 0) {
       fail(
@@ -64,6 +64,14 @@ record PageRunner(Path scratch) {
           Files.readString(errors.toPath()));
     }
     compare(document, output.text());
+  }
+
+  /// Lists show this machine's LVM too, which other tests may change. So it is hidden from a page
+  /// that is not about it.
+  private static String withoutLvm(String script) {
+    return script.contains("lvm")
+        ? script
+        : "! command -v lvm >/dev/null || mount --bind /dev/null \"$(command -v lvm)\"\n" + script;
   }
 
   private static void compare(Document document, String text) {

@@ -79,10 +79,10 @@ class TerminalIT {
 
   @Test
   void onATerminalWhatDestroysIsAskedAbout() {
-    assertThat(onATerminal("volume", "delete", "v").expectExit(1).stdout())
-        .contains("deleting volume 'v' loses its data, 0 B mapped. Go on? [y/N] ")
+    assertThat(onATerminal("volume", "delete", "v", "--now").expectExit(1).stdout())
+        .contains("pool/v is lost for good. Go on? [y/N] ")
         .contains("lumeo: nothing was changed");
-    assertThat(lumeo("volume", "delete", "v").expectExit(2).stderr())
+    assertThat(lumeo("volume", "delete", "v", "--now").expectExit(2).stderr())
         .contains("nobody is there to be asked: say --yes to do it");
   }
 }

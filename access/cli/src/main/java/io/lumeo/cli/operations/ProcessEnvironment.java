@@ -54,22 +54,13 @@ public record ProcessEnvironment(
         .or(() -> environment.apply(WORKING_FOLDER).map(Path::of).flatMap(PoolLocation::poolIn));
   }
 
-  /// Why [#poolFolder] is not used unless it is named; empty if it may be. Anybody can leave a pool
-  /// in `/tmp`, and would get what was meant for this host. As with git's `safe.directory`, the
-  /// folder must be the caller's, root's, or that of who ran `sudo`.
+  /// Why [#poolFolder] is [not used][PoolLocation#whyUntrusted]; empty if it may be.
   Optional<String> whyPoolFolderIsUntrusted() throws IOException {
     var folder = poolFolder();
     if (folder.isEmpty() || environment.apply("LUMEO_DIR").isPresent()) {
       return Optional.empty();
     }
-    var owner = Files.getAttribute(folder.get(), "unix:uid").toString();
-    return owner.equals("0")
-            || actor().equals("uid:" + owner)
-            || environment.apply("SUDO_UID").filter(owner::equals).isPresent()
-        ? Optional.empty()
-        : Optional.of(
-            "the pool in %s belongs to user %s and is used only if it is named; add --dir with that folder, or --host local for this host"
-                .formatted(folder.get(), Files.getOwner(folder.get()).getName()));
+    return PoolLocation.whyUntrusted(folder.get(), environment.apply("SUDO_UID"));
   }
 
   /// Where operations of a configuration remember.

@@ -58,7 +58,7 @@ final class PoolCheck implements Callable<Integer> {
     return (report.isSound() ? ExitCode.OK : ExitCode.DAMAGED).code();
   }
 
-  private static String verdict(CheckReport report, PoolLocation where) {
+  private static String verdict(CheckReport report, PoolLocation where) throws IOException {
     if (!report.problems().isEmpty()) {
       var pool =
           where.isDirectory()

@@ -1,8 +1,8 @@
 package io.lumeo.cli.pools;
 
-import io.lumeo.block.StorageException;
 import io.lumeo.cli.Size;
 import io.lumeo.thin.Recovery;
+import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -23,7 +23,7 @@ final class RecoveryOptions extends FileOptions.Asking {
       description = "Size of the new metadata (default: that of the device, or of the old).")
   @Nullable Size metadataSize;
 
-  Recovery recovery() throws StorageException {
+  Recovery recovery() throws IOException {
     return new Recovery(files(), into, metadataSize == null ? 0 : metadataSize.bytes());
   }
 }

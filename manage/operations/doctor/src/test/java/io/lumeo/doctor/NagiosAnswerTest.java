@@ -111,7 +111,7 @@ class NagiosAnswerTest {
     assertThat(examined.findings())
         .flatExtracting(SampleHost::changes)
         .containsExactly(
-            "lumeo pool extend pool --metadata 256M", "lumeo pool extend pool --data 48G");
+            "lumeo pool extend mine --metadata 256M", "lumeo pool extend mine --data 48G");
     assertThat(examined.gauges())
         .extracting(Gauge::label)
         .containsExactly("mine data", "mine metadata");
