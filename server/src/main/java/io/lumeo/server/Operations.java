@@ -22,7 +22,6 @@ import io.lumeo.oidc.Client;
 import io.lumeo.oidc.Provider;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.VolumeService;
-import io.lumeo.rest.DirectoryPool;
 import io.lumeo.rest.Events;
 import io.lumeo.rest.RestServer;
 import io.lumeo.rest.Tasks;
@@ -37,6 +36,7 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -158,16 +158,15 @@ final class Operations implements Closeable {
                 && host.location().directory().filter(pool.get()::isServedFrom).isPresent());
   }
 
-  private static PoolAccess access(Path folder, Optional<ServedPool> pool) {
+  private static Optional<PoolAccess> access(Path folder, Optional<ServedPool> pool) {
     return pool.filter(served -> served.isServedFrom(folder))
-        .<PoolAccess>map(served -> new Lent(served, folder))
-        .orElseGet(() -> new DirectoryPool(folder));
+        .map(served -> new Lent(served, folder));
   }
 
   /// The served pool as a system that no configuration names. Its plans are kept in its folder.
   static HostSetup unconfigured(String name, Path directory, ServedPool pool) {
     var folder = directory.toAbsolutePath().normalize();
-    return new ConfiguredHosts(ProcessEnvironment.real(), _ -> new Lent(pool, folder))
+    return new ConfiguredHosts(ProcessEnvironment.real(), _ -> Optional.of(new Lent(pool, folder)))
         .ofAgent()
         .open(ConfiguredHosts.inFolder(name, folder), folder.resolve(PoolConfiguration.STATE));
   }
@@ -178,6 +177,11 @@ final class Operations implements Closeable {
     @Override
     public VolumeService connect() {
       return pool.volumes().lend();
+    }
+
+    @Override
+    public Duration clientGrace() {
+      return Duration.ofSeconds(2);
     }
 
     @Override
@@ -196,11 +200,12 @@ final class Operations implements Closeable {
   ///
   /// @param pool that the server serves
   /// @return the systems of the server
-  ServedSystems attach(RestServer.Builder http, Optional<HostSetup> pool) throws IOException {
+  ServedSystems attach(RestServer.Builder http, Optional<HostSetup> pool, Path poolState)
+      throws IOException {
     var state = agent.state();
     var clock = state.time();
     var estate = new ManagedSystems(agent, watch, new ConfigurationFolder(file));
-    var systems = new ServedSystems(Optional.of(estate), pool);
+    var systems = new ServedSystems(Optional.of(estate), pool, poolState);
     var told = state.configuration().get().server();
     http.events(events)
         .names(told.names())

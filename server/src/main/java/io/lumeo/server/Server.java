@@ -3,6 +3,7 @@ package io.lumeo.server;
 import io.lumeo.agent.Standby;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Version;
+import io.lumeo.cli.operations.PoolConfiguration;
 import io.lumeo.pools.VolumeService;
 import io.lumeo.rest.RestServer;
 import io.lumeo.rest.Route;
@@ -152,10 +153,11 @@ public final class Server implements AutoCloseable {
     // A configuration that does not name the pool may call another system 'local'.
     var name = operations.isPresent() ? "served" : "local";
     var own = pool.map(served -> Operations.unconfigured(name, directory, served));
+    var state = directory.resolve(PoolConfiguration.STATE);
     var systems =
         operations.isPresent()
-            ? operations.get().attach(http, own)
-            : new ServedSystems(Optional.empty(), own);
+            ? operations.get().attach(http, own, state)
+            : new ServedSystems(Optional.empty(), own, state);
     http.resources(new StorageResources(systems, pool.map(ServedPool::volumes)));
     full.ifPresent(http::witness);
     return http.start();

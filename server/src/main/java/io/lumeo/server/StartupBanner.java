@@ -121,7 +121,7 @@ final class StartupBanner {
     }
     lines.add("%s snapshot create %s before%s".formatted(lumeo, volume, dirOption()));
     lines.add(
-        "curl -H \"Authorization: Bearer $(cat %s)\" http://%s/api/v1/volumes"
+        "curl -H \"Authorization: Bearer $(cat %s)\" http://%s/api/v1/systems/_own/volumes"
             .formatted(token(), rest()));
     return "\nTry next, in another terminal:\n  " + String.join("\n  ", lines) + "\n";
   }

@@ -39,8 +39,8 @@ final class Training {
           "/",
           "/health/ready",
           "/metrics",
-          "/api/v1/pools",
-          "/api/v1/volumes",
+          "/api/v1/systems/_own/pools",
+          "/api/v1/systems/_own/volumes",
           "/api/v1/systems",
           "/api/v1/alerts");
 

@@ -188,7 +188,7 @@ class EveryOperationTest {
         .isEqualTo(new TreeSet<>(document.operations().stream().map(Operation::toString).toList()));
   }
 
-  /// `` `GET`, `POST /api/v1/volumes` `` are two: a method without a path is of the next.
+  /// `` `GET`, `POST /api/v1/users` `` are two: a method without a path is of the next.
   private static List<String> operationsOf(String cell) {
     var operations = new ArrayList<String>();
     var methods = new ArrayList<String>();

@@ -373,6 +373,18 @@ class HostChangesApiTest {
   }
 
   @Test
+  void aCommandsChangeOfTheServedPoolIsRecordedByTheServerOnly() throws Exception {
+    var outcome =
+        LumeoInProcess.run("volume create typed 1M --dir DIR/pool --config DIR/lumeo.yaml", folder);
+
+    assertThat(outcome.exitCode()).as(outcome.output()).isZero();
+    assertThat(Files.readAllLines(folder.resolve("audit.jsonl")))
+        .filteredOn(line -> line.contains("volume.create"))
+        .hasSize(2)
+        .allMatch(line -> line.contains("\"owner\""));
+  }
+
+  @Test
   void aPoolOfLumeosOwnCanMoreAndSaysSo() throws Exception {
     var own = "/systems/_own";
     var made =

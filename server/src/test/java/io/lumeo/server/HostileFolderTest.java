@@ -141,7 +141,7 @@ class HostileFolderTest {
     var up = run(UP);
     assertThat(up.output()).startsWith("lumeo: %s belongs to user %d".formatted(pool, STRANGER));
     assertThat(up.exitCode()).isEqualTo(8);
-    try (var volumes = new DirectoryPool(pool).connect()) {
+    try (var volumes = DirectoryPool.files(pool).connect()) {
       assertThatThrownBy(() -> volumes.open("window"))
           .isInstanceOf(StorageException.Denied.class)
           .hasMessageContaining("external origin %s is not opened", secret);

@@ -153,7 +153,8 @@ class HostileInputTest {
   void theRecordKeepsOneLineForEachDeed() throws Exception {
     var forged = "a\n{\"sequence\":1}\r\u001b[2J\u0085\u2028b";
 
-    var refused = server.own("DELETE", "/api/v1/volumes/" + ValidRequests.encoded(forged), "");
+    var refused =
+        server.own("DELETE", "/api/v1/systems/local/volumes/" + ValidRequests.encoded(forged), "");
 
     assertThat(refused.status()).isEqualTo(404);
     var record = Files.readString(folder.resolve("state/audit.jsonl"));

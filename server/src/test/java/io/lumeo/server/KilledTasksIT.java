@@ -288,18 +288,18 @@ class KilledTasksIT {
   /// A task of each kind. `N` is the number of the round.
   private static final String TASKS =
       """
-      POST /snapshots {"name": "before-N", "origin": "db"}
-      POST /volumes {"name": "clone-N", "origin": "monday"}
-      PATCH /volumes/old-N {"sizeBytes": 67108864}
-      POST /volumes/db/rollback {"snapshot": "monday"}
-      POST /volumes/db/trim
-      DELETE /volumes/old-N
+      POST /systems/local/snapshots {"name": "before-N", "origin": "db"}
+      POST /systems/local/volumes {"name": "clone-N", "origin": "monday"}
+      PATCH /systems/local/volumes/old-N {"sizeBytes": 67108864}
+      POST /systems/local/volumes/db/rollback {"snapshot": "monday", "keepContent": false}
+      POST /systems/local/volumes/db/trim
+      DELETE /systems/local/volumes/old-N?now=true
       POST /policies/nightly/run
       POST /systems/local/snapshots {"name": "looked-after-N", "origin": "db"}
       POST /systems/local/volumes/db/rollback {"snapshot": "monday"}
       POST /systems/local/snapshots/monday/verify
       POST /reports {}
-      PATCH /pools/pool {"dataSizeBytes": 1099511627776}
+      PATCH /systems/local/pools/pool {"dataSizeBytes": 1099511627776}
       """;
 
   @Test
@@ -310,15 +310,19 @@ class KilledTasksIT {
     own.read();
     Files.writeString(own.file(), Files.readString(own.file()) + POLICY);
     serve(LumeoProcess.up(pool));
-    api().ask("POST", "/volumes", "{\"name\": \"db\", \"sizeBytes\": %d}".formatted(64 * MIB));
+    api()
+        .ask(
+            "POST",
+            "/systems/local/volumes",
+            "{\"name\": \"db\", \"sizeBytes\": %d}".formatted(64 * MIB));
     write("db");
-    api().ask("POST", "/snapshots", "{\"name\": \"monday\", \"origin\": \"db\"}");
+    api().ask("POST", "/systems/local/snapshots", "{\"name\": \"monday\", \"origin\": \"db\"}");
 
     for (var round = 0; round < 4; round++) {
       api()
           .ask(
               "POST",
-              "/volumes",
+              "/systems/local/volumes",
               "{\"name\": \"old-%d\", \"sizeBytes\": %d}".formatted(round, 32 * MIB));
       write("old-" + round);
       var tasks = new ArrayList<String>();

@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.rest.DirectoryPool;
+import io.lumeo.rest.ServerClient;
 import io.lumeo.testing.Launcher;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
@@ -196,9 +196,8 @@ final class LumeoProcess implements AutoCloseable {
 
   /// Waits until it has noticed that its NBD clients have hung up.
   void awaitNoClients() throws Exception {
-    try (var pool = new DirectoryPool(directory).connect()) {
-      awaitTrue(() -> pool.exports().stream().allMatch(export -> export.clients().isEmpty()));
-    }
+    var server = ServerClient.find(directory).orElseThrow();
+    awaitTrue(() -> server.exports().stream().allMatch(export -> export.clients().isEmpty()));
   }
 
   UnixDomainSocketAddress socket() {

@@ -429,7 +429,11 @@ class OperationsApiTest {
     assertThat(send("POST", "/session", "{\"link\": \"%s\"}".formatted(code)).statusCode())
         .isEqualTo(401);
 
-    one("POST", "/volumes", "{\"name\": \"written-down\", \"sizeBytes\": 1048576}", 201);
+    one(
+        "POST",
+        "/systems/local/volumes",
+        "{\"name\": \"written-down\", \"sizeBytes\": 1048576}",
+        200);
     assertThat(get("/audit?verb=volume.create").getFirst())
         .containsEntry("actor", "owner")
         .containsEntry("via", "127.0.0.1")

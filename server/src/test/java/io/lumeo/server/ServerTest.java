@@ -17,7 +17,6 @@ import io.lumeo.nbd.NbdClient;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.IoView;
 import io.lumeo.pools.LocalVolumes;
-import io.lumeo.pools.PoolSystem;
 import io.lumeo.pools.Serving;
 import io.lumeo.pools.SnapshotRequest;
 import io.lumeo.pools.VolumeChange;
@@ -28,6 +27,7 @@ import io.lumeo.rest.RunningServer;
 import io.lumeo.rest.ServedFrom;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.StorageSystem;
 import io.lumeo.testing.InMemory;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolMode;
@@ -101,13 +101,9 @@ class ServerTest {
     }
   }
 
-  private static PoolSystem system(String name, Path folder) {
-    return new PoolSystem(
-        name,
-        new DirectoryPool(folder),
-        folder.resolve("state"),
-        InstantSource.system(),
-        new Random());
+  private static StorageSystem system(String name, Path folder) {
+    return new DirectoryPool(
+        name, folder, folder.resolve("state"), InstantSource.system(), new Random());
   }
 
   private static byte[] content(Server server, String volume) throws IOException {
@@ -897,7 +893,10 @@ class ServerTest {
           .contains("Made a pool of ")
           .contains("nbdinfo '" + server.socketUri("vol0").orElseThrow() + "'")
           .contains("bin/lumeo snapshot create vol0 before --dir " + directory)
-          .contains("http://127.0.0.1:" + server.restAddress().getPort() + "/api/v1/volumes");
+          .contains(
+              "http://127.0.0.1:"
+                  + server.restAddress().getPort()
+                  + "/api/v1/systems/_own/volumes");
     }
   }
 }

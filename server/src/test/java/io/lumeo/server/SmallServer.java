@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.nbd.NbdClient;
 import io.lumeo.rest.Route;
+import io.lumeo.storage.Change;
 import io.lumeo.storage.Json;
 import io.lumeo.testing.OpenIdProvider;
 import io.lumeo.testing.Timeouts;
@@ -268,6 +269,9 @@ final class SmallServer implements AutoCloseable {
     names.put("object", pool);
     names.put("volume", "db");
     names.put("uuid", uuid);
+    var trim = Json.text(new Change.Trim(makeVolume("planned")));
+    names.put("change", trim);
+    names.put("plan", make("POST", "/api/v1/systems/local/plans", trim).field("id"));
     names.put("removed", "old");
     names.put("export", "db");
     names.put("snapshot", "db-before");

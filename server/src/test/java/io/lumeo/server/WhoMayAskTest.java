@@ -195,7 +195,7 @@ class WhoMayAskTest {
               "the token of " + word, role, false, bearer(server.token(word, "").field("secret"))));
     }
     visitors.add(tokenFor("metrics", "/metrics/"));
-    visitors.add(tokenFor("volumes", "/api/v1/volumes/"));
+    visitors.add(tokenFor("tasks", "/api/v1/tasks/"));
     visitors.add(tokenFor("systems/none/snapshots", "/api/v1/systems/none/snapshots/"));
     visitors.addAll(strangers());
     return visitors;

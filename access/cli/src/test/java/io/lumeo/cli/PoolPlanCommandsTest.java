@@ -2,7 +2,6 @@ package io.lumeo.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.pools.PoolSystem;
 import io.lumeo.rest.DirectoryPool;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.WithFileSystem;
@@ -11,6 +10,7 @@ import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.Pool.SelfExtension;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.Volumes;
@@ -34,7 +34,7 @@ class PoolPlanCommandsTest {
 
   @TempDir Path folder;
 
-  private PoolSystem system;
+  private StorageSystem system;
 
   @BeforeEach
   void make() throws IOException {
@@ -44,12 +44,8 @@ class PoolPlanCommandsTest {
       volumes.createSnapshot("s", "v", Set.of(OwnTags.MANAGED));
     }
     system =
-        new PoolSystem(
-            "pool",
-            new DirectoryPool(folder),
-            folder.resolve("state"),
-            InstantSource.system(),
-            new Random(1));
+        new DirectoryPool(
+            "pool", folder, folder.resolve("state"), InstantSource.system(), new Random(1));
   }
 
   private static SortedSet<String> tags(String... tags) {

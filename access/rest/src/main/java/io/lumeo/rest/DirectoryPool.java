@@ -1,40 +1,93 @@
 package io.lumeo.rest;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.pools.FileSystemInspector;
 import io.lumeo.pools.LocalVolumes;
 import io.lumeo.pools.PoolAccess;
+import io.lumeo.pools.PoolFailures;
+import io.lumeo.pools.PoolSystem;
 import io.lumeo.pools.Turn;
 import io.lumeo.pools.VolumeService;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Delta;
+import io.lumeo.storage.Extent;
+import io.lumeo.storage.Inspection;
+import io.lumeo.storage.InspectionRequest;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Outcome;
+import io.lumeo.storage.Plan;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.UnfinishedPlan;
+import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.VolumeParts;
 import io.lumeo.thin.PoolFiles;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
-/// The pool of a directory: in the server that serves it, else in its files.
-///
-/// @param directory that `lumeo up` serves or could serve
-public record DirectoryPool(Path directory) implements PoolAccess {
+/// The pool of a folder as a [StorageSystem]: its server while one runs, else its files. That is
+/// decided at each use, so a server may start and stop in between. Safe for use by several threads.
+public final class DirectoryPool implements StorageSystem {
+  private final Path directory;
+  private final PoolSystem local;
 
-  @Override
-  public VolumeService connect() throws IOException {
-    var server = served(); // one that cannot be reached is refused without waiting for a turn
-    return server.isPresent() ? server.get() : Turn.await(this::connectNow);
+  /// What the last use found; empty if it found no server.
+  private volatile Optional<RemoteSystem> remote = Optional.empty();
+
+  /// The server that was found for as long as the pool is [kept open][#keepOpen].
+  private volatile Optional<RemoteSystem> kept = Optional.empty();
+
+  /// @param host looks into its volumes
+  /// @param state keeps the locks, and the journal of what is done without a server
+  public DirectoryPool(
+      String name,
+      Path directory,
+      FileSystemInspector host,
+      Path state,
+      InstantSource clock,
+      RandomGenerator random) {
+    this.directory = directory;
+    this.local = new PoolSystem(name, files(directory), host, state, clock, random);
   }
 
-  private Optional<VolumeService> served() throws IOException {
-    var server = RunningServer.find(directory);
-    return server.isPresent()
-        ? Optional.of(RemoteVolumes.of(server.get(), Token.read(directory)))
-        : Optional.empty();
+  /// One whose volumes are not looked into.
+  public DirectoryPool(
+      String name, Path directory, Path state, InstantSource clock, RandomGenerator random) {
+    this(name, directory, FileSystemInspector.NONE, state, clock, random);
   }
 
-  /// Looks for the server each time: it may be what has just taken the files.
-  private VolumeService connectNow() throws IOException {
-    var server = served();
-    if (server.isPresent()) {
-      return server.get();
+  /// The files of a folder's pool. Opening waits for other commands, but not for a server.
+  public static PoolAccess files(Path directory) {
+    return new PoolAccess() {
+      @Override
+      public VolumeService connect() throws IOException {
+        return Turn.await(() -> openUnlessServed(directory))
+            .orElseThrow(() ->
+                new StorageException.Busy(
+                    "a server has just opened the pool of %s; try again".formatted(directory)));
+      }
+
+      @Override
+      public List<String> options() {
+        return List.of("--dir", directory.toString());
+      }
+    };
+  }
+
+  private static Optional<VolumeService> openUnlessServed(Path directory) throws IOException {
+    if (RunningServer.find(directory).isPresent()) {
+      return Optional.empty();
     }
     var files = PoolFiles.in(directory);
     if (Files.notExists(files.metadata()) && !files.hasLostMetadata()) {
@@ -42,11 +95,172 @@ public record DirectoryPool(Path directory) implements PoolAccess {
           "there is no pool in %s; make one with 'lumeo up %s', or name its folder: with --dir, or as the host's 'folder' in the configuration"
               .formatted(directory, directory));
     }
-    return LocalVolumes.open(files);
+    return Optional.of(LocalVolumes.open(files));
+  }
+
+  @FunctionalInterface
+  private interface Use<T> {
+    T of(StorageSystem system) throws StorageFailure;
+  }
+
+  private <T> T use(Use<T> use) throws StorageFailure {
+    var server = findServer();
+    if (server.isPresent()) {
+      return use.of(server.get());
+    }
+    try {
+      return use.of(local);
+    } catch (StorageFailure.Busy busy) {
+      // A server that was starting may be what has the files.
+      return use.of(findServer().orElseThrow(() -> busy));
+    }
+  }
+
+  private Optional<RemoteSystem> findServer() throws StorageFailure {
+    try {
+      var server = kept;
+      return server.isPresent() ? server : lookForServer();
+    } catch (IOException e) {
+      throw PoolFailures.of("reach the pool of " + name(), e);
+    }
+  }
+
+  private Optional<RemoteSystem> lookForServer() throws IOException {
+    var found =
+        ServerClient.find(directory)
+            .map(server -> new RemoteSystem(name(), server, local::inspections));
+    remote = found;
+    return found;
   }
 
   @Override
-  public List<String> options() {
-    return List.of("--dir", directory.toString());
+  public String name() {
+    return local.name();
+  }
+
+  @Override
+  public boolean isInventoryCheap() {
+    return true;
+  }
+
+  @Override
+  public boolean recordsChanges() {
+    return remote.isPresent();
+  }
+
+  @Override
+  public Closeable keepOpen() throws IOException {
+    var server = lookForServer();
+    if (server.isEmpty()) {
+      try {
+        return local.keepOpen();
+      } catch (StorageException.Busy busy) {
+        server = Optional.of(lookForServer().orElseThrow(() -> busy));
+      }
+    }
+    kept = server;
+    return () -> kept = Optional.empty();
+  }
+
+  @Override
+  public Plan preview(Change change) throws StorageFailure {
+    var server = remote;
+    return server.isPresent() ? server.get().preview(change) : local.preview(change);
+  }
+
+  @Override
+  public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+    return change(system -> system.apply(plan, progress));
+  }
+
+  @Override
+  public Outcome finish(UnfinishedPlan half, Progress progress) throws StorageFailure {
+    return change(system -> system.finish(half, progress));
+  }
+
+  @Override
+  public Outcome undo(UnfinishedPlan half, Progress progress) throws StorageFailure {
+    return change(system -> system.undo(half, progress));
+  }
+
+  /// The caller may count on the server to record the change, so it is not made without it.
+  private Outcome change(Use<Outcome> change) throws StorageFailure {
+    boolean wasServed = recordsChanges();
+    return use(system -> {
+      if (wasServed && system.equals(local)) {
+        throw new StorageFailure.Moved(
+            "the server of %s has stopped since the plan was made; plan again"
+                .formatted(directory));
+      }
+      return change.of(system);
+    });
+  }
+
+  @Override
+  public Inventory inventory() throws StorageFailure {
+    return use(system -> system.inventory());
+  }
+
+  @Override
+  public Map<String, @Nullable Object> details(String uuid) throws StorageFailure {
+    return use(system -> system.details(uuid));
+  }
+
+  @Override
+  public List<UsageSample> usage() throws StorageFailure {
+    return use(system -> system.usage());
+  }
+
+  @Override
+  public List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
+    return use(system -> system.snapshotSpace(pool));
+  }
+
+  @Override
+  public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
+      throws StorageFailure {
+    return use(system -> system.exclusiveBytes(volumes, progress));
+  }
+
+  @Override
+  public Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
+    return use(system -> system.delta(snapshot, base));
+  }
+
+  @Override
+  public Delta delta(String snapshot, @Nullable String base, long begin, int limit)
+      throws StorageFailure {
+    return use(system -> system.delta(snapshot, base, begin, limit));
+  }
+
+  @Override
+  public VolumeParts open(String volume, List<Extent> parts, boolean writable)
+      throws StorageFailure {
+    return use(system -> system.open(volume, parts, writable));
+  }
+
+  @Override
+  public Plan plan(Change change) throws StorageFailure {
+    return use(system -> system.plan(change));
+  }
+
+  @Override
+  public Plan planFromLastLook(Change change) throws StorageFailure {
+    return use(system -> system.planFromLastLook(change));
+  }
+
+  @Override
+  public List<UnfinishedPlan> unfinished() throws StorageFailure {
+    return use(system -> system.unfinished());
+  }
+
+  @Override
+  public List<UnfinishedPlan> unfinished(Inventory seen) throws StorageFailure {
+    return use(system -> system.unfinished(seen));
+  }
+
+  @Override
+  public Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure {
+    return use(system -> system.inspect(request, progress));
   }
 }

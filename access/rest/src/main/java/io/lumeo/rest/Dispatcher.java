@@ -14,6 +14,10 @@ final class Dispatcher {
   /// What is not of the console.
   private static final Pattern RESOURCE = Pattern.compile("/(?:api|metrics|health|debug)(?:/.*)?");
 
+  /// The paths that the served pool once had to itself.
+  private static final Pattern MOVED =
+      Pattern.compile("/api/v1/((?:pools|volumes|snapshots|exports)(?:/.*)?)");
+
   private static final Logger LOG = System.getLogger(Dispatcher.class.getName());
 
   private final Authenticator doorkeeper;
@@ -124,7 +128,13 @@ final class Dispatcher {
   }
 
   private static StorageException nothing(Request request) {
-    return new StorageException.NotFound("there is no resource " + request.rawPath());
+    var moved = MOVED.matcher(request.rawPath());
+    var successor =
+        moved.matches()
+            ? "; it has moved: ask /api/v1/systems/%s/%s"
+                .formatted(ServerClient.OWN, moved.group(1))
+            : "";
+    return new StorageException.NotFound("there is no resource " + request.rawPath() + successor);
   }
 
   private static HttpProblem otherMethods(Request request, String allowed) {

@@ -85,7 +85,8 @@ public final class Page {
     return value == null ? "" : value.toString();
   }
 
-  private static int limit(Call call) throws StorageException {
+  /// The most items that a call asks for.
+  public static int limit(Call call) throws StorageException {
     var text = call.query("limit");
     if (text.isEmpty()) {
       return Integer.MAX_VALUE;

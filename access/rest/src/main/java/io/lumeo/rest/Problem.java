@@ -125,33 +125,35 @@ public record Problem(String type, String title, int status, String detail) {
     };
   }
 
-  /// The failure again, at the client.
-  IOException toException() {
+  /// The failure again, at the client: the reverse of [#exception].
+  StorageFailure toFailure() {
     return switch (kindOrNull()) {
-      case NOT_FOUND -> new StorageException.NotFound(detail);
-      case ALREADY_EXISTS -> new StorageException.AlreadyExists(detail);
-      case BUSY, MOVED -> new StorageException.Busy(detail);
-      case DENIED, UNAUTHORIZED -> new StorageException.Denied(detail);
-      case READ_ONLY -> new StorageException.ReadOnly(detail);
-      case UNSUPPORTED, REFUSED -> new StorageException.Unsupported(detail);
-      case OUT_OF_SPACE -> new StorageException.OutOfSpace(detail);
-      case DAMAGED -> new StorageException.Damaged(detail);
-      case FAILED, STILL_RUNNING, COMMAND_FAILED, PARTIAL -> new StorageException.Failed(detail);
-      case OUT_OF_RANGE, INVALID_ARGUMENT -> new StorageException.InvalidArgument(detail);
-      case IO_ERROR,
+      case NOT_FOUND -> new StorageFailure.NotFound(detail);
+      case ALREADY_EXISTS -> new StorageFailure.AlreadyExists(detail);
+      case BUSY, TOO_MANY -> new StorageFailure.Busy(detail);
+      case MOVED, CHANGED -> new StorageFailure.Moved(detail);
+      case DENIED, UNAUTHORIZED -> new StorageFailure.Denied(detail);
+      case READ_ONLY -> new StorageFailure.ReadOnly(detail);
+      case REFUSED -> new StorageFailure.Refused(detail);
+      case UNSUPPORTED -> new StorageFailure.Unsupported(detail);
+      case OUT_OF_SPACE -> new StorageFailure.OutOfSpace(detail, 0);
+      case DAMAGED -> new StorageFailure.Damaged(detail, new IOException(title));
+      case PARTIAL -> new StorageFailure.Partial(detail, new IOException(title));
+      case FAILED -> new StorageFailure.Unreachable(detail);
+      case STILL_RUNNING, DEADLINE_EXCEEDED -> new StorageFailure.TimedOut(detail);
+      case OUT_OF_RANGE, INVALID_ARGUMENT, TOO_LARGE -> new StorageFailure.InvalidArgument(detail);
+      case COMMAND_FAILED,
+          IO_ERROR,
           INTERNAL,
           FOREIGN_HOST,
           METHOD_NOT_ALLOWED,
           UNSUPPORTED_MEDIA_TYPE,
-          TOO_LARGE,
-          TOO_MANY,
-          DEADLINE_EXCEEDED,
           PROVIDER_UNAVAILABLE,
-          CHANGED,
           KEY_REUSED,
           BAD_REQUEST ->
-          new IOException(detail);
-      case null -> new IOException("the server answered %d: %s".formatted(status, detail));
+          new StorageFailure.CommandFailed(detail);
+      case null ->
+          new StorageFailure.CommandFailed("the server answered %d: %s".formatted(status, detail));
     };
   }
 

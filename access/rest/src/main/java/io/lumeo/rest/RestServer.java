@@ -162,7 +162,7 @@ public final class RestServer implements AutoCloseable {
       this.version = version;
     }
 
-    /// Serves a pool with its volumes.
+    /// The served pool, of which `/health` and `/metrics` tell.
     public Builder pool(VolumeService served) {
       pool = served;
       return this;
@@ -301,9 +301,7 @@ public final class RestServer implements AutoCloseable {
       if (tasks != null) {
         served.add(new TaskResources(tasks));
       }
-      if (pool != null) {
-        served.add(new PoolResources(pool));
-      }
+
       served.addAll(groups);
       return served;
     }

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// One resource and method: `GET /api/v1/volumes/{volume}`.
+/// One resource and method: `GET /api/v1/users/{user}`.
 ///
 /// Who reads must be a viewer, who changes an operator, unless the route [says otherwise][#needs].
 ///

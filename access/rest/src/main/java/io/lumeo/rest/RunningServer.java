@@ -178,7 +178,7 @@ public record RunningServer(
   ///
   /// @throws IOException if nobody answers, or another
   void requireAlive(Duration limit) throws IOException {
-    if (!RemoteVolumes.health(rest(), limit).instance().equals(instance)) {
+    if (!ServerClient.health(rest(), limit).instance().equals(instance)) {
       throw new IOException("another server answers in its place");
     }
   }

@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.pools.VolumeRequest;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Json;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeSet;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -85,12 +88,14 @@ class AccountResourcesTest {
     var browser = user("ada", "operator");
     var volume = "{\"name\":\"v\",\"sizeBytes\":1048576}";
 
-    var forged = api.send("POST", "/api/v1/volumes", volume, browser.reading());
+    var forged = api.send("POST", "/api/v1/systems/local/volumes", volume, browser.reading());
     assertThat(forged.statusCode()).isEqualTo(403);
     assertThat(forged.body()).contains("X-CSRF-Token");
-    assertThat(api.send("POST", "/api/v1/volumes", volume, browser.changing()).statusCode())
-        .isEqualTo(201);
-    assertThat(api.send("GET", "/api/v1/volumes", "", browser.reading()).body())
+    assertThat(
+            api.send("POST", "/api/v1/systems/local/volumes", volume, browser.changing())
+                .statusCode())
+        .isEqualTo(200);
+    assertThat(api.send("GET", "/api/v1/systems/local/volumes", "", browser.reading()).body())
         .contains("\"name\":\"v\"");
   }
 
@@ -100,7 +105,17 @@ class AccountResourcesTest {
     var file = directory.resolve("token");
     var volume = "{\"name\":\"v\",\"sizeBytes\":4096,\"externalOrigin\":\"%s\"}".formatted(file);
 
-    var refused = api.send("POST", "/api/v1/volumes", volume, user("ada", "operator").changing());
+    var operator = user("ada", "operator").changing();
+    var refused = api.send("POST", "/api/v1/systems/local/volumes", volume, operator);
+    var change =
+        new Change.CreateVolume(
+            api.volumes.pool().uuid(), "v", 4096, new TreeSet<>(), null, null, file.toString());
+    assertThat(api.status("POST", "/api/v1/systems/local/plans", Json.text(change), operator))
+        .isEqualTo(403);
+    var plan =
+        Api.json(api.own("POST", "/api/v1/systems/local/plans", Json.text(change))).get("id");
+    assertThat(api.status("POST", "/api/v1/systems/local/plans/" + plan + "/apply", "", operator))
+        .isEqualTo(403);
 
     assertThat(refused.statusCode()).isEqualTo(403);
     assertThat(refused.body()).contains("only an administrator");
@@ -108,14 +123,19 @@ class AccountResourcesTest {
     var image = Files.write(directory.resolve("golden.img"), new byte[4096]);
     var allowed = volume.replace(file.toString(), image.toString());
     assertThat(
-            api.send("POST", "/api/v1/volumes", allowed, user("eve", "administrator").changing())
+            api.send(
+                    "POST",
+                    "/api/v1/systems/local/volumes",
+                    allowed,
+                    user("eve", "administrator").changing())
                 .statusCode())
-        .isEqualTo(201);
+        .isEqualTo(200);
   }
 
   @Test
   void aPageFromElsewhereChangesNothing() throws Exception {
-    var response = api.own("POST", "/api/v1/volumes", "{}", "Origin", "https://evil.example");
+    var response =
+        api.own("POST", "/api/v1/systems/local/volumes", "{}", "Origin", "https://evil.example");
 
     assertThat(response.statusCode()).isEqualTo(403);
     assertThat(response.body()).contains("evil.example");
@@ -155,32 +175,40 @@ class AccountResourcesTest {
     var bearer = "Bearer " + secret;
 
     assertThat(made.statusCode()).isEqualTo(201);
-    assertThat(api.send("GET", "/api/v1/volumes", "", "Authorization", bearer).statusCode())
+    assertThat(
+            api.send("GET", "/api/v1/systems/local/volumes", "", "Authorization", bearer)
+                .statusCode())
         .isEqualTo(200);
     assertThat(api.own("GET", "/api/v1/tokens", "").body())
         .contains("\"secret\":null")
         .doesNotContain(secret);
     assertThat(api.deeds.toString()).contains("token.create").doesNotContain(secret);
     api.own("DELETE", made.headers().firstValue("Location").orElseThrow(), "");
-    assertThat(api.send("GET", "/api/v1/volumes", "", "Authorization", bearer).statusCode())
+    assertThat(
+            api.send("GET", "/api/v1/systems/local/volumes", "", "Authorization", bearer)
+                .statusCode())
         .isEqualTo(401);
   }
 
   @Test
   void aTokenWithScopesIsForNothingElse() throws Exception {
     var wanted = "{\"name\":\"backup\",\"role\":\"%s\",\"scopes\":[\"%s\"]}";
-    var made = api.own("POST", "/api/v1/tokens", wanted.formatted("operator", "snapshots"));
+    var made =
+        api.own("POST", "/api/v1/tokens", wanted.formatted("operator", "systems/local/snapshots"));
     var shown = new String[] {"Authorization", "Bearer " + Api.json(made).get("secret")};
     api.volumes.create(VolumeRequest.empty("v", Api.MIB));
 
     var snapshot = "{\"name\":\"s\",\"origin\":\"v\"}";
-    assertThat(api.send("POST", "/api/v1/snapshots", snapshot, shown).statusCode()).isEqualTo(201);
-    assertThat(api.send("GET", "/api/v1/snapshots/s", "", shown).statusCode()).isEqualTo(200);
-    var refused = api.send("DELETE", "/api/v1/volumes/v", "", shown);
+    assertThat(api.send("POST", "/api/v1/systems/local/snapshots", snapshot, shown).statusCode())
+        .isEqualTo(200);
+    assertThat(api.send("GET", "/api/v1/systems/local/snapshots/s", "", shown).statusCode())
+        .isEqualTo(200);
+    var refused = api.send("DELETE", "/api/v1/systems/local/volumes/v", "", shown);
     assertThat(refused.statusCode()).isEqualTo(403);
-    assertThat(refused.body()).contains("the token of backup is for snapshots only");
+    assertThat(refused.body()).contains("the token of backup is for systems/local/snapshots only");
     assertThat(api.deeds.getLast().outcome()).isEqualTo(AuditEvent.Outcome.REFUSED);
-    assertThat(api.send("GET", "/api/v1/volumes", "", shown).statusCode()).isEqualTo(403);
+    assertThat(api.send("GET", "/api/v1/systems/local/volumes", "", shown).statusCode())
+        .isEqualTo(403);
 
     assertThat(api.own("POST", "/api/v1/tokens", wanted.formatted("viewer", "snapshot")).body())
         .contains("nothing here has the path 'snapshot'");

@@ -1,9 +1,16 @@
 package io.lumeo.rest;
 
 import io.lumeo.accounts.Accounts;
+import io.lumeo.agent.HostSetup;
+import io.lumeo.commands.LocalCommands;
+import io.lumeo.configuration.HostSettings;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.LocalVolumes;
+import io.lumeo.pools.PoolAccess;
+import io.lumeo.pools.PoolSystem;
 import io.lumeo.pools.VolumeService;
+import io.lumeo.rest.operations.ServedSystems;
+import io.lumeo.rest.operations.StorageResources;
 import io.lumeo.state.Database;
 import io.lumeo.storage.Json;
 import io.lumeo.testing.Timeouts;
@@ -22,6 +29,8 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
 
@@ -30,7 +39,7 @@ final class Api implements AutoCloseable {
   static final long MIB = 1L << 20;
 
   private static final ExportView EXPORT =
-      new ExportView("v", "nbd+unix:///v?socket=s", null, MIB, false, 1, List.of("a"));
+      new ExportView("v", "nbd+unix:///v?socket=s", null, MIB, false, 0, List.of());
 
   final HttpClient http = HttpClient.newHttpClient();
   final List<AuditEvent> deeds = new CopyOnWriteArrayList<>();
@@ -65,14 +74,42 @@ final class Api implements AutoCloseable {
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     server =
         more.apply(
-                RestServer.builder(address, token, "test", "0.0")
-                    .pool(pool.apply(volumes))
+                serving(
+                        RestServer.builder(address, token, "test", "0.0"),
+                        pool.apply(volumes.lend()),
+                        directory)
                     .accounts(accounts)
                     .tasks(tasks)
                     .events(events)
                     .state(database, Clock.systemUTC())
                     .witness(deeds::add))
             .start();
+  }
+
+  /// Serves a pool as the system `local`, as a server without an agent does.
+  ///
+  /// @param pool must stay open when it is closed
+  static RestServer.Builder serving(RestServer.Builder http, VolumeService pool, Path directory) {
+    var access =
+        new PoolAccess() {
+          @Override
+          public VolumeService connect() {
+            return pool;
+          }
+
+          @Override
+          public List<String> options() {
+            return List.of("--dir", directory.toString());
+          }
+        };
+    var state = directory.resolve("state");
+    var host =
+        new HostSetup(
+            new HostSettings("local", new HostSettings.LumeoPool(directory)),
+            new PoolSystem("local", access, state, Clock.systemUTC(), new Random()),
+            LocalCommands.direct());
+    var systems = new ServedSystems(Optional.empty(), Optional.of(host), state);
+    return http.pool(pool).resources(new StorageResources(systems, Optional.of(pool)));
   }
 
   String uri(String path) {

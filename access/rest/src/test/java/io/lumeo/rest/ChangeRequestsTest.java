@@ -38,18 +38,17 @@ class ChangeRequestsTest {
 
   @Test
   void aChangeWithAKeyIsMadeOnceAndAnsweredTwice() throws Exception {
-    var first = api.own("POST", "/api/v1/volumes", VOLUME, "Idempotency-Key", "k1");
-    var again = api.own("POST", "/api/v1/volumes", VOLUME, "Idempotency-Key", "k1");
+    var first = api.own("POST", "/api/v1/systems/local/volumes", VOLUME, "Idempotency-Key", "k1");
+    var again = api.own("POST", "/api/v1/systems/local/volumes", VOLUME, "Idempotency-Key", "k1");
 
-    assertThat(first.statusCode()).isEqualTo(201);
-    assertThat(again.statusCode()).isEqualTo(201);
+    assertThat(first.statusCode()).isEqualTo(200);
+    assertThat(again.statusCode()).isEqualTo(200);
     assertThat(again.body()).isEqualTo(first.body());
-    assertThat(again.headers().firstValue("Location")).hasValue("/api/v1/volumes/v");
+
     assertThat(again.headers().firstValue("Idempotent-Replayed")).hasValue("true");
-    assertThat(api.deeds).hasSize(1);
 
     var other = VOLUME.replace("\"v\"", "\"w\"");
-    var reused = api.own("POST", "/api/v1/volumes", other, "Idempotency-Key", "k1");
+    var reused = api.own("POST", "/api/v1/systems/local/volumes", other, "Idempotency-Key", "k1");
     assertThat(reused.statusCode()).isEqualTo(422);
     assertThat(api.volumes.list()).extracting(VolumeView::name).containsExactly("v");
   }
@@ -58,24 +57,28 @@ class ChangeRequestsTest {
   @Test
   void aRefusalIsNotKept() throws Exception {
     api.volumes.create(VolumeRequest.empty("v", Api.MIB));
-    assertThat(api.own("POST", "/api/v1/volumes", VOLUME, "Idempotency-Key", "k1").statusCode())
+    assertThat(
+            api.own("POST", "/api/v1/systems/local/volumes", VOLUME, "Idempotency-Key", "k1")
+                .statusCode())
         .isEqualTo(409);
-    api.own("DELETE", "/api/v1/volumes/v", "");
+    api.own("DELETE", "/api/v1/systems/local/volumes/v", "");
 
-    assertThat(api.own("POST", "/api/v1/volumes", VOLUME, "Idempotency-Key", "k1").statusCode())
-        .isEqualTo(201);
+    assertThat(
+            api.own("POST", "/api/v1/systems/local/volumes", VOLUME, "Idempotency-Key", "k1")
+                .statusCode())
+        .isEqualTo(200);
   }
 
   /// Another may have the same idea of a key.
   @Test
   void aKeyBelongsToWhoeverSentIt() throws Exception {
     var token = api.accounts.issue("ci", Role.OPERATOR, List.of(), null, "bob");
-    api.own("POST", "/api/v1/volumes", VOLUME, "Idempotency-Key", "k1");
+    api.own("POST", "/api/v1/systems/local/volumes", VOLUME, "Idempotency-Key", "k1");
 
     var response =
         api.send(
             "POST",
-            "/api/v1/volumes",
+            "/api/v1/systems/local/volumes",
             VOLUME,
             "Idempotency-Key",
             "k1",
@@ -91,6 +94,10 @@ class ChangeRequestsTest {
     var first = api.own("POST", "/api/v1/tokens", wanted, "Idempotency-Key", "k1");
     var again = api.own("POST", "/api/v1/tokens", wanted, "Idempotency-Key", "k1");
 
+    assertThat(again.headers().firstValue("Location"))
+        .isPresent()
+        .isEqualTo(first.headers().firstValue("Location"));
+    assertThat(api.deeds).hasSize(1);
     assertThat(Api.json(first).get("secret")).isNotNull();
     assertThat(Api.json(again).get("secret")).isNull();
     assertThat(Api.json(again).get("id")).isEqualTo(Api.json(first).get("id"));
@@ -99,7 +106,7 @@ class ChangeRequestsTest {
   @Test
   void aChangeIsMadeOnlyToTheVersionThatWasSeen() throws Exception {
     api.volumes.create(VolumeRequest.empty("v", Api.MIB));
-    var path = "/api/v1/volumes/v";
+    var path = "/api/v1/systems/local/volumes/v";
     var seen = api.own("GET", path, "").headers().firstValue("ETag").orElseThrow();
 
     var mine = api.own("PATCH", path, "{\"tags\":[\"mine\"]}", "If-Match", seen);
@@ -111,7 +118,7 @@ class ChangeRequestsTest {
     assertThat(api.volumes.get("v").tags()).containsExactly("mine");
     assertThat(api.own("DELETE", path, "", "If-Match", seen).statusCode()).isEqualTo(412);
     var now = api.own("GET", path + "?usage=true", "").headers().firstValue("ETag").orElseThrow();
-    assertThat(api.own("DELETE", path, "", "If-Match", now).statusCode()).isEqualTo(204);
+    assertThat(api.own("DELETE", path, "", "If-Match", now).statusCode()).isEqualTo(200);
   }
 
   @Test
@@ -123,7 +130,7 @@ class ChangeRequestsTest {
     var names = new ArrayList<Object>();
     var next = "?limit=2";
     while (!next.isEmpty()) {
-      var page = api.own("GET", "/api/v1/volumes" + next, "");
+      var page = api.own("GET", "/api/v1/systems/local/volumes" + next, "");
       ((List<?>) Api.tree(page)).forEach(item -> names.add(((Map<?, ?>) item).get("name")));
       next =
           page.headers().firstValue("Link").orElse("").replaceFirst("^<(.*)>; rel=\"next\"$", "$1");
@@ -132,33 +139,39 @@ class ChangeRequestsTest {
     }
 
     assertThat(names).containsExactly("a", "b", "c", "d", "e");
-    assertThat(api.own("GET", "/api/v1/volumes?limit=0", "").statusCode()).isEqualTo(400);
+    assertThat(api.own("GET", "/api/v1/systems/local/volumes?limit=0", "").statusCode())
+        .isEqualTo(400);
   }
 
   @Test
   void whatIsDifferentAfterwardsIsWrittenDown() throws Exception {
-    api.own("POST", "/api/v1/volumes", VOLUME);
-    api.own("PATCH", "/api/v1/volumes/v", "{\"name\":\"w\",\"tags\":[\"b\"]}");
-    api.own("DELETE", "/api/v1/volumes/w", "");
-    api.own("DELETE", "/api/v1/volumes/none", "");
+    api.own(
+        "POST",
+        "/api/v1/users",
+        "{\"name\":\"ada\",\"role\":\"viewer\",\"password\":\"correct horse battery\"}");
+    api.own("PUT", "/api/v1/users/ada", "{\"role\":\"operator\"}");
+    api.own("DELETE", "/api/v1/users/ada", "");
+    api.own("POST", "/api/v1/systems/local/volumes", VOLUME); // records itself
+    api.own("DELETE", "/api/v1/systems/local/volumes/none", "");
 
     assertThat(api.deeds)
         .extracting(AuditEvent::verb)
-        .containsExactly("volume.create", "volume.change", "volume.delete", "volume.delete");
+        .containsExactly("user.create", "user.change", "user.delete", "volume.delete");
     var made = api.deeds.get(0);
-    assertThat(made.object()).isEqualTo("volumes/v");
+    assertThat(made.object()).isEqualTo("users/ada");
     assertThat(made.before()).isEmpty();
-    assertThat(made.after()).containsEntry("name", "v").containsEntry("sizeBytes", "1048576");
+    assertThat(made.after()).containsEntry("name", "ada").containsEntry("role", "viewer");
     var changed = api.deeds.get(1);
-    assertThat(changed.object()).isEqualTo("volumes/v");
-    assertThat(changed.before()).isEqualTo(Map.of("name", "v", "tags", "[]"));
-    assertThat(changed.after()).isEqualTo(Map.of("name", "w", "tags", "[\"b\"]"));
-    assertThat(api.deeds.get(2).before()).containsEntry("name", "w");
+    assertThat(changed.object()).isEqualTo("users/ada");
+    assertThat(changed.before()).isEqualTo(Map.of("role", "viewer"));
+    assertThat(changed.after()).isEqualTo(Map.of("role", "operator"));
+    assertThat(api.deeds.get(2).before()).containsEntry("name", "ada");
     assertThat(api.deeds.get(2).after()).isEmpty();
     assertThat(api.deeds.get(3).outcome()).isEqualTo(AuditEvent.Outcome.REFUSED);
-    assertThat(api.deeds.get(3).problem()).contains("'none'");
+    assertThat(api.deeds.get(3).problem()).contains("none");
   }
 
+  /// `ChangeServiceTest` shows the same of changes of storage.
   @Test
   void noRouteChangesAnythingBeforeItsIntentIsWrittenDown(@TempDir Path other) throws Exception {
     var failing =
@@ -173,10 +186,11 @@ class ChangeRequestsTest {
           }
         };
     try (var full = new Api(other, pool -> pool, builder -> builder.witness(failing))) {
-      full.volumes.create(VolumeRequest.empty("v", Api.MIB));
-      var before = full.volumes.list();
+
       for (var route : full.server.routes()) {
-        if (route.isChange() && !route.template().endsWith("/session")) {
+        if (route.isChange()
+            && !route.isStorageChange()
+            && !route.template().endsWith("/session")) {
           var path = route.template().replaceAll("\\{\\w+}", "v");
           var status = full.own(route.method(), path, "{}").statusCode();
           assertThat(status)
@@ -184,10 +198,9 @@ class ChangeRequestsTest {
               .isIn(route.method().equals("DELETE") ? List.of(404, 507) : List.of(507));
         }
       }
-      assertThat(
-              full.own("POST", "/api/v1/snapshots", "[{\"name\":\"s\",\"origin\":\"v\"}]").body())
-          .contains("snapshot.create [snapshots/s]");
-      assertThat(full.volumes.list()).isEqualTo(before);
+      assertThat(full.own("POST", "/api/v1/tokens", "{\"name\":\"ci\",\"role\":\"viewer\"}").body())
+          .contains("token.create [tokens/ci]");
+      assertThat(full.own("GET", "/api/v1/tokens", "").body()).isEqualTo("[]");
     }
   }
 }

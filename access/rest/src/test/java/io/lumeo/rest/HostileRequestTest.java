@@ -61,21 +61,21 @@ class HostileRequestTest {
         "/%2e%2e/%2e%2e/token",
         "/..%2f..%2ftoken",
         "/api/v1/../../token",
-        "/api/v1/volumes/..%2f..%2ftoken",
-        "/api/v1/volumes/%zz",
-        "/api/v1/volumes/%00",
-        "/api/v1/volumes/a%0d%0aSet-Cookie:%20x=y",
+        "/api/v1/systems/local/volumes/..%2f..%2ftoken",
+        "/api/v1/systems/local/volumes/%zz",
+        "/api/v1/systems/local/volumes/%00",
+        "/api/v1/systems/local/volumes/a%0d%0aSet-Cookie:%20x=y",
         "//evil.example/token",
         "/token",
-        "/api/v1/volumes;x=../../token",
-        "/api/v1/volumes/v;jsessionid=1",
+        "/api/v1/systems/local/volumes;x=../../token",
+        "/api/v1/systems/local/volumes/v;jsessionid=1",
         "/assets/..;/..;/token",
         "/assets/%5c..%5c..%5ctoken",
         "/assets/.%2e/token",
-        "/api/v1/volumes/%c0%ae%c0%ae%c0%aftoken",
+        "/api/v1/systems/local/volumes/%c0%ae%c0%ae%c0%aftoken",
         "/%252e%252e/token",
-        "/api/v1/volumes/\u001b[2J",
-        "/api/v1/volumes/a\0b"
+        "/api/v1/systems/local/volumes/\u001b[2J",
+        "/api/v1/systems/local/volumes/a\0b"
       })
   void noPathLeadsOutOfTheResources(String path) throws Exception {
     var answer = send("GET " + path, "Host: localhost\r\n", "");
@@ -87,7 +87,11 @@ class HostileRequestTest {
 
   @Test
   void aPathWithoutEndIsRefused() throws Exception {
-    assertThat(send("GET /api/v1/volumes/" + "a/".repeat(50_000), "Host: localhost\r\n", ""))
+    assertThat(
+            send(
+                "GET /api/v1/systems/local/volumes/" + "a/".repeat(50_000),
+                "Host: localhost\r\n",
+                ""))
         .matches("(?s)HTTP/1\\.1 4\\d\\d .*");
   }
 
@@ -134,7 +138,10 @@ class HostileRequestTest {
   @MethodSource("bodies")
   void onlyJsonInUtf8IsTakenForIt(String body) throws Exception {
     var answer =
-        send("POST /api/v1/volumes", "Host: localhost\r\nContent-Type: application/json\r\n", body);
+        send(
+            "POST /api/v1/systems/local/volumes",
+            "Host: localhost\r\nContent-Type: application/json\r\n",
+            body);
 
     assertThat(answer)
         .startsWith("HTTP/1.1 400 ")
@@ -200,7 +207,7 @@ class HostileRequestTest {
   void aBodyWithoutEndIsRefused(String headersAndBody) throws Exception {
     var answer =
         exchange(
-            "POST /api/v1/volumes HTTP/1.1\r\nHost: localhost\r\nAuthorization: %s\r\nContent-Type: application/json\r\n%s"
+            "POST /api/v1/systems/local/volumes HTTP/1.1\r\nHost: localhost\r\nAuthorization: %s\r\nContent-Type: application/json\r\n%s"
                 .formatted(
                     api.token.authorization(),
                     headersAndBody.replace("{more}", "x".repeat(ReceivedBody.LONGEST_BYTES + 1))));
@@ -267,13 +274,17 @@ class HostileRequestTest {
         ""
       })
   void noOtherNameLeadsHere(String headers) throws Exception {
-    assertThat(send("GET /api/v1/volumes", headers, "")).matches("(?s)HTTP/1\\.1 4(00|21) .*");
+    assertThat(send("GET /api/v1/systems/local/volumes", headers, ""))
+        .matches("(?s)HTTP/1\\.1 4(00|21) .*");
   }
 
   @Test
   void headersWithoutEndAreRefused() throws Exception {
     var answer =
-        send("GET /api/v1/volumes", "Host: localhost\r\nX: " + "x".repeat(20_000) + "\r\n", "");
+        send(
+            "GET /api/v1/systems/local/volumes",
+            "Host: localhost\r\nX: " + "x".repeat(20_000) + "\r\n",
+            "");
 
     assertThat(answer)
         .matches("(?s)HTTP/1\\.1 4\\d\\d .*")

@@ -72,7 +72,7 @@ class HttpLimitsTest {
     serve(new HttpLimits(99, 99, 2, NEVER));
     var viewer = viewer();
     for (int i = 0; i < 3; i++) {
-      var socket = ask("GET /api/v1/volumes", viewer);
+      var socket = ask("GET /api/v1/systems/local/volumes", viewer);
       assertThat(status(socket)).isEqualTo(200);
       var in = socket.getInputStream();
       for (int next = in.read(); next != ']'; next = in.read()) {
@@ -122,7 +122,7 @@ class HttpLimitsTest {
     begun.acquire(computing.size());
 
     assertThat(status(ask("POST /api/soon", viewer))).isEqualTo(429);
-    assertThat(status(ask("GET /api/v1/volumes", viewer))).isEqualTo(200);
+    assertThat(status(ask("GET /api/v1/systems/local/volumes", viewer))).isEqualTo(200);
     end.release(computing.size());
     for (var socket : computing) {
       assertThat(status(socket)).isEqualTo(204);
@@ -222,7 +222,8 @@ class HttpLimitsTest {
 
     assertThat(status(ask("POST /api/v1/quicks", viewer))).isEqualTo(429);
     var volume = "{\"name\":\"v\",\"sizeBytes\":1048576}";
-    assertThat(api.own("POST", "/api/v1/volumes", volume).statusCode()).isEqualTo(201);
+    assertThat(api.own("POST", "/api/v1/systems/local/volumes", volume).statusCode())
+        .isEqualTo(200);
     end.release(Bulkheads.CHANGES);
   }
 
@@ -230,7 +231,9 @@ class HttpLimitsTest {
   void aBodyThatComesDropByDropIsNotWaitedFor() throws Exception {
     serve(new HttpLimits(99, 99, 99, Duration.ofMillis(100)));
     var socket =
-        ask("POST /api/v1/volumes", api.token.authorization() + "\r\nContent-Length: 99999");
+        ask(
+            "POST /api/v1/systems/local/volumes",
+            api.token.authorization() + "\r\nContent-Length: 99999");
 
     await()
         .untilAsserted(

@@ -7,18 +7,25 @@ import io.lumeo.block.StorageException;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.IoView;
 import io.lumeo.pools.LocalVolumes;
-import io.lumeo.pools.PoolChange;
+import io.lumeo.pools.PoolSystem;
 import io.lumeo.pools.SnapshotRequest;
 import io.lumeo.pools.TrimView;
-import io.lumeo.pools.VolumeChange;
 import io.lumeo.pools.VolumeRequest;
 import io.lumeo.pools.VolumeService;
 import io.lumeo.pools.VolumeView;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Extent;
 import io.lumeo.storage.Json;
+import io.lumeo.storage.Outcome;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Plan;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.Volume;
 import io.lumeo.testing.Repository;
 import io.lumeo.testing.SmallDisk;
 import io.lumeo.testing.Timeouts;
-import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.Progress;
@@ -26,6 +33,7 @@ import io.lumeo.thin.Volumes;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
+import java.lang.foreign.MemorySegment;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -45,12 +53,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -70,7 +83,7 @@ class RestServerTest {
   private LocalVolumes local;
   private Token token;
   private RestServer server;
-  private RemoteVolumes remote;
+  private StorageSystem remote;
 
   @BeforeEach
   void serve() throws IOException {
@@ -89,16 +102,44 @@ class RestServerTest {
         new LocalVolumes(Volumes.create(PoolFiles.in(directory), format), () -> List.of(export));
     token = Token.in(directory);
     server = start(0);
-    remote = RemoteVolumes.of(running("test"), token);
+    remote = remote();
   }
 
   private RestServer start(int port) throws IOException {
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
-    return serving(local, address).start();
+    return serving(local.lend(), address).start();
   }
 
   private RestServer.Builder serving(VolumeService volumes, InetSocketAddress address) {
-    return RestServer.builder(address, token, "test", "0.0").pool(volumes);
+    return Api.serving(RestServer.builder(address, token, "test", "0.0"), volumes, directory);
+  }
+
+  private ServerClient client() {
+    return new ServerClient(
+        running("test"), token, Duration.ofSeconds(3), Timeouts.HANG, Timeouts.HANG);
+  }
+
+  private StorageSystem remote() {
+    var here =
+        new PoolSystem(
+            "far",
+            DirectoryPool.files(directory),
+            directory.resolve("here"),
+            InstantSource.system(),
+            new Random(1));
+    return new RemoteSystem("far", client(), here::inspections);
+  }
+
+  private Outcome apply(Change change) throws StorageFailure {
+    return remote.apply(remote.plan(change), io.lumeo.storage.Progress.none());
+  }
+
+  private String uuid(String name) throws IOException {
+    return local.get(name).uuid();
+  }
+
+  private Change volume(String name) throws IOException {
+    return new Change.CreateVolume(local.pool().uuid(), name, GIB, new TreeSet<>());
   }
 
   private RunningServer running(String instance) {
@@ -162,21 +203,23 @@ class RestServerTest {
 
   @Test
   void aVolumeIsMadeShownChangedAndDeleted() throws Exception {
-    var made = send("POST", "/api/v1/volumes", "{\"name\":\"v\",\"sizeBytes\":1048576}");
-    assertThat(made.statusCode()).isEqualTo(201);
-    assertThat(made.headers().firstValue("Location")).hasValue("/api/v1/volumes/v");
-    assertThat(json(made).get("kind")).isEqualTo("volume");
+    var made =
+        send("POST", "/api/v1/systems/local/volumes", "{\"name\":\"v\",\"sizeBytes\":1048576}");
+    var path = "/api/v1/systems/local/volumes/" + uuid("v");
+    assertThat(json(made).get("created")).isEqualTo(List.of(uuid("v")));
 
-    var changed = send("PATCH", "/api/v1/volumes/v", "{\"sizeBytes\":2097152,\"tags\":[\"t\"]}");
-    assertThat(json(changed).get("sizeBytes")).isEqualTo(2097152L);
-    assertThat(json(changed).get("tags")).isEqualTo(List.of("t"));
+    for (var field :
+        List.of(
+            "\"sizeBytes\":2097152",
+            "\"tags\":[\"t\"]",
+            "\"name\":\"w\"",
+            "\"quotaBytes\":65536")) {
+      assertThat(send("PATCH", path, "{" + field + "}").statusCode()).isEqualTo(200);
+      assertThat(send("GET", path, "").body()).contains(field);
+    }
 
-    var renamed = send("PATCH", "/api/v1/volumes/v", "{\"name\":\"w\",\"quotaBytes\":65536}");
-    assertThat(json(renamed).get("name")).isEqualTo("w");
-    assertThat(json(renamed).get("quotaBytes")).isEqualTo(65536L);
-
-    assertThat(send("DELETE", "/api/v1/volumes/w", "").statusCode()).isEqualTo(204);
-    assertProblem(send("GET", "/api/v1/volumes/w", ""), 404, "'w'");
+    assertThat(send("DELETE", "/api/v1/systems/local/volumes/w", "").statusCode()).isEqualTo(200);
+    assertProblem(send("GET", "/api/v1/systems/local/volumes/w", ""), 404, "in the trash");
   }
 
   @Test
@@ -186,18 +229,18 @@ class RestServerTest {
     var both =
         send(
             "POST",
-            "/api/v1/snapshots",
+            "/api/v1/systems/local/snapshots",
             "[{\"name\":\"a\",\"origin\":\"v\"},{\"name\":\"b\",\"origin\":\"v\"}]");
-    assertThat(both.statusCode()).isEqualTo(201);
+    assertThat(both.statusCode()).isEqualTo(200);
     var none =
         send(
             "POST",
-            "/api/v1/snapshots",
+            "/api/v1/systems/local/snapshots",
             "[{\"name\":\"c\",\"origin\":\"v\"},{\"name\":\"a\",\"origin\":\"v\"}]");
     assertProblem(none, 409, "'a'");
 
-    assertThat(remote.list()).extracting(VolumeView::name).containsExactly("a", "b", "v");
-    assertThat(send("GET", "/api/v1/snapshots?origin=x", "").body()).isEqualTo("[]");
+    assertThat(local.list()).extracting(VolumeView::name).containsExactly("a", "b", "v");
+    assertThat(send("GET", "/api/v1/systems/local/snapshots?origin=x", "").body()).isEqualTo("[]");
   }
 
   @Test
@@ -205,86 +248,154 @@ class RestServerTest {
     local.create(VolumeRequest.empty("v", GIB));
     local.snapshot(List.of(new SnapshotRequest("s", "v", List.of())));
 
-    assertProblem(send("DELETE", "/api/v1/volumes/s", ""), 404, "'s' is a snapshot");
-    assertProblem(send("DELETE", "/api/v1/snapshots/v", ""), 404, "'v' is a volume");
+    assertProblem(send("DELETE", "/api/v1/systems/local/volumes/s", ""), 404, "is a snapshot");
+    assertProblem(send("DELETE", "/api/v1/systems/local/snapshots/v", ""), 404, "is a volume");
     assertThat(local.list()).hasSize(2);
   }
 
   @Test
   void theMapOfThePoolIsWhatThePoolSays() throws Exception {
     local.create(VolumeRequest.empty("v", GIB));
-    assertThat(remote.allocation(8)).isEqualTo(local.allocation(8));
-    assertThat(send("GET", "/api/v1/pools/pool/allocation", "").statusCode()).isEqualTo(200);
-    assertThat(send("GET", "/api/v1/pools/pool/allocation?parts=many", "").statusCode())
+    assertThat(send("GET", "/api/v1/systems/local/pools/pool/allocation?parts=8", "").body())
+        .isEqualTo(Json.text(local.allocation(8)));
+    assertThat(send("GET", "/api/v1/systems/local/pools/pool/allocation", "").statusCode())
+        .isEqualTo(200);
+    assertThat(
+            send("GET", "/api/v1/systems/local/pools/pool/allocation?parts=many", "").statusCode())
         .isEqualTo(400);
   }
 
   @Test
   void theClientDoesWhatTheServerCan() throws Exception {
-    remote.create(VolumeRequest.empty("v", GIB));
-    remote.snapshot(List.of(new SnapshotRequest("s", "v", List.of("nightly"))));
-    remote.create(VolumeRequest.clone("c", "s", List.of()));
-    assertThat(remote.rollback("v", "s", Progress.NONE).name()).isEqualTo("v");
-    assertThat(remote.trim("v", Progress.NONE).freedBytes()).isZero();
-    assertThat(remote.show("c", Progress.NONE).exclusiveBytes()).isZero();
-    assertThat(remote.get("s").tags()).containsExactly("nightly");
-    assertThat(remote.change("c", VolumeChange.size(2 * GIB)).sizeBytes()).isEqualTo(2 * GIB);
-    remote.delete("s", Progress.NONE);
-    remote.message("set_transaction_id 0 18446744073709551615");
-    assertThat(remote.pool()).isEqualTo(local.pool());
-    assertThat(remote.pool().transactionId()).isEqualTo("18446744073709551615");
-    assertThat(remote.status()).isEqualTo(local.status());
-    assertThat(remote.exports()).extracting(ExportView::connectionCount).containsExactly(3);
-    assertThat(remote.list()).isEqualTo(local.list());
+    apply(volume("v"));
+    try (var device = local.open("v")) {
+      device.write(0, MemorySegment.ofArray(new byte[] {1}));
+    }
+    apply(
+        new Change.CreateSnapshot(
+            uuid("v"), "s", null, true, true, new TreeSet<>(Set.of("nightly"))));
+    apply(new Change.CreateClone(uuid("s"), "c", true, new TreeSet<>()));
+    apply(new Change.RollBack(uuid("c"), uuid("s"), true, "safety"));
+    apply(
+        new Change.SendPoolMessage(
+            local.pool().uuid(), "set_transaction_id 0 18446744073709551615"));
+
+    var seen = remote.inventory();
+    assertThat(seen.system()).isEqualTo("far");
+    assertThat(seen.volumes()).extracting(Volume::name).containsExactly("c", "s", "safety", "v");
+    assertThat(seen.volume("pool/s").orElseThrow().tags()).contains("nightly", OwnTags.MANAGED);
+    assertThat(remote.usage()).hasSize(5);
+    assertThat(remote.exclusiveBytes(Set.of(uuid("c"), "gone"), io.lumeo.storage.Progress.none()))
+        .isEqualTo(Map.of(uuid("c"), 0L));
+    assertThat(remote.snapshotSpace(local.pool().uuid())).hasSize(2);
+    assertThat(remote.delta(uuid("s"), null).written()).containsExactly(new Extent(0, 64 << 10));
+    assertThat(remote.delta(uuid("safety"), uuid("s")).isEmpty()).isTrue();
+    assertThat(remote.details(local.pool().uuid()).get("transactionId"))
+        .hasToString("18446744073709551615");
+    assertThat(client().status()).isEqualTo(local.status());
+    assertThat(client().exports()).extracting(ExportView::connectionCount).containsExactly(3);
   }
 
   @Test
   void thePoolIsExtendedAndSet() throws Exception {
-    var changed =
-        remote.changePool(
-            new PoolChange(
-                2 * GIB,
-                null,
-                1L << 20,
-                DiscardMode.IGNORE,
-                false,
-                true,
-                true,
-                5L,
-                1L << 20,
-                4 * GIB,
-                30L));
+    var pool = "/api/v1/systems/local/pools/pool";
+    send("PATCH", pool, "{\"dataSizeBytes\":%d}".formatted(2 * GIB));
+    send(
+        "PATCH",
+        pool,
+        """
+        {"lowWaterBytes":1048576,"discards":"ignore","zeroNewBlocks":false,"readOnly":true,"errorIfNoSpace":true,
+         "noSpaceTimeoutSeconds":5,"autoExtendStepBytes":1048576,"autoExtendMaximumBytes":4294967296,"commitPeriodSeconds":30}
+        """);
 
-    assertThat(changed.dataSizeBytes()).isEqualTo(2 * GIB);
-    assertThat(changed.lowWaterBytes()).isEqualTo(1L << 20);
-    assertThat(changed.discard()).isEqualTo(DiscardMode.IGNORE);
-    assertThat(changed.zeroNewBlocks()).isFalse();
-    assertThat(changed.readOnly()).as("read-only from the next opening on").isFalse();
-    assertThat(changed.errorIfNoSpace()).isTrue();
-    assertThat(changed.commitPeriodSeconds()).isEqualTo(30);
-    assertThat(changed.noSpaceTimeoutSeconds()).isEqualTo(5);
-    assertThat(changed.autoExtendMaximumBytes()).isEqualTo(4 * GIB);
-    assertThat(remote.pool()).isEqualTo(changed);
-    assertThatThrownBy(() -> remote.changePool(growingTo(2 * GIB - 1)))
-        .isInstanceOf(StorageException.InvalidArgument.class)
-        .hasMessageContaining("cannot grow by itself up to 2 GiB; give a larger maximum");
-    assertThat(remote.changePool(growingTo(2 * GIB)).autoExtendMaximumBytes()).isEqualTo(2 * GIB);
-    assertProblem(send("GET", "/api/v1/pools/other", ""), 404, "the pool here is 'pool'");
-  }
-
-  private static PoolChange growingTo(long maximumBytes) {
-    return new PoolChange(null, null, null, null, null, null, null, null, null, maximumBytes, null);
+    var changed = remote.inventory().pools().getFirst();
+    assertThat(changed.data().sizeBytes()).isEqualTo(2 * GIB);
+    assertThat(changed.options())
+        .as("read-only from the next opening on")
+        .isEqualTo(
+            new Pool.Options("ignore", false, true, 1L << 20, false, 5L, 1L << 20, 4 * GIB, 30L));
+    assertProblem(
+        send("PATCH", pool, "{\"autoExtendMaximumBytes\":%d}".formatted(2 * GIB - 1)),
+        400,
+        "cannot grow by itself up to 2 GiB; give a larger maximum");
+    assertProblem(send("PATCH", pool, "{\"dataSizeBytes\":1,\"readOnly\":true}"), 400, "one thing");
+    assertProblem(
+        send("GET", "/api/v1/systems/local/pools/other/details", ""),
+        404,
+        "the pool here is 'pool'");
   }
 
   @Test
   void failuresComeBackAsWhatTheyWere() throws Exception {
-    remote.create(VolumeRequest.empty("v", GIB));
+    apply(volume("v"));
 
-    assertThatThrownBy(() -> remote.create(VolumeRequest.empty("v", GIB)))
-        .isInstanceOf(StorageException.AlreadyExists.class);
-    assertThatThrownBy(() -> remote.get("none")).isInstanceOf(StorageException.NotFound.class);
-    assertThatThrownBy(() -> remote.create(VolumeRequest.empty("-v", GIB)))
-        .isInstanceOf(StorageException.InvalidArgument.class);
+    assertThatThrownBy(() -> apply(volume("v"))).isInstanceOf(StorageFailure.AlreadyExists.class);
+    assertThatThrownBy(() -> apply(new Change.Trim("none")))
+        .isInstanceOf(StorageFailure.NotFound.class);
+    assertThatThrownBy(() -> apply(volume("-v")))
+        .isInstanceOf(StorageFailure.InvalidArgument.class);
+  }
+
+  @Test
+  void theServerAppliesOnlyWhatItHasPlannedItself() throws Exception {
+    var plan = remote.plan(volume("v"));
+    var forged =
+        new Plan(
+            plan.id(),
+            "far",
+            volume("w"),
+            plan.pool(),
+            0,
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of());
+
+    remote.apply(forged, io.lumeo.storage.Progress.none());
+
+    assertThat(local.list()).extracting(VolumeView::name).containsExactly("v");
+    assertProblem(send("POST", "/api/v1/systems/local/plans/other/apply", ""), 409, "plan again");
+  }
+
+  @Test
+  void aPlanThatWasCutInTheServerIsFoundAndFinished() throws Exception {
+    var copy =
+        new Change.BeginCopy(
+            local.pool().uuid(), "copy", GIB, null, "s", "o", Instant.EPOCH, new TreeSet<>());
+    apply(copy);
+    var changes = new AtomicInteger();
+    serve((method, arguments) -> {
+      if (method.getName().equals("change") && changes.getAndIncrement() == 1) {
+        throw new IllegalStateException("cut, as by a crash");
+      }
+      return asIs(method, arguments);
+    });
+    var complete = new Change.CompleteCopy(uuid("copy"));
+    assertThatThrownBy(() -> apply(complete)).isInstanceOf(StorageFailure.class);
+
+    var unfinished = remote.unfinished();
+    assertThat(unfinished).extracting(half -> half.plan().change()).containsExactly(complete);
+    assertThat(remote.finish(unfinished.getFirst(), io.lumeo.storage.Progress.none()).result())
+        .isEqualTo(Outcome.Result.DONE);
+    assertThat(remote.unfinished()).isEmpty();
+    assertThat(OwnTags.isArriving(local.get("copy").tags())).isFalse();
+  }
+
+  /// Or nobody would record it.
+  @Test
+  void whatAServerWasToMakeIsNotMadeWithoutIt() throws Exception {
+    var folder =
+        new DirectoryPool(
+            "far", directory, directory.resolve("here"), InstantSource.system(), new Random(1));
+    running("test").write(directory);
+    var plan = folder.plan(volume("v"));
+    assertThat(folder.recordsChanges()).isTrue();
+
+    running("test").remove(directory);
+
+    assertThatThrownBy(() -> folder.apply(plan, io.lumeo.storage.Progress.none()))
+        .isInstanceOf(StorageFailure.Moved.class);
+    assertThat(folder.recordsChanges()).isFalse();
   }
 
   @ParameterizedTest
@@ -293,19 +404,20 @@ class RestServerTest {
       quoteCharacter = '^',
       textBlock =
           """
-          POST   | /api/v1/volumes        | {"name":              | 400 | not JSON: line 1
-          POST   | /api/v1/volumes        | {"name":"v","size":1} | 400 | field 'size' is not known
-          POST   | /api/v1/volumes        | ^^                    | 400 | the body is empty
-          POST   | /api/v1/volumes        | {"name":"-","sizeBytes":512} | 400 | '-' is not a volume name
-          POST   | /api/v1/volumes        | {"name":"v","sizeBytes":0}   | 400 | 0 bytes
-          DELETE | /api/v1/volumes        | ^^                    | 405 | it takes GET, POST
-          PUT    | /api/v1/volumes/v      | {}                    | 405 | it takes DELETE, GET, PATCH
+          POST   | /api/v1/systems/local/volumes        | {"name":              | 400 | not JSON: line 1
+          POST   | /api/v1/systems/local/volumes        | {"name":"v","size":1} | 400 | field 'size' is not known
+          POST   | /api/v1/systems/local/volumes        | ^^                    | 400 | the body is empty
+          POST   | /api/v1/systems/local/volumes        | {"name":"-","sizeBytes":512} | 400 | '-' is not a volume name
+          POST   | /api/v1/systems/local/volumes        | {"name":"v","sizeBytes":0}   | 400 | 0 bytes
+          DELETE | /api/v1/systems/local/volumes        | ^^                    | 405 | it takes GET, POST
+          PUT    | /api/v1/systems/local/volumes/v      | {}                    | 405 | it takes DELETE, GET, PATCH
+          GET    | /api/v1/volumes/v      | ^^                    | 404 | ask /api/v1/systems/_own/volumes/v
           GET    | /api/v1/nothing        | ^^                    | 404 | there is no resource
           GET    | /nothing.js            | ^^                    | 404 | there is no resource
           POST   | /                      | ^^                    | 405 | it takes GET
-          GET    | /api/v1/volumes?x=1    | ^^                    | 400 | 'x' is not known
-          GET    | /api/v1/volumes/..%2Fv | ^^                    | 404 | there is no
-          POST   | /api/v1/pools/pool/messages | {"message":"format"} | 400 | format
+          GET    | /api/v1/systems/local/volumes?x=1    | ^^                    | 400 | 'x' is not known
+          GET    | /api/v1/systems/local/volumes/..%2Fv | ^^                    | 404 | there is no
+          POST   | /api/v1/systems/local/pools/pool/messages | {"message":"format"} | 400 | format
           """)
   void whatIsNotUnderstoodIsAProblem(
       String method, String path, String body, int status, String detail) throws Exception {
@@ -314,7 +426,7 @@ class RestServerTest {
 
   @Test
   void aWrongMethodIsToldTheRightOnes() throws Exception {
-    var response = send("PUT", "/api/v1/volumes", "{}");
+    var response = send("PUT", "/api/v1/systems/local/volumes", "{}");
 
     assertThat(response.headers().firstValue("Allow")).hasValue("GET, POST");
   }
@@ -322,8 +434,8 @@ class RestServerTest {
   /// As monitors do, and `curl --head`.
   @Test
   void whoWantsTheHeadOnlyIsSentIt() throws Exception {
-    var whole = send("GET", "/api/v1/volumes", "");
-    var head = send("HEAD", "/api/v1/volumes", "");
+    var whole = send("GET", "/api/v1/systems/local/volumes", "");
+    var head = send("HEAD", "/api/v1/systems/local/volumes", "");
 
     assertThat(head.statusCode()).isEqualTo(200);
     assertThat(head.body()).isEmpty();
@@ -335,7 +447,7 @@ class RestServerTest {
   @Test
   void onlyJsonIsTaken() throws Exception {
     var form =
-        request("POST", "/api/v1/volumes", "name=v")
+        request("POST", "/api/v1/systems/local/volumes", "name=v")
             .header("Authorization", token.authorization())
             .header("Content-Type", "application/x-www-form-urlencoded");
 
@@ -347,7 +459,7 @@ class RestServerTest {
   void aHugeBodyIsRefused() throws Exception {
     assertThat(
             raw(
-                "POST /api/v1/volumes HTTP/1.1\r\nHost: localhost\r\nAuthorization: %s\r\n"
+                "POST /api/v1/systems/local/volumes HTTP/1.1\r\nHost: localhost\r\nAuthorization: %s\r\n"
                         .formatted(token.authorization())
                     + "Content-Type: application/json\r\nContent-Length: 1048576\r\n\r\n"))
         .startsWith("HTTP/1.1 413")
@@ -357,11 +469,12 @@ class RestServerTest {
   @Test
   void withoutTheTokenThereIsOnlyHealth() throws Exception {
     assertThat(send(request("GET", "/health", "")).statusCode()).isEqualTo(200);
-    for (var path : List.of("/metrics", "/api/v1/volumes", "/api/v1/nothing")) {
+    for (var path : List.of("/metrics", "/api/v1/systems/local/volumes", "/api/v1/nothing")) {
       assertProblem(send(request("GET", path, "")), 401, "Authorization: Bearer");
     }
     var wrong =
-        request("GET", "/api/v1/volumes", "").header("Authorization", "Bearer " + "0".repeat(64));
+        request("GET", "/api/v1/systems/local/volumes", "")
+            .header("Authorization", "Bearer " + "0".repeat(64));
     assertProblem(send(wrong), 401, "Authorization: Bearer");
   }
 
@@ -444,47 +557,41 @@ class RestServerTest {
 
   @Test
   void longWorkTellsWhoWatchesHowFarItIs() throws Exception {
-    remote.create(VolumeRequest.empty("v", GIB));
-    var told = new ArrayList<String>();
+    apply(volume("v"));
+    var watcher = new Watcher(Long.MAX_VALUE);
 
-    var trimmed = remote.trim("v", (done, total) -> told.add(done + " of " + total));
+    remote.apply(remote.plan(new Change.Trim(uuid("v"))), watcher);
 
-    assertThat(trimmed).isEqualTo(new TrimView("v", 0));
-    assertThat(told).first().isEqualTo("16384 of 16384");
-    var lines = watch("POST", "/api/v1/volumes/v/trim", "");
+    assertThat(watcher.told).first().isEqualTo("0 of 1");
+    var lines = watch("POST", "/api/v1/systems/local/volumes/v/trim", "");
     assertThat(lines.headers().firstValue("Content-Type")).hasValue("application/x-ndjson");
-    assertThat(lines.body())
-        .isEqualTo(
-            """
-            {"done":16384,"total":16384}
-            {"result":{"name":"v","freedBytes":0}}
-            """);
-    assertThat(watch("DELETE", "/api/v1/volumes/v", "").body()).endsWith("\n{\"result\":null}\n");
+    assertThat(lines.body()).startsWith("{\"done\":0,\"total\":1}\n");
+    assertThat(lines.body().lines()).last().asString().startsWith("{\"result\":{\"plan\":");
   }
 
   @Test
   void aFailureInTheMiddleOfLongWorkIsTheLastLineAndOneBeforeItAnAnswerAsEver() throws Exception {
-    remote.create(VolumeRequest.empty("v", GIB));
-    serveInstead(progress -> {
-      progress.update(1, 2);
+    apply(volume("v"));
+    serveInstead(_ -> {
       throw new StorageException.OutOfSpace("no space for it; make some");
     });
 
-    assertThatThrownBy(() -> remote.trim("v", (_, _) -> true))
-        .isInstanceOf(StorageException.OutOfSpace.class)
-        .hasMessage("no space for it; make some");
-    assertThat(watch("POST", "/api/v1/volumes/v/trim", "").body())
-        .startsWith("{\"done\":1,\"total\":2}\n{\"problem\":{\"type\":\"urn:lumeo:problem:");
-    assertProblem(watch("POST", "/api/v1/volumes/none/trim", ""), 404, "'none'");
-    assertThatThrownBy(() -> remote.trim("none", (_, _) -> true))
-        .isInstanceOf(StorageException.NotFound.class);
+    assertThatThrownBy(() -> apply(new Change.Trim(uuid("v"))))
+        .isInstanceOf(StorageFailure.OutOfSpace.class)
+        .hasMessageEndingWith("no space for it; make some");
+    assertThat(watch("POST", "/api/v1/systems/local/volumes/v/trim", "").body())
+        .startsWith("{\"done\":0,")
+        .contains("}\n{\"problem\":{\"type\":\"urn:lumeo:problem:");
+    assertProblem(watch("POST", "/api/v1/systems/local/volumes/none/trim", ""), 404, "none");
   }
 
   @Test
   void longWorkStopsWhenNobodyWatchesAnyMore() throws Exception {
-    remote.create(VolumeRequest.empty("v", GIB));
+    apply(volume("v"));
     var stopped = new CountDownLatch(2);
+    var working = new Semaphore(0);
     serveInstead(progress -> {
+      working.release();
       for (long done = 0; progress.update(done, Long.MAX_VALUE); done++) {
         Thread.onSpinWait();
       }
@@ -492,13 +599,14 @@ class RestServerTest {
       throw new InterruptedIOException("stopped");
     });
 
-    assertThatThrownBy(() -> remote.trim("v", (done, _) -> done == 0))
-        .isInstanceOf(InterruptedIOException.class);
+    var plan = remote.plan(new Change.Trim(uuid("v")));
+    assertThatThrownBy(() -> remote.apply(plan, new Watcher(2)))
+        .isInstanceOf(StorageFailure.Cancelled.class);
     try (var socket = new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
       var request =
           String.join(
               "\r\n",
-              "POST /api/v1/volumes/v/trim HTTP/1.1",
+              "POST /api/v1/systems/local/volumes/v/trim HTTP/1.1",
               "Host: localhost",
               "Content-Length: 0",
               "Accept: application/x-ndjson",
@@ -507,6 +615,7 @@ class RestServerTest {
               "");
       socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
       assertThat(socket.getInputStream().read()).isEqualTo('H');
+      working.acquire(2);
     }
     assertThat(stopped.await(Timeouts.HANG.toSeconds(), TimeUnit.SECONDS)).isTrue();
   }
@@ -518,24 +627,32 @@ class RestServerTest {
 
   /// Serves the same pool, where trimming is `work`.
   private void serveInstead(Work work) throws IOException {
+    serve((method, arguments) ->
+        method.getName().equals("trim")
+            ? work.run((Progress) arguments[1])
+            : asIs(method, arguments));
+  }
+
+  private interface Calls {
+    Object answer(Method method, Object[] arguments) throws Throwable;
+  }
+
+  private void serve(Calls calls) throws IOException {
     server.close();
     var volumes =
         (VolumeService)
             Proxy.newProxyInstance(
                 VolumeService.class.getClassLoader(),
                 new Class<?>[] {VolumeService.class},
-                (_, method, arguments) ->
-                    method.getName().equals("trim")
-                        ? work.run((Progress) arguments[1])
-                        : asIs(method, arguments));
+                (_, method, arguments) -> calls.answer(method, arguments));
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     server = serving(volumes, address).start();
-    remote = RemoteVolumes.of(running("test"), token);
+    remote = remote();
   }
 
   private Object asIs(Method method, Object... arguments) throws Throwable {
     try {
-      return method.invoke(local, arguments);
+      return method.invoke(local.lend(), arguments);
     } catch (InvocationTargetException e) {
       throw e.getCause();
     }
@@ -550,24 +667,25 @@ class RestServerTest {
 
   @Test
   void aVolumeIsRolledBackOnlyToWhatItComesFromOrWhatComesFromIt() throws Exception {
-    remote.create(VolumeRequest.empty("a", GIB));
-    remote.create(VolumeRequest.empty("b", GIB));
-    remote.snapshot(
+    local.create(VolumeRequest.empty("a", GIB));
+    local.create(VolumeRequest.empty("b", GIB));
+    local.snapshot(
         List.of(
             new SnapshotRequest("a1", "a", List.of()), new SnapshotRequest("b1", "b", List.of())));
-    remote.create(VolumeRequest.clone("c", "a1", List.of()));
+    local.create(VolumeRequest.clone("c", "a1", List.of()));
 
-    assertThat(remote.rollback("c", "a1", Progress.NONE).name()).isEqualTo("c");
+    assertThat(apply(new Change.RollBack(uuid("c"), uuid("a1"), true, null)).result())
+        .isEqualTo(Outcome.Result.DONE);
     assertProblem(
-        send("POST", "/api/v1/volumes/a/rollback", "{\"snapshot\":\"b1\"}"),
+        send("POST", "/api/v1/systems/local/volumes/a/rollback", "{\"snapshot\":\"b1\"}"),
         422,
-        "'b1' was taken of 'b' and has nothing in common with 'a'; 'lumeo clone' makes a volume");
+        "'b1' is no snapshot of 'a'");
   }
 
   /// A deletion holds off everything else until it is done.
   @Test
   void theServerSaysThatItLivesWhateverItDoes() throws Exception {
-    remote.create(VolumeRequest.empty("v", GIB));
+    local.create(VolumeRequest.empty("v", GIB));
     var deleting = new CountDownLatch(1);
     var asked = new CountDownLatch(1);
     var deletion =
@@ -585,7 +703,7 @@ class RestServerTest {
         });
     assertThat(isOver(deleting)).isTrue();
 
-    assertThat(RemoteVolumes.health(server.address(), Timeouts.HANG).status()).isEqualTo("ok");
+    assertThat(ServerClient.health(server.address(), Timeouts.HANG).status()).isEqualTo("ok");
 
     asked.countDown();
     deletion.join();
@@ -601,8 +719,12 @@ class RestServerTest {
 
   @Test
   void anExportIsFoundByItsName() throws Exception {
-    assertThat(json(send("GET", "/api/v1/exports/v", "")).get("connectionCount")).isEqualTo(3L);
-    assertProblem(send("GET", "/api/v1/exports/w", ""), 404, "there is no export 'w'; there are v");
+    assertThat(json(send("GET", "/api/v1/systems/local/exports/v", "")).get("connectionCount"))
+        .isEqualTo(3L);
+    assertProblem(
+        send("GET", "/api/v1/systems/local/exports/w", ""),
+        404,
+        "there is no export 'w'; there are v");
   }
 
   @Test

@@ -43,7 +43,8 @@ class TasksTest {
   void whoDoesNotWaitIsToldWhereToLook() throws Exception {
     api.volumes.create(VolumeRequest.empty("v", Api.MIB));
 
-    var accepted = api.own("POST", "/api/v1/volumes/v/trim", "", "Prefer", "respond-async");
+    var accepted =
+        api.own("POST", "/api/v1/systems/local/volumes/v/trim", "", "Prefer", "respond-async");
 
     assertThat(accepted.statusCode()).isEqualTo(202);
     var location = accepted.headers().firstValue("Location").orElseThrow();
@@ -53,20 +54,21 @@ class TasksTest {
     assertThat(task.get("state")).isEqualTo("done");
     assertThat(task.get("verb")).isEqualTo("volume.trim");
     assertThat(task.get("by")).isEqualTo("owner");
-    assertThat(task.get("result")).isEqualTo(Map.of("name", "v", "freedBytes", 0L));
+    assertThat(((Map<?, ?>) task.get("result")).get("result")).isEqualTo("done");
     assertThat((Long) task.get("total")).isPositive().isEqualTo(task.get("done"));
     assertThat(Api.tree(api.own("GET", "/api/v1/tasks?limit=1", ""))).isEqualTo(List.of(task));
-    assertThat(api.deeds).extracting(AuditEvent::verb).containsExactly("volume.trim");
+    assertThat(api.deeds).as("a change of storage records itself").isEmpty();
   }
 
   @Test
   void whatFailsSaysWhy() throws Exception {
-    var accepted = api.own("DELETE", "/api/v1/volumes/none", "", "Prefer", "respond-async");
+    var accepted =
+        api.own("DELETE", "/api/v1/systems/local/volumes/none", "", "Prefer", "respond-async");
 
     var task = awaitEnd((String) Api.json(accepted).get("id"));
 
     assertThat(task.state()).isEqualTo(TaskView.State.FAILED);
-    assertThat(task.problem().detail()).contains("'none'");
+    assertThat(task.problem().detail()).contains("no volume none");
   }
 
   @Test

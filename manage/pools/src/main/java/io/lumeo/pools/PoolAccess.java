@@ -1,12 +1,13 @@
 package io.lumeo.pools;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 
-/// Where a pool is found each time it is wanted: in the server that serves it, else in its files.
-/// Nothing is kept open in between, so that a server can be started and stopped meanwhile.
+/// Opens a pool in this process each time it is wanted. Nothing is kept open in between, so that
+/// other processes get their turn.
 public interface PoolAccess {
-  /// The pool, reached or opened now. The caller closes it.
+  /// The pool, opened now or lent by the server in this process. The caller closes it.
   ///
   /// @throws io.lumeo.block.StorageException.Busy if another process has it open and does not serve
   ///   it
@@ -14,4 +15,9 @@ public interface PoolAccess {
 
   /// How the command line names the pool, as options of any of its commands: `--dir /srv/pool`.
   List<String> options();
+
+  /// How long a plan waits for the clients of a volume to be gone.
+  default Duration clientGrace() {
+    return Duration.ZERO;
+  }
 }

@@ -13,11 +13,13 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 
 /// What a pool's failures are to whoever looks after storage: the one place that maps them.
-final class PoolFailures {
+public final class PoolFailures {
   private PoolFailures() {}
 
+  /// The failure of a system that an exception of the engine is.
+  ///
   /// @param what could not be done: `take snapshot 'day'`
-  static StorageFailure of(String what, IOException failure) {
+  public static StorageFailure of(String what, IOException failure) {
     var text = "could not %s: %s".formatted(what, line(failure));
     return switch (failure) {
       case StorageException known -> of(text, known);

@@ -1,80 +1,147 @@
 package io.lumeo.pools;
 
+import io.lumeo.storage.Change;
 import io.lumeo.storage.ChangeLocks;
-import io.lumeo.storage.Draft;
+import io.lumeo.storage.Inspection;
+import io.lumeo.storage.InspectionRequest;
+import io.lumeo.storage.Outcome;
 import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Plan;
 import io.lumeo.storage.PlanId;
+import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.UnfinishedPlan;
+import io.lumeo.storage.Volume;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Supplier;
 
-/// The throw-away clones that inspections look into: how they are made, where they are served, and
-/// which of them were left behind.
+/// Inspects snapshots of a pool through throw-away clones that are served over NBD, and finds the
+/// clones that were left behind. It needs only plans, so it works on a remote pool too.
 ///
-/// Whoever inspects holds a lock with the inspection's name, so a clone without one is one that
-/// nobody looks into any more.
-record PoolInspections(PoolPlanner planner, ChangeLocks locks) {
+/// An inspection has the id of the plan that made its clone, and holds a lock of that name. So a
+/// clone without a lock is one that nobody looks into any more.
+public final class PoolInspections {
   private static final String WHAT = "a snapshot";
+  private static final String PREFIX = "lumeo-verify-";
 
-  @FunctionalInterface
-  interface Look<T> {
-    T look() throws StorageFailure;
+  private final StorageSystem system;
+  private final FileSystemInspector host;
+  private final ChangeLocks locks;
+  private final Supplier<PlanId> ids;
+
+  PoolInspections(
+      StorageSystem system, FileSystemInspector host, ChangeLocks locks, Supplier<PlanId> ids) {
+    this.system = system;
+    this.host = host;
+    this.locks = locks;
+    this.ids = ids;
   }
 
-  /// Does an inspection of that name, while others see that somebody does.
-  <T> T during(PlanId inspection, Look<T> look) throws StorageFailure {
-    try (var _ = locks.take(inspection.text(), WHAT)) {
+  /// Whether a clone is that of an inspection: no other may have its tag.
+  static boolean isOfInspection(Change.CreateClone clone) {
+    return clone.name().startsWith(PREFIX) && clone.tags().equals(Set.of(OwnTags.VERIFY));
+  }
+
+  public Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure {
+    var name = PREFIX + ids.get().brief();
+    var plan =
+        system.plan(
+            new Change.CreateClone(
+                request.snapshot(), name, true, new TreeSet<>(Set.of(OwnTags.VERIFY))));
+    try (var _ = locks.take(plan.id(), WHAT)) {
       try {
-        return look.look();
+        system.apply(plan, progress);
+        return lookInto(plan.id(), request, progress);
       } finally {
-        locks.forget(inspection.text());
+        locks.forget(plan.id());
       }
     }
   }
 
-  Draft<PoolStep> makingOf(PoolState state, String snapshot, PlanId inspection)
+  private Inspection lookInto(String inspection, InspectionRequest request, Progress progress)
       throws StorageFailure {
-    return planner.cloneToLookInto(state, snapshot, name(inspection), inspection);
-  }
-
-  /// Where the clone of an inspection is served.
-  String address(PoolState state, PlanId inspection) throws Unsupported {
-    for (var export : state.exports()) {
-      var address = export.address();
-      if (address != null && export.name().equals(name(inspection))) {
-        return address;
-      }
-    }
-    throw new Unsupported(
-        "nobody serves the pool, and only what is served can be looked into; run 'lumeo up' with its folder, then try again");
-  }
-
-  Draft<PoolStep> removalOf(PoolState state, PlanId inspection, PlanId id) throws StorageFailure {
     var clone =
-        state
-            .made(name(inspection), inspection.text())
+        system.inventory().volumes().stream()
+            .filter(volume -> inspectionOf(volume).equals(Optional.of(inspection)))
+            .findFirst()
             .orElseThrow(() ->
-                new NotFound("the clone of inspection %s is gone already".formatted(inspection)));
-    return planner.removalOf(state, clone, id);
+                new StorageFailure.NotFound(
+                    "the clone of inspection %s is gone already".formatted(inspection)));
+    try {
+      var address = clone.attributes().address();
+      if (address == null) {
+        throw new StorageFailure.Unsupported(
+            "nobody serves the pool, and only what is served can be looked into; run 'lumeo up' with its folder, then try again");
+      }
+      return host.inspect(inspection, address, request, progress);
+    } finally {
+      remove(new Change.Purge(clone.uuid()));
+    }
   }
 
-  private static String name(PlanId inspection) {
-    return "lumeo-verify-" + inspection.brief();
-  }
-
-  /// The clones of inspections that did not come to their end, each as the plan that removes it.
-  /// That plan has the name of the one that made the clone, so it is the same whenever one looks.
-  List<Draft<PoolStep>> leftIn(PoolState state) throws StorageFailure {
-    var drafts = new ArrayList<Draft<PoolStep>>();
-    for (var volume : state.volumes()) {
-      var run = OwnTags.runIn(volume.tags()).filter(PlanId::isOne);
-      if (volume.tags().contains(OwnTags.VERIFY) && run.isPresent() && isAbandoned(run.get())) {
-        drafts.add(planner.removalOf(state, volume, new PlanId(run.get())));
+  private Outcome remove(Change purge) throws StorageFailure {
+    boolean interrupted = Thread.interrupted();
+    try {
+      return system.apply(system.plan(purge), Progress.none());
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
       }
     }
-    return drafts;
+  }
+
+  private static Optional<String> inspectionOf(Volume volume) {
+    return OwnTags.runIn(volume.tags())
+        .filter(run -> PlanId.isOne(run) && volume.tags().contains(OwnTags.VERIFY));
+  }
+
+  // --- what was left behind
+
+  /// The clones of inspections that did not end, each as a plan with the id of its inspection.
+  public List<UnfinishedPlan> leftovers() throws StorageFailure {
+    var seen = system.inventory();
+    var left = new ArrayList<UnfinishedPlan>();
+    for (var volume : seen.volumes()) {
+      var id = inspectionOf(volume);
+      if (id.isPresent() && isAbandoned(id.get())) {
+        var step =
+            new Plan.Step("remove '%s' for good".formatted(volume.name()), List.of(), List.of());
+        var plan =
+            new Plan(
+                id.get(),
+                system.name(),
+                new Change.Purge(volume.uuid()),
+                volume.pool(),
+                seen.pool(volume.pool()).orElseThrow().sequence(),
+                List.of(),
+                List.of(step),
+                List.of("'%s' is gone".formatted(volume.name())),
+                List.of());
+        left.add(new UnfinishedPlan(plan, new PlanId(id.get()).moment(), 0));
+      }
+    }
+    return left;
+  }
+
+  /// Whether a plan is one of [#leftovers]: any other purge is one step, and never unfinished.
+  public static boolean isLeftover(UnfinishedPlan half) {
+    return half.plan().change() instanceof Change.Purge;
+  }
+
+  /// What was mounted when its process was killed is mounted still.
+  public Outcome removeLeftover(UnfinishedPlan half) throws StorageFailure {
+    for (var left : leftovers()) {
+      if (left.plan().id().equals(half.plan().id())) {
+        host.removeLeftover(left.plan().id());
+        return remove(left.plan().change());
+      }
+    }
+    return Outcome.ended(half.plan().id());
   }
 
   private boolean isAbandoned(String inspection) throws StorageFailure {

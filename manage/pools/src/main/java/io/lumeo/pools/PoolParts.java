@@ -3,6 +3,7 @@ package io.lumeo.pools;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ZeroMode;
 import io.lumeo.storage.Extent;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.RunDigest;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.VolumeParts;
@@ -10,12 +11,13 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.util.Collection;
 import java.util.List;
 
 /// Parts of a volume of a pool. The pool stays open, or its server connected, until they are
 /// closed. Sums are computed here: what a server has is read from there for them, which is no way
 /// as long as both are on one machine.
-final class PoolParts implements VolumeParts {
+public final class PoolParts implements VolumeParts {
   private final String volume;
   private final BlockDevice device;
   private final Closeable pool;
@@ -25,12 +27,22 @@ final class PoolParts implements VolumeParts {
 
   /// @param volume its name, for messages
   /// @param pool what the volume is open in; closed after it
-  PoolParts(String volume, BlockDevice device, Closeable pool, List<Extent> parts) {
+  public PoolParts(String volume, BlockDevice device, Closeable pool, List<Extent> parts) {
     this.volume = volume;
     this.device = device;
     this.pool = pool;
     this.parts = List.copyOf(parts);
     this.sizeBytes = Extent.sum(parts);
+  }
+
+  /// Guards that only a copy that is arriving is written to.
+  public static void checkAccess(String volume, Collection<String> tags, boolean writable)
+      throws StorageFailure.Refused {
+    if (writable && !OwnTags.isArriving(tags)) {
+      throw new StorageFailure.Refused(
+          "'%s' is no copy that is about to arrive, and is not written to from here"
+              .formatted(volume));
+    }
   }
 
   @Override

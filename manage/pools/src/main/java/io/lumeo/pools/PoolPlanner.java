@@ -32,7 +32,6 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -118,20 +117,6 @@ record PoolPlanner(String system, List<String> options) {
           false;
       default -> true;
     };
-  }
-
-  /// The throw-away clone that an inspection looks into. Its tag says what it is, so one that was
-  /// left behind is known and removed.
-  Draft<PoolStep> cloneToLookInto(PoolState state, String snapshot, String name, PlanId id)
-      throws StorageFailure {
-    var change = new CreateClone(snapshot, name, true, new TreeSet<>());
-    var tags = Set.of(OwnTags.VERIFY);
-    return clone(changeable(state), drafting(state, change, id), change, tags, id);
-  }
-
-  /// Removes such a clone. Whoever had it open may not be gone for the server yet.
-  Draft<PoolStep> removalOf(PoolState state, VolumeView clone, PlanId id) {
-    return PoolTrash.removal(drafting(state, new Change.Purge(clone.uuid()), id), clone);
   }
 
   private PoolDrafting drafting(PoolState state, Change change, PlanId id) {
@@ -242,18 +227,14 @@ record PoolPlanner(String system, List<String> options) {
 
   private static Draft<PoolStep> createClone(
       PoolState state, PoolDrafting draft, CreateClone change, PlanId id) throws StorageFailure {
-    PoolGuards.tagsOfNew(change.tags());
-    return clone(state, draft, change, change.tags(), id);
-  }
-
-  private static Draft<PoolStep> clone(
-      PoolState state, PoolDrafting draft, CreateClone change, Set<String> wanted, PlanId id)
-      throws StorageFailure {
+    if (!PoolInspections.isOfInspection(change)) {
+      PoolGuards.tagsOfNew(change.tags());
+    }
     var source = PoolGuards.volume(state, change.source());
     PoolGuards.hasRoom(state.pool());
     PoolGuards.clockGoesOn(state.pool(), 1);
     PoolGuards.nameIsFree(state, change.name());
-    var tags = tagsOf(wanted, id, source.uuid());
+    var tags = tagsOf(change.tags(), id, source.uuid());
     tags.add(OwnTags.CLONE);
     if (!change.active()) {
       draft.note("a clone of a Lumeo pool can be used at once");

@@ -18,11 +18,11 @@ import io.lumeo.storage.PlanId;
 import io.lumeo.storage.PlanJournal;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.Records;
+import io.lumeo.storage.RetryWindow;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Moved;
 import io.lumeo.storage.StorageFailure.NotFound;
-import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.UsageSample;
@@ -31,6 +31,7 @@ import io.lumeo.storage.Words;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,7 +42,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// One of Lumeo's own pools: served by a process, or opened for each look and each change.
+/// The driver of one of Lumeo's own pools in this process: served by it, or opened for each use.
 ///
 /// [PoolPlanner] plans, as a pure function of what was found. A plan of one step is one commit of
 /// the engine and is run directly; a longer one is run by a [PlanExecution], through a journal in
@@ -59,7 +60,7 @@ public final class PoolSystem implements StorageSystem {
   private volatile @Nullable PoolState lastLook;
 
   private final Connections connections;
-  private final PoolInspections inspections;
+  private final Duration clientGrace;
   private final FileSystemInspector host;
 
   /// A pool whose volumes are not looked into from here.
@@ -95,7 +96,7 @@ public final class PoolSystem implements StorageSystem {
     this.clock = clock;
     this.random = random;
     this.connections = new Connections(access);
-    this.inspections = new PoolInspections(planner, locks);
+    this.clientGrace = access.clientGrace();
     this.host = host;
   }
 
@@ -211,11 +212,7 @@ public final class PoolSystem implements StorageSystem {
       var use = connections.open();
       try {
         var found = PoolGuards.volume(look(use.pool()), volume);
-        if (writable && !OwnTags.isArriving(found.tags())) {
-          throw new Refused(
-              "'%s' is no copy that is about to arrive, and is not written to from here"
-                  .formatted(found.name()));
-        }
+        PoolParts.checkAccess(found.name(), found.tags(), writable);
         return new PoolParts(found.name(), use.pool().open(found.name()), use, parts);
       } catch (IOException | StorageFailure | RuntimeException e) {
         use.close();
@@ -273,13 +270,26 @@ public final class PoolSystem implements StorageSystem {
 
   @Override
   public Plan plan(Change change) throws StorageFailure {
-    return planner.plan(look(), change, PlanId.at(clock.instant(), random)).plan();
+    return plan(look(), change);
   }
 
   @Override
   public Plan planFromLastLook(Change change) throws StorageFailure {
-    var state = with(pool -> lookFor(change, pool));
-    return planner.plan(state, change, PlanId.at(clock.instant(), random)).plan();
+    return plan(with(pool -> lookFor(change, pool)), change);
+  }
+
+  /// A client that has just hung up may still be listed for a moment, so it is waited for.
+  private Plan plan(PoolState first, Change change) throws StorageFailure {
+    var waiting = new RetryWindow(clientGrace, Duration.ofMillis(20));
+    for (var state = first; ; state = with(pool -> lookFor(change, pool))) {
+      try {
+        return planner.plan(state, change, PlanId.at(clock.instant(), random)).plan();
+      } catch (StorageFailure.Busy inUse) {
+        if (clientGrace.isZero() || !waiting.goesOn()) {
+          throw inUse;
+        }
+      }
+    }
   }
 
   @Override
@@ -302,21 +312,6 @@ public final class PoolSystem implements StorageSystem {
           return run(pool, state, again(plan, state), progress);
         };
     return PoolPlanner.needsLock(plan.change()) ? locked(plan.pool(), work) : with(work);
-  }
-
-  @FunctionalInterface
-  private interface Drafting {
-    Draft<PoolStep> of(PoolState state) throws StorageFailure;
-  }
-
-  /// Plans something and does it, while nobody else changes the pool.
-  private Outcome change(String uuid, Progress progress, Drafting drafting) throws StorageFailure {
-    return locked(
-        uuid,
-        pool -> {
-          var state = look(pool);
-          return run(pool, state, drafting.of(state), progress);
-        });
   }
 
   private Outcome locked(String uuid, Work<Outcome> work) throws StorageFailure {
@@ -368,19 +363,11 @@ public final class PoolSystem implements StorageSystem {
   public List<UnfinishedPlan> unfinished() throws StorageFailure {
     var begun = journal.unfinished().stream().map(PlanEntry::unfinished).toList();
     try {
-      var left =
-          leftClones().stream()
-              .map(removal -> new UnfinishedPlan(removal, new PlanId(removal.id()).moment(), 0));
-      return Stream.concat(begun.stream(), left).toList();
+      return Stream.concat(begun.stream(), inspections(this).leftovers().stream()).toList();
     } catch (StorageFailure.Unreachable unseen) {
       // What was left in the pool is seen when it answers again.
       return begun;
     }
-  }
-
-  /// What removes the clones that inspections have left behind, when they were made whole.
-  private List<Plan> leftClones() throws StorageFailure {
-    return inspections.leftIn(look()).stream().map(Draft::plan).toList();
   }
 
   @Override
@@ -394,27 +381,10 @@ public final class PoolSystem implements StorageSystem {
   @Override
   public Outcome finish(UnfinishedPlan unfinished, Progress progress) throws StorageFailure {
     var plan = unfinished.plan();
-    if (plan.change() instanceof Change.Purge && journal.unfinished(plan.id()).isEmpty()) {
-      return removeLeftClone(plan);
-    }
-    return settle(unfinished, progress, PlanExecution::finish);
-  }
-
-  /// What was mounted when its process was killed is mounted still.
-  private Outcome removeLeftClone(Plan removal) throws StorageFailure {
-    checkOurs(removal);
-    for (var left : leftClones()) {
-      if (left.id().equals(removal.id())) {
-        host.removeLeftover(removal.id());
-        return removeClone(removal.pool(), new PlanId(removal.id()));
-      }
-    }
-    return hasEnded(removal);
-  }
-
-  private static Outcome hasEnded(Plan plan) {
-    return new Outcome(
-        plan.id(), Outcome.Result.UNCHANGED, List.of(), List.of("it has ended"), List.of());
+    checkOurs(plan);
+    return PoolInspections.isLeftover(unfinished)
+        ? inspections(this).removeLeftover(unfinished)
+        : settle(unfinished, progress, PlanExecution::finish);
   }
 
   @Override
@@ -434,7 +404,7 @@ public final class PoolSystem implements StorageSystem {
     try (var _ = locks.take(plan.pool(), "the pool of " + name)) {
       var entry = journal.unfinished(plan.id());
       if (entry.isEmpty()) {
-        return hasEnded(plan);
+        return Outcome.ended(plan.id());
       }
       return with(pool -> {
         var state = look(pool);
@@ -448,29 +418,12 @@ public final class PoolSystem implements StorageSystem {
 
   @Override
   public Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure {
-    var id = PlanId.at(clock.instant(), random);
-    return inspections.during(
-        id,
-        () -> {
-          var pool = look().pool().uuid();
-          change(pool, progress, state -> inspections.makingOf(state, request.snapshot(), id));
-          try {
-            return host.inspect(id.text(), inspections.address(look(), id), request, progress);
-          } finally {
-            removeClone(pool, id);
-          }
-        });
+    return inspections(this).inspect(request, progress);
   }
 
-  private Outcome removeClone(String pool, PlanId inspection) throws StorageFailure {
-    boolean interrupted = Thread.interrupted();
-    try {
-      var id = PlanId.at(clock.instant(), random);
-      return change(pool, Progress.none(), state -> inspections.removalOf(state, inspection, id));
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
-    }
+  /// Inspections by this host and under these locks, whose clones `pool` makes: this system, or the
+  /// server of the same pool.
+  public PoolInspections inspections(StorageSystem pool) {
+    return new PoolInspections(pool, host, locks, () -> PlanId.at(clock.instant(), random));
   }
 }

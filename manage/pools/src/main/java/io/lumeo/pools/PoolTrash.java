@@ -93,7 +93,12 @@ final class PoolTrash {
 
   static Draft<PoolStep> purge(PoolState state, PoolDrafting draft, Purge change, PlanId id)
       throws StorageFailure {
-    var volume = PoolGuards.removable(state, change.volume());
+    var volume = PoolGuards.volume(state, change.volume());
+    // The client of an inspection may not be gone yet; the step itself waits for it.
+    if (!volume.tags().contains(OwnTags.VERIFY)) {
+      PoolGuards.notInUse(state, volume);
+    }
+    OwnTags.checkNotHeld(volume.name(), volume.tags());
     hasHadItsTime(volume, id);
     return removal(draft, volume);
   }

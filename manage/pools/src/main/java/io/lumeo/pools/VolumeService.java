@@ -4,12 +4,12 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.thin.Progress;
 import java.io.Closeable;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One pool and its volumes: everything that can be asked of them from outside. The pool may be
-/// open in this process ([LocalVolumes]) or in a server, behind HTTP; who asks does not know.
+/// What the driver needs of a pool that is open in this process: [LocalVolumes]. It is an interface
+/// so that tests can make each call fail. Its changes have no plan and no record, so only the steps
+/// of a plan make them.
 ///
 /// Failures that the caller can meet are [io.lumeo.block.StorageException]s. Implementations are
 /// safe for use by many threads.
@@ -59,28 +59,14 @@ public interface VolumeService extends Closeable {
 
   void delete(String name, Progress progress) throws IOException;
 
-  /// The most changes that are told at once.
-  int MOST_CHANGES = 10_000;
-
   /// Where a snapshot may hold something else than another one: with a copy of that, which gets the
   /// size of the snapshot, this is all that a copy of the snapshot takes.
   ///
   /// @param since the other one, or null to compare with a volume that never held anything
   /// @param begin from which byte on
-  /// @param limit the most to tell, 1 to [#MOST_CHANGES]; who was told so many goes on where the
-  ///   last one ends
+  /// @param limit the most to tell; who was told so many goes on where the last one ends
   List<ChangedExtent> changes(String snapshot, @Nullable String since, long begin, int limit)
       throws IOException;
-
-  /// All of them.
-  default List<ChangedExtent> changes(String snapshot, @Nullable String since) throws IOException {
-    var all = new ArrayList<>(changes(snapshot, since, 0, MOST_CHANGES));
-    for (int before = 0; all.size() == before + MOST_CHANGES; ) {
-      before = all.size();
-      all.addAll(changes(snapshot, since, all.getLast().end(), MOST_CHANGES));
-    }
-    return all;
-  }
 
   /// The bytes of a volume, which is in use until they are closed; those of a snapshot are only
   /// read. They are no longer there when this is closed.

@@ -227,7 +227,7 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
     }
   }
 
-  /// Serves every volume from now on, at an address that is its name after `nbd:`.
+  /// Serves every volume from now on, at an address that is its name after `nbd://host/`.
   void servesAll() {
     servesAll = true;
   }
@@ -239,7 +239,8 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
   private List<ExportView> all() {
     return volumes.list().stream()
         .map(volume ->
-            new ExportView(volume.name(), null, "nbd:" + volume.name(), MIB, false, 0, List.of()))
+            new ExportView(
+                volume.name(), null, "nbd://host/" + volume.name(), MIB, false, 0, List.of()))
         .toList();
   }
 

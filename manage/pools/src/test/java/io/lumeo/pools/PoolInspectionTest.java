@@ -56,7 +56,7 @@ class PoolInspectionTest {
       if (fails) {
         throw new CommandFailed("nbdfuse is not there");
       }
-      var clone = address.replace("nbd:", "");
+      var clone = address.replace("nbd://host/", "");
       assertThat(pool.volume(clone).tags()).contains(OwnTags.VERIFY, OwnTags.CLONE);
       try {
         seen.add(pool.read(clone));

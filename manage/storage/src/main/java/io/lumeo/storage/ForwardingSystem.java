@@ -101,6 +101,11 @@ public abstract class ForwardingSystem implements StorageSystem {
   }
 
   @Override
+  public boolean recordsChanges() {
+    return system.recordsChanges();
+  }
+
+  @Override
   public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
     return system.apply(plan, progress);
   }

@@ -31,6 +31,11 @@ public record Outcome(
     this(plan, result, volumes, effects, pending, null, Difference.NONE);
   }
 
+  /// Of a plan that was to be finished or undone, and had ended already.
+  public static Outcome ended(String plan) {
+    return new Outcome(plan, Result.UNCHANGED, List.of(), List.of("it has ended"), List.of());
+  }
+
   /// The same, with one more thing that is different now.
   public Outcome alsoWith(String effect) {
     var all = new ArrayList<>(effects);

@@ -135,6 +135,11 @@ public interface StorageSystem {
         "no inventory of %s is at hand to plan by".formatted(name()));
   }
 
+  /// Whether the plan that was made last will be applied by a server that records it.
+  default boolean recordsChanges() {
+    return false;
+  }
+
   /// Does what a plan says, and notes each step where a restart finds it.
   ///
   /// @throws StorageFailure.Moved if the pool has changed since the plan was made

@@ -8,7 +8,8 @@ import org.junit.jupiter.api.Test;
 /// Capabilities, not kinds: nothing above the drivers can find out what kind a system or pool is.
 class DriversTest {
   /// The drivers, and the class that chooses one for a configured system.
-  private static final String DRIVERS = "lvm\\..*|pools\\..*|cli.operations.ConfiguredHosts";
+  private static final String DRIVERS =
+      "lvm\\..*|pools\\..*|rest.DirectoryPool|cli.operations.ConfiguredHosts";
 
   /// What exists only for LVM or measures it: its tuning, its tools for block devices.
   private static final String LVM_VERBS =

@@ -32,10 +32,10 @@ final class Crowd implements AutoCloseable {
 
   private static final List<String> READS =
       List.of(
-          "/api/v1/volumes?limit=100",
-          "/api/v1/volumes/v7",
-          "/api/v1/exports",
-          "/api/v1/pools",
+          "/api/v1/systems/local/volumes?limit=100",
+          "/api/v1/systems/local/volumes/v7",
+          "/api/v1/systems/local/exports",
+          "/api/v1/systems/local/pools",
           "/api/v1/systems",
           "/api/v1/alerts",
           "/api/v1/audit",
@@ -125,7 +125,8 @@ final class Crowd implements AutoCloseable {
         });
         if (i % ASKED_PER_SECOND == 0) {
           var change = "{\"tags\": [\"changed-%d\"]}".formatted(i);
-          threads.execute(() -> isDone(asked, () -> api.patch("/api/v1/volumes/v0", change)));
+          threads.execute(
+              () -> isDone(asked, () -> api.patch("/api/v1/systems/local/volumes/v0", change)));
         }
       }
     }
@@ -152,7 +153,9 @@ final class Crowd implements AutoCloseable {
 
   /// The watchers that a last event does not reach: they were lost on the way.
   List<String> missed() throws IOException, InterruptedException {
-    api.post("/api/v1/volumes", "{\"name\": \"%s\", \"sizeBytes\": 1048576}".formatted(LAST));
+    api.post(
+        "/api/v1/systems/local/volumes",
+        "{\"name\": \"%s\", \"sizeBytes\": 1048576}".formatted(LAST));
     return waiting.await(PATIENCE.toSeconds(), TimeUnit.SECONDS)
         ? List.of()
         : java.util.Collections.nCopies(

@@ -81,10 +81,13 @@ final class ServerBenchmark {
   private static List<Figure> load(LumeoServer server) throws IOException, InterruptedException {
     var api = server.api();
     for (int i = 0; i < VOLUMES; i++) {
-      api.post("/api/v1/volumes", "{\"name\": \"v%d\", \"sizeBytes\": %d}".formatted(i, 10L << 30));
+      api.post(
+          "/api/v1/systems/local/volumes",
+          "{\"name\": \"v%d\", \"sizeBytes\": %d}".formatted(i, 10L << 30));
     }
     api.post(
-        "/api/v1/volumes", "{\"name\": \"%s\", \"sizeBytes\": %d}".formatted(BUSY, BUSY_BYTES));
+        "/api/v1/systems/local/volumes",
+        "{\"name\": \"%s\", \"sizeBytes\": %d}".formatted(BUSY, BUSY_BYTES));
     Fill.all(server.uri(BUSY), BUSY_BYTES);
     try (var crowd = Crowd.gather(api);
         var _ = NbdTraffic.begin(server.uri(BUSY), BUSY_BYTES, WARM_UP.plus(MEASURED))) {

@@ -4,12 +4,15 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.rest.DirectoryPool;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.Tool;
-import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
@@ -52,12 +55,13 @@ class MountIT {
   }
 
   @AfterEach
-  void leaveNothing() throws IOException {
+  void leaveNothing() throws IOException, StorageFailure {
     lumeo.umountAll();
-    try (var volumes = new DirectoryPool(served).connect()) {
-      for (var volume : volumes.list()) {
-        volumes.delete(volume.name(), Progress.NONE);
-      }
+    var pool =
+        new DirectoryPool(
+            "own", served, served.resolve("state"), InstantSource.system(), new Random());
+    for (var volume : pool.inventory().volumes()) {
+      pool.apply(pool.plan(new Change.Delete(volume.uuid())), Progress.none());
     }
     assertThat(leftOnTheMachine()).isEmpty();
   }

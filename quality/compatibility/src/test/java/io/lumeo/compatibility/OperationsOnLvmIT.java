@@ -55,14 +55,18 @@ class OperationsOnLvmIT extends OperationsSuite {
     }
   }
 
+  @Test
+  void aPlanThatWasCutIsFoundAndFinished() throws StorageFailure {
+    expectACutPlanIsFoundAndFinished(((Host) place()).dyingHalfway());
+  }
+
   private record Host(LvmGuest guest) implements Place {
     @Override
     public StorageSystem system() {
       return guest.system;
     }
 
-    @Override
-    public StorageSystem dyingHalfway() {
+    StorageSystem dyingHalfway() {
       return guest.another(DiesBeforeRenaming::new);
     }
 

@@ -22,6 +22,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /// The operations suite on a pool of Lumeo's own that is open in this process. What the suite calls
 /// a file is a block of the volume here.
@@ -41,14 +42,18 @@ class OperationsOnOwnPoolTest extends OperationsSuite {
     return new InProcess(folder, volumes, Writer.start(volumes));
   }
 
+  @Test
+  void aPlanThatWasCutIsFoundAndFinished() throws StorageFailure {
+    expectACutPlanIsFoundAndFinished(((InProcess) place()).dyingHalfway());
+  }
+
   private record InProcess(Path folder, Volumes volumes, Writer writer) implements Place {
     @Override
     public StorageSystem system() {
       return system(() -> new LocalVolumes(volumes, Serving.NOBODY));
     }
 
-    @Override
-    public StorageSystem dyingHalfway() {
+    StorageSystem dyingHalfway() {
       return system(() -> WatchedVolumes.dyingHalfway(new LocalVolumes(volumes, Serving.NOBODY)));
     }
 

@@ -4,9 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.operations.ServedVolumes;
 import io.lumeo.commands.LocalCommands;
-import io.lumeo.pools.PoolAccess;
-import io.lumeo.pools.PoolSystem;
-import io.lumeo.pools.VolumeService;
 import io.lumeo.rest.DirectoryPool;
 import io.lumeo.server.WholeCommand;
 import io.lumeo.storage.Change;
@@ -58,14 +55,11 @@ class OperationsOnServedPoolIT extends OperationsSuite {
   @Test
   void thePartitionsOfAMachinesDiskAreVerifiedAndGiveTheirFilesBack(@TempDir Path out)
       throws Exception {
-    try (var volumes = new DirectoryPool(served.folder().resolve("pool")).connect()) {
-      served.lumeo().run("volume", "create", "machine", "16M").expectSuccess();
-      var export =
-          volumes.exports().stream().filter(one -> one.name().equals("machine")).findFirst();
-      Tool.named("nbdcopy")
-          .run(PartitionedDisk.image(out), export.orElseThrow().uri())
-          .expectSuccess();
-    }
+    served.lumeo().run("volume", "create", "machine", "16M").expectSuccess();
+    var machine = served.system().inventory().volume("pool/machine").orElseThrow();
+    Tool.named("nbdcopy")
+        .run(PartitionedDisk.image(out), machine.attributes().address())
+        .expectSuccess();
     var system = served.system();
     var disk = system.inventory().volume("pool/machine").orElseThrow();
     var change =
@@ -78,30 +72,9 @@ class OperationsOnServedPoolIT extends OperationsSuite {
   private record Served(Path folder, LumeoUp lumeo, Path points, Writer writer) implements Place {
     @Override
     public StorageSystem system() {
-      return system(new DirectoryPool(folder.resolve("pool")));
-    }
-
-    @Override
-    public StorageSystem dyingHalfway() {
-      var served = new DirectoryPool(folder.resolve("pool"));
-      return system(
-          new PoolAccess() {
-            @Override
-            public VolumeService connect() throws IOException {
-              return WatchedVolumes.dyingHalfway(served.connect());
-            }
-
-            @Override
-            public List<String> options() {
-              return served.options();
-            }
-          });
-    }
-
-    private StorageSystem system(PoolAccess access) {
-      return new PoolSystem(
+      return new DirectoryPool(
           "own",
-          access,
+          folder.resolve("pool"),
           ServedVolumes.seenBy(LocalCommands.direct(), false),
           folder.resolve("state"),
           InstantSource.system(),

@@ -70,9 +70,6 @@ abstract class OperationsSuite {
   interface Place extends AutoCloseable {
     StorageSystem system();
 
-    /// The same system as a process sees it that dies when a plan of several changes is half done.
-    StorageSystem dyingHalfway();
-
     /// The name of the pool that the volumes draw from.
     String pool();
 
@@ -120,6 +117,10 @@ abstract class OperationsSuite {
   }
 
   // --- words
+
+  final Place place() {
+    return place;
+  }
 
   private Outcome apply(Change change) throws StorageFailure {
     return apply(plan(change));
@@ -407,11 +408,13 @@ abstract class OperationsSuite {
     return HexFormat.of().formatHex(digest.digest(text.getBytes(StandardCharsets.UTF_8)));
   }
 
-  @Test
-  void aPlanThatWasCutIsFoundAndFinished() throws StorageFailure {
+  /// For systems whose plans run in the caller; those of a served pool run in its server.
+  ///
+  /// @param dying the same system, whose process [dies][Died] between two steps
+  final void expectACutPlanIsFoundAndFinished(StorageSystem dying) throws StorageFailure {
     snapshot("quiet", "cut", tags());
     var uuid = uuid("cut");
-    var dying = place.dyingHalfway();
+
     var trash = new Change.Trash(uuid, Duration.ofDays(1));
     boolean trashHasSteps = plan(trash).steps().size() > 1;
     var plan = dying.plan(trashHasSteps ? trash : completionOfACopy("cut-copy"));

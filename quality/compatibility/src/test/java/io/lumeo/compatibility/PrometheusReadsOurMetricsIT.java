@@ -15,7 +15,6 @@ import io.lumeo.alerts.MetricsPage;
 import io.lumeo.alerts.Observation;
 import io.lumeo.commands.LocalCommands;
 import io.lumeo.configuration.Secrets;
-import io.lumeo.pools.PoolSystem;
 import io.lumeo.rest.DirectoryPool;
 import io.lumeo.testing.Repository;
 import io.lumeo.testing.Tool;
@@ -173,9 +172,9 @@ class PrometheusReadsOurMetricsIT {
             (settings, state) ->
                 new HostSetup(
                     settings,
-                    new PoolSystem(
+                    new DirectoryPool(
                         settings.name(),
-                        new DirectoryPool(pool),
+                        pool,
                         state.toAbsolutePath(),
                         TimeSource.system(),
                         new Random(2)),

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.copies.Copied;
 import io.lumeo.copies.CopyRequest;
 import io.lumeo.copies.SnapshotCopier;
+import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
 import io.lumeo.pools.SnapshotRequest;
 import io.lumeo.pools.VolumeRequest;
@@ -105,7 +106,7 @@ class SnapshotCopiesIT {
     var directory = Files.createDirectory(folder.resolve("own"));
     var format = new Volumes.Format(64 << 10, 256 * MIB, 0, PoolOptions.DEFAULT);
     Volumes.create(PoolFiles.in(directory), format).close();
-    var access = new DirectoryPool(directory);
+    var access = DirectoryPool.files(directory);
     var own =
         new PoolSystem(
             "own", access, folder.resolve("state"), InstantSource.system(), new Random(1));
@@ -136,7 +137,7 @@ class SnapshotCopiesIT {
         .copy(wanted, Progress.none());
   }
 
-  private static String sum(DirectoryPool pool, String volume) throws IOException {
+  private static String sum(PoolAccess pool, String volume) throws IOException {
     try (var volumes = pool.connect();
         var device = volumes.open(volume)) {
       return Contents.sha256(device);

@@ -21,6 +21,7 @@ import io.lumeo.pools.PoolSystem;
 import io.lumeo.rest.DirectoryPool;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -38,17 +39,18 @@ public final class ConfiguredHosts {
   private static final String THIS_HOST = "local";
 
   private final ProcessEnvironment surroundings;
-  private final Function<Path, PoolAccess> pools;
+  private final Function<Path, Optional<PoolAccess>> pools;
 
   /// Hosts as these surroundings know them.
   public ConfiguredHosts(ProcessEnvironment surroundings) {
-    this(surroundings, DirectoryPool::new);
+    this(surroundings, _ -> Optional.empty());
   }
 
   /// The same in a process that may have a pool open itself.
   ///
-  /// @param pools finds the pool of a folder
-  public ConfiguredHosts(ProcessEnvironment surroundings, Function<Path, PoolAccess> pools) {
+  /// @param pools opens the pool of a folder in this process; empty to look for its server first
+  public ConfiguredHosts(
+      ProcessEnvironment surroundings, Function<Path, Optional<PoolAccess>> pools) {
     this.surroundings = surroundings;
     this.pools = pools;
   }
@@ -178,14 +180,17 @@ public final class ConfiguredHosts {
 
   private HostSetup pool(HostSettings settings, Path pool, Commands commands, Path state) {
     var heard = new CommandRecorder(commands, surroundings.time());
+    var inspector =
+        new OwnerWarning(pool, ServedVolumes.seenBy(heard, commands instanceof HelperCommands));
+    var name = settings.name();
+    var time = surroundings.time();
+    var random = surroundings.random();
     var system =
-        new PoolSystem(
-            settings.name(),
-            pools.apply(pool),
-            new OwnerWarning(pool, ServedVolumes.seenBy(heard, commands instanceof HelperCommands)),
-            state,
-            surroundings.time(),
-            surroundings.random());
+        pools
+            .apply(pool)
+            .<StorageSystem>map(
+                access -> new PoolSystem(name, access, inspector, state, time, random))
+            .orElseGet(() -> new DirectoryPool(name, pool, inspector, state, time, random));
     return new HostSetup(settings, system, heard);
   }
 

@@ -92,6 +92,11 @@ record LocatedSystems(ProcessEnvironment surroundings) implements StorageSystems
     }
 
     @Override
+    public boolean skips(StorageSystem system) {
+      return system.recordsChanges();
+    }
+
+    @Override
     public Optional<String> shortage() {
       return Agent.reserveOf(configuration).shortage();
     }

@@ -224,7 +224,7 @@ public final class SystemLocator {
   /// Plans and locks are kept beside the catalogue, unless the files are those of a pool's folder.
   private LocatedSystem inFiles(Path catalogue) throws StorageFailure, IOException {
     var access = options.filesAccess();
-    var systems = new ConfiguredHosts(surroundings, _ -> access);
+    var systems = new ConfiguredHosts(surroundings, _ -> Optional.of(access));
     var home = options.folderOfFiles();
     if (home.isPresent()) {
       return inFolder("", home.get(), systems);

@@ -3,8 +3,12 @@ package io.lumeo.cli.pools;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ServedElsewhere;
 import io.lumeo.pools.LocalVolumes;
+import io.lumeo.pools.StatusView;
 import io.lumeo.rest.DirectoryPool;
+import io.lumeo.rest.ServerClient;
+import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -22,14 +26,25 @@ final class PoolStatus implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws IOException {
+  public Integer call() throws StorageFailure, IOException {
+    var status = status();
+    session.printer(options).done(status.statusLine(), status);
+    return ExitCode.OK.code();
+  }
+
+  private StatusView status() throws StorageFailure, IOException {
+    var server =
+        options.isDirectory()
+            ? ServerClient.find(options.directory())
+            : Optional.<ServerClient>empty();
+    if (server.isPresent()) {
+      return server.get().status();
+    }
     try (var pool =
         options.isDirectory()
-            ? new DirectoryPool(options.directory()).connect()
+            ? DirectoryPool.files(options.directory()).connect()
             : ServedElsewhere.orSaid(options, () -> LocalVolumes.open(options.files()))) {
-      var status = pool.status();
-      session.printer(options).done(status.statusLine(), status);
+      return pool.status();
     }
-    return ExitCode.OK.code();
   }
 }

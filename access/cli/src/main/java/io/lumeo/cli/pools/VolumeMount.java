@@ -4,7 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.storage.StorageSession;
-import io.lumeo.rest.DirectoryPool;
+import io.lumeo.rest.ServerClient;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
@@ -109,8 +109,9 @@ final class VolumeMount implements Callable<Integer> {
       session.console().warn(warning);
     }
     session.console().requireConsent(change.yes, warning);
-    try (var pool = new DirectoryPool(change.directory()).connect()) {
-      pool.open(name).close(); // refused if its socket leads to somebody else's volumes
+    var server = ServerClient.find(change.directory());
+    if (server.isPresent()) {
+      server.get().open(name).close(); // refused if its socket leads to somebody else's volumes
     }
   }
 

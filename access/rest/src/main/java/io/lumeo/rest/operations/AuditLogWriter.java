@@ -61,6 +61,9 @@ public final class AuditLogWriter implements Auditor {
               .formatted(reserve.shortage().orElse("the disk was full"), caller.name()));
     }
     requireUnderRate(caller);
+    if (verb.equals("plan.apply")) {
+      return; // it may delete or extend: ChangeService admits it by the verb of its change
+    }
     try {
       audit.admit(verb);
     } catch (IOException e) {

@@ -7,7 +7,6 @@ import io.lumeo.agent.runs.Restores;
 import io.lumeo.block.StorageException;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
-import io.lumeo.rest.PoolMessage;
 import io.lumeo.rest.Problem;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
@@ -152,7 +151,7 @@ final class ChangeResources implements ResourceGroup {
                 "removes for good what has had its time in the trash",
                 (named, call) ->
                     call.flag(NOW)
-                        ? new Change.Delete(inTrash(named, call))
+                        ? new Change.Delete(inTrash(named, call), true)
                         : new Change.Purge(inTrash(named, call)))
             .asking(NOW, "boolean"));
   }

@@ -10,6 +10,7 @@ import io.lumeo.rest.Call;
 import io.lumeo.rest.Page;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
+import io.lumeo.rest.ServerClient;
 import io.lumeo.rest.Shape;
 import java.io.IOException;
 import java.util.Comparator;
@@ -62,7 +63,7 @@ final class ServedPoolResources implements ResourceGroup {
     systems.served(call);
     var pool = volumes.pool();
     var name = call.segment("pool");
-    if (!List.of(pool.name(), pool.uuid(), ServedSystems.OWN).contains(name)) {
+    if (!List.of(pool.name(), pool.uuid(), ServerClient.OWN).contains(name)) {
       throw new StorageException.NotFound(
           "there is no pool '%s'; the pool here is '%s'".formatted(name, pool.name()));
     }

@@ -3,6 +3,8 @@ package io.lumeo.rest.operations;
 import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.Gate;
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.SpaceCounts;
+import io.lumeo.agent.SpaceCounts.Count;
 import io.lumeo.agent.TimeSource;
 import io.lumeo.agent.watch.OverProvisioningGuard;
 import io.lumeo.alerts.StatusBoard;
@@ -10,6 +12,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.rest.Call;
 import io.lumeo.rest.Problem;
+import io.lumeo.rest.ServerClient;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
@@ -25,24 +28,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /// The systems under `/api/v1/systems`: those of the agent, if the server has one, and the pool
 /// that it serves, whether the agent looks after that or not. Safe for use by several threads.
 public final class ServedSystems {
-  /// Stands in a path for the system of the pool that the server serves, whatever that is called.
-  public static final String OWN = "_own";
+  private static final System.Logger LOG = System.getLogger(ServedSystems.class.getName());
 
   private final Optional<ManagedSystems> managed;
   private final Optional<HostSetup> pool;
   private final ChangeService changes;
 
-  /// By system, then by uuid. Each count of a system drops what it no longer has.
-  private final Map<String, Map<String, Counted>> counted = new ConcurrentHashMap<>();
+  private final Path state;
 
   /// @param pool the served pool, used where the configuration has no host with its folder
-  public ServedSystems(Optional<ManagedSystems> managed, Optional<HostSetup> pool) {
+  /// @param state the state folder of that pool
+  public ServedSystems(Optional<ManagedSystems> managed, Optional<HostSetup> pool, Path state) {
+    this.state = state;
     this.managed = managed;
     this.pool = pool;
     this.changes =
@@ -50,9 +52,6 @@ public final class ServedSystems {
             .map(all -> all.state().changes())
             .orElseGet(() -> new ChangeService(TimeSource.system()));
   }
-
-  /// What deleting a volume alone would free.
-  record Counted(long bytes, Instant at) {}
 
   List<Member> members() {
     var members = new ArrayList<>(managed.map(ManagedSystems::members).orElse(List.of()));
@@ -69,7 +68,10 @@ public final class ServedSystems {
 
   Member member(String name) throws StorageException {
     var members = members();
-    var own = members.stream().filter(member -> name.equals(OWN) && isServed(member)).findFirst();
+    var own =
+        members.stream()
+            .filter(member -> name.equals(ServerClient.OWN) && isServed(member))
+            .findFirst();
     return own.isPresent() ? own.get() : Member.named(name, members);
   }
 
@@ -79,7 +81,7 @@ public final class ServedSystems {
     if (!isServed(member)) {
       throw new StorageException.NotFound(
           "%s has no such resource; only the pool that this server serves has: ask systems/%s"
-              .formatted(member.name(), OWN));
+              .formatted(member.name(), ServerClient.OWN));
     }
     return member;
   }
@@ -135,30 +137,47 @@ public final class ServedSystems {
   // --- what deleting frees
 
   /// The latest counts of a system, by uuid.
-  Map<String, Counted> counts(Member member) {
-    return counted.getOrDefault(member.name(), Map.of());
+  Map<String, Count> counts(Member member, Inventory seen) {
+    var all = new HashMap<String, Count>();
+    seen.pools().forEach(one -> all.putAll(SpaceCounts.read(state(member), one.uuid()).byUuid()));
+    return all;
   }
 
   /// Counts now, and keeps the result for lists.
-  ///
-  /// @param seen the system's inventory
-  Map<String, Long> count(Member member, Inventory seen, Set<String> volumes, Call call)
+  Map<String, Count> count(Member member, Inventory seen, Set<String> volumes, Call call)
       throws IOException {
     try {
       var bytes = member.setup().system().exclusiveBytes(volumes, new CallProgress(call));
-      var at = now();
-      counted.compute(
-          member.name(),
-          (_, before) -> {
-            var all = new HashMap<>(before == null ? Map.<String, Counted>of() : before);
-            all.keySet()
-                .retainAll(seen.volumes().stream().map(Volume::uuid).collect(Collectors.toSet()));
-            bytes.forEach((uuid, figure) -> all.put(uuid, new Counted(figure, at)));
-            return all;
-          });
-      return bytes;
+      var counts = SpaceCounts.of(bytes, now()).byUuid();
+      keep(member, seen, counts);
+      return counts;
     } catch (StorageFailure failure) {
       throw Problem.exception(failure);
     }
+  }
+
+  private synchronized void keep(Member member, Inventory seen, Map<String, Count> fresh) {
+    var all = counts(member, seen);
+    all.putAll(fresh);
+    var byPool =
+        seen.volumes().stream()
+            .filter(volume -> all.containsKey(volume.uuid()))
+            .collect(
+                Collectors.groupingBy(
+                    Volume::pool,
+                    Collectors.toMap(Volume::uuid, volume -> all.get(volume.uuid()))));
+    try {
+      for (var counts : byPool.entrySet()) {
+        new SpaceCounts(counts.getValue()).write(state(member), counts.getKey());
+      }
+    } catch (IOException e) {
+      // The caller has its answer, as it must on a full disk; only lists go on with the older
+      // count.
+      LOG.log(System.Logger.Level.WARNING, "a count is not kept: {0}", e.toString());
+    }
+  }
+
+  private Path state(Member member) {
+    return member.isPolled() ? managed.orElseThrow().configuration().state() : state;
   }
 }

@@ -15,7 +15,10 @@ public final class StorageResources implements ResourceGroup {
   public StorageResources(ServedSystems systems, Optional<? extends VolumeService> pool) {
     routes.addAll(new SystemResources(systems).routes());
     routes.addAll(new ChangeResources(systems).routes());
-    pool.ifPresent(volumes -> routes.addAll(new ServedPoolResources(systems, volumes).routes()));
+    if (pool.isPresent()) {
+      routes.addAll(new ServedPoolResources(systems, pool.get()).routes());
+      routes.addAll(new DriverResources(systems).routes());
+    }
   }
 
   @Override

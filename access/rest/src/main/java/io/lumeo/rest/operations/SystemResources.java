@@ -4,6 +4,8 @@ import io.lumeo.block.StorageException;
 import io.lumeo.pools.ChangedExtent;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
+import io.lumeo.rest.DriverBodies.UsageRequest;
+import io.lumeo.rest.DriverBodies.UsageView;
 import io.lumeo.rest.Page;
 import io.lumeo.rest.Problem;
 import io.lumeo.rest.ResourceGroup;
@@ -16,10 +18,10 @@ import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /// The resources that show systems and their pools, volumes, snapshots and trash.
 final class SystemResources implements ResourceGroup {
@@ -40,17 +42,6 @@ final class SystemResources implements ResourceGroup {
   SystemResources(ServedSystems systems) {
     this.systems = systems;
   }
-
-  /// What is to be counted.
-  ///
-  /// @param volumes uuids of volumes and snapshots, in the trash or not; none for all
-  public record UsageRequest(List<String> volumes) {}
-
-  /// What was counted.
-  ///
-  /// @param exclusiveBytes what deleting each alone would free, by uuid; without those that are
-  ///   gone or cannot be counted
-  public record UsageView(Map<String, Long> exclusiveBytes) {}
 
   @Override
   public List<Route> routes() {
@@ -129,41 +120,37 @@ final class SystemResources implements ResourceGroup {
                 seen.volumes().stream()
                     .filter(volume ->
                         volume.isSnapshot() == snapshots && !NameResolver.isTrashed(volume))
-                    .map(views(member, seen))
+                    .map(VolumeView.in(seen, systems.statuses(), systems.counts(member, seen)))
                     .toList())
             .orElse(List.of());
+    // Two groups of a host may have one name; only then is the uuid part of the position.
+    var paths =
+        views.stream().collect(Collectors.groupingBy(VolumeView::path, Collectors.counting()));
     return Page.of(
         call,
         Page.narrowed(call, views, NARROWED),
-        view -> view.path() + " " + view.uuid(), // two groups of a host may have one name
+        view ->
+            paths.getOrDefault(view.path(), 0L) > 1 ? view.path() + " " + view.uuid() : view.path(),
         Comparator.naturalOrder());
-  }
-
-  private Function<Volume, VolumeView> views(Member member, Inventory seen) {
-    return VolumeView.in(seen, systems.statuses(), systems.counts(member));
   }
 
   private Answer volume(Call call, Lookup<Volume> lookup) throws IOException {
     var member = systems.member(call);
     var seen = member.seen();
     var volume = find(seen, call, lookup);
-    if (call.flag(USAGE)) {
-      systems.count(member, seen, Set.of(volume.uuid()), call);
-    }
-    return Answer.ok(views(member, seen).apply(volume));
+    var counts =
+        call.flag(USAGE)
+            ? systems.count(member, seen, Set.of(volume.uuid()), call)
+            : systems.counts(member, seen);
+    return Answer.ok(VolumeView.in(seen, systems.statuses(), counts).apply(volume));
   }
 
   private Answer trash(Call call) throws IOException {
     var member = systems.member(call);
-    var counts = systems.counts(member);
     var views =
         member
             .inventory()
-            .map(seen ->
-                seen.volumes().stream()
-                    .filter(NameResolver::isTrashed)
-                    .map(volume -> TrashView.of(seen, volume, counts.get(volume.uuid())))
-                    .toList())
+            .map(seen -> TrashView.of(seen, systems.counts(member, seen)))
             .orElse(List.of());
     return Page.of(call, views, view -> view.was() + " " + view.uuid(), Comparator.naturalOrder());
   }
@@ -173,7 +160,11 @@ final class SystemResources implements ResourceGroup {
     var seen = member.seen();
     var wanted = call.body(UsageRequest.class).volumes();
     var uuids = wanted.isEmpty() ? seen.volumes().stream().map(Volume::uuid).toList() : wanted;
-    return Answer.ok(new UsageView(systems.count(member, seen, Set.copyOf(uuids), call)));
+    var bytes = new TreeMap<String, Long>();
+    systems
+        .count(member, seen, Set.copyOf(uuids), call)
+        .forEach((uuid, count) -> bytes.put(uuid, count.exclusiveBytes()));
+    return Answer.ok(new UsageView(bytes));
   }
 
   // --- what has changed between snapshots
@@ -182,10 +173,10 @@ final class SystemResources implements ResourceGroup {
   private Answer changes(Call call) throws IOException {
     var member = systems.member(call);
     var seen = member.seen();
-    var snapshot = find(seen, call, (named, _) -> named.snapshot(call.segment("snapshot"))).uuid();
+    var snapshot = find(seen, call, (named, _) -> snapshot(named, call.segment("snapshot")));
     var since = call.query("since");
     var base =
-        since.isEmpty() ? null : find(seen, call, (named, _) -> named.snapshot(since.get())).uuid();
+        since.isEmpty() ? null : find(seen, call, (named, _) -> snapshot(named, since.get()));
     return Page.read(
         call,
         change -> Long.toString(change.end()),
@@ -197,6 +188,12 @@ final class SystemResources implements ResourceGroup {
             throw Problem.exception(failure);
           }
         });
+  }
+
+  /// The uuid of a snapshot. By that, one in the trash is found too: a copy may be built on it.
+  private static String snapshot(NameResolver named, String name) throws StorageFailure {
+    var isUuid = named.inventory().volumes().stream().anyMatch(one -> one.uuid().equals(name));
+    return isUuid ? name : named.snapshot(name).uuid();
   }
 
   private static long position(Optional<String> after) throws StorageException {

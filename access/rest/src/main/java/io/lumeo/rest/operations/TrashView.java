@@ -1,11 +1,14 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.rest.operations.ServedSystems.Counted;
+import io.lumeo.agent.SpaceCounts.Count;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// A volume or snapshot in the trash.
@@ -27,7 +30,14 @@ public record TrashView(
     @Nullable Long exclusiveBytes,
     @Nullable Instant countedAt) {
 
-  static TrashView of(Inventory inventory, Volume volume, @Nullable Counted counted) {
+  static List<TrashView> of(Inventory inventory, Map<String, Count> counts) {
+    return inventory.volumes().stream()
+        .filter(NameResolver::isTrashed)
+        .map(volume -> of(inventory, volume, counts.get(volume.uuid())))
+        .toList();
+  }
+
+  private static TrashView of(Inventory inventory, Volume volume, @Nullable Count counted) {
     return new TrashView(
         volume.name(),
         OwnTags.trashedNameIn(volume.tags()).orElseThrow(),
@@ -36,7 +46,7 @@ public record TrashView(
         inventory.pool(volume.pool()).map(Pool::name).orElse(volume.pool()),
         volume.sizeBytes(),
         OwnTags.trashedUntilIn(volume.tags()).orElse(null),
-        counted == null ? null : Long.valueOf(counted.bytes()),
-        counted == null ? null : counted.at());
+        counted == null ? null : Long.valueOf(counted.exclusiveBytes()),
+        counted == null ? null : counted.countedAt());
   }
 }

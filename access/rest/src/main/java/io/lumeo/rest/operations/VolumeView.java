@@ -1,11 +1,11 @@
 package io.lumeo.rest.operations;
 
+import io.lumeo.agent.SpaceCounts.Count;
 import io.lumeo.agent.runs.Holdings;
 import io.lumeo.alerts.Status;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.alerts.Thresholds;
 import io.lumeo.policies.SnapshotFacts;
-import io.lumeo.rest.operations.ServedSystems.Counted;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
@@ -85,7 +85,7 @@ public record VolumeView(
 
   /// Makes the views of the volumes of one inventory.
   static Function<Volume, VolumeView> in(
-      Inventory inventory, StatusBoard statuses, Map<String, Counted> counts) {
+      Inventory inventory, StatusBoard statuses, Map<String, Count> counts) {
     var facts =
         Holdings.snapshots(inventory, Set.of()).stream()
             .collect(Collectors.toMap(SnapshotFacts::uuid, Function.identity()));
@@ -105,7 +105,7 @@ public record VolumeView(
       @Nullable SnapshotFacts facts,
       Map<String, String> names,
       StatusBoard statuses,
-      @Nullable Counted counted) {
+      @Nullable Count counted) {
     var fileSystem = volume.fileSystem();
     var mounted = fileSystem == null ? null : fileSystem.usage();
     boolean hasStore = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT;
@@ -129,8 +129,8 @@ public record VolumeView(
         volume.attributes().address(),
         volume.attributes().quotaBytes(),
         volume.attributes().externalOrigin(),
-        counted == null ? null : Long.valueOf(counted.bytes()),
-        counted == null ? null : counted.at(),
+        counted == null ? null : Long.valueOf(counted.exclusiveBytes()),
+        counted == null ? null : counted.countedAt(),
         volume.capabilities().stream().sorted().toList(),
         volume.health().state(),
         volume.health().reason(),

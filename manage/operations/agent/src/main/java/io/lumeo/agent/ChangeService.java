@@ -56,6 +56,11 @@ public final class ChangeService {
   public interface LedgerSource {
     OpenLedger open() throws IOException;
 
+    /// Whether the next change of a system is left to somebody else to record.
+    default boolean skips(StorageSystem system) {
+      return false;
+    }
+
     /// Which disk is too full for the record, if one is.
     default Optional<String> shortage() {
       return Optional.empty();
@@ -90,7 +95,18 @@ public final class ChangeService {
 
   /// The same, recording in a ledger that stays open.
   public ChangeService recordedIn(Ledger ledger) {
-    return recordedIn(() -> () -> ledger);
+    return recordedIn(
+        new LedgerSource() {
+          @Override
+          public OpenLedger open() {
+            return () -> ledger;
+          }
+
+          @Override
+          public Optional<String> shortage() {
+            return ledger.shortage();
+          }
+        });
   }
 
   /// The same, recording in a ledger that is opened only when there is a line to write.
@@ -321,7 +337,7 @@ public final class ChangeService {
     Outcome apply(Plan plan, Intent intent, Work work) throws StorageFailure, RecordFailure {
       var isBegun = false;
       try {
-        if (ledgers == null) {
+        if (ledgers == null || ledgers.skips(system)) {
           isBegun = true;
           return applied(plan, work, null);
         }

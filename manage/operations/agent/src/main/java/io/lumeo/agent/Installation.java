@@ -2,6 +2,7 @@ package io.lumeo.agent;
 
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
+import io.lumeo.storage.StorageSystem;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -51,5 +52,10 @@ public record Installation(String id) {
   /// The same host as this installation sees it.
   public HostSetup own(HostSetup host) {
     return host.with(new InstalledSystem(host.system(), this));
+  }
+
+  /// The reverse of [#own]: a system as it is for everybody.
+  public static StorageSystem without(StorageSystem system) {
+    return system instanceof InstalledSystem installed ? installed.shared() : system;
   }
 }

@@ -29,6 +29,10 @@ final class InstalledSystem extends ForwardingSystem {
     this.installation = installation;
   }
 
+  StorageSystem shared() {
+    return system;
+  }
+
   @Override
   public Inventory inventory() throws StorageFailure {
     return seen(system.inventory());

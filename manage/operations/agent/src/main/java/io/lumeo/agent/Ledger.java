@@ -158,6 +158,11 @@ public final class Ledger {
     return new Ledger(audit, database, underWay, person);
   }
 
+  /// Which disk is too full for the record, if one is.
+  Optional<String> shortage() {
+    return audit.reserve().shortage();
+  }
+
   private Intent named(Intent intent) {
     return person == null ? intent : intent.by(person);
   }

@@ -3,15 +3,17 @@ package io.lumeo.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.block.StorageException;
-import io.lumeo.pools.VolumeRequest;
+import io.lumeo.pools.PoolSystem;
+import io.lumeo.storage.Change;
 import io.lumeo.storage.Json;
+import io.lumeo.storage.Outcome;
+import io.lumeo.storage.Plan;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.Timeouts;
-import io.lumeo.thin.Progress;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -21,7 +23,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
@@ -32,7 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// A client whose server is silent, slow, gone or out of its mind.
-class RemoteVolumesTest {
+class RemoteSystemTest {
   private static final Duration STEP = Duration.ofMillis(20);
   private static final Duration LIMIT = Duration.ofMillis(200);
 
@@ -41,6 +46,10 @@ class RemoteVolumesTest {
 
   private static final String HEALTH =
       answer("{\"status\":\"ok\",\"version\":\"0.1.0\",\"instance\":\"6f1c\",\"mode\":\"write\"}");
+
+  private static final Plan PLAN =
+      new Plan(
+          "p", "pool", new Change.Trim("v"), "pool", 1, List.of(), List.of(), List.of(), List.of());
 
   @TempDir Path directory;
 
@@ -66,15 +75,15 @@ class RemoteVolumesTest {
   }
 
   /// A client of a server that does what the script says.
-  private RemoteVolumes client(Script script) throws IOException {
+  private RemoteSystem client(Script script) throws IOException {
     return client(script, Duration.ofMinutes(1));
   }
 
-  private RemoteVolumes client(Script script, Duration limit) throws IOException {
+  private RemoteSystem client(Script script, Duration limit) throws IOException {
     return client(script, limit, Timeouts.HANG);
   }
 
-  private RemoteVolumes client(Script script, Duration limit, Duration healthLimit)
+  private RemoteSystem client(Script script, Duration limit, Duration healthLimit)
       throws IOException {
     Thread.ofVirtual().start(() -> serve(script));
     var server =
@@ -88,7 +97,17 @@ class RemoteVolumesTest {
             null,
             "0.1.0",
             Instant.EPOCH);
-    return new RemoteVolumes(server, Token.in(directory), STEP, limit, healthLimit);
+    var local =
+        new PoolSystem(
+            "pool",
+            DirectoryPool.files(directory),
+            directory,
+            InstantSource.system(),
+            new Random(1));
+    return new RemoteSystem(
+        "pool",
+        new ServerClient(server, Token.in(directory), STEP, limit, healthLimit),
+        local::inspections);
   }
 
   private void serve(Script script) {
@@ -160,8 +179,8 @@ class RemoteVolumesTest {
   void aServerThatNoLongerSaysThatItLivesDoesNotAnswer() throws Exception {
     var client = client(_ -> Optional.empty(), Timeouts.HANG, LIMIT);
 
-    assertThatThrownBy(client::list)
-        .isInstanceOf(StorageException.Failed.class)
+    assertThatThrownBy(client::inventory)
+        .isInstanceOf(StorageFailure.Unreachable.class)
         .hasMessageMatching(
             "the server does not answer \\(silent for \\d+ s, and whether it lives: silent for \\d+ s"
                 + "\\); see whether it still runs");
@@ -171,8 +190,8 @@ class RemoteVolumesTest {
   void whoOnlyLooksDoesNotWaitForEver() throws Exception {
     var client = client(alive(_ -> Optional.empty()), LIMIT);
 
-    assertThatThrownBy(client::list)
-        .isInstanceOf(StorageException.Failed.class)
+    assertThatThrownBy(client::inventory)
+        .isInstanceOf(StorageFailure.Unreachable.class)
         .hasMessageMatching(
             "the server does not answer \\(silent for \\d+ s\\); see whether it still runs");
   }
@@ -189,10 +208,9 @@ class RemoteVolumesTest {
 
   @Test
   void aServerThatLivesMayWorkAsLongAsItTakes() throws Exception {
-    var client =
-        client(alive(_ -> afterLongWork(answer("{\"name\":\"v\",\"freedBytes\":7}"))), LIMIT);
+    var client = client(alive(_ -> afterLongWork(answer(Json.text(Outcome.ended("p"))))), LIMIT);
 
-    assertThat(client.trim("v", Progress.NONE).freedBytes()).isEqualTo(7);
+    assertThat(client.apply(PLAN, Progress.none())).isEqualTo(Outcome.ended("p"));
   }
 
   @Test
@@ -203,8 +221,8 @@ class RemoteVolumesTest {
             alive(_ -> afterLongWork(answer(Json.text(problem)).replace("200 OK", "409 Conflict"))),
             LIMIT);
 
-    assertThatThrownBy(() -> client.create(VolumeRequest.empty("v", 1 << 20)))
-        .isInstanceOf(StorageException.AlreadyExists.class)
+    assertThatThrownBy(() -> client.apply(PLAN, Progress.none()))
+        .isInstanceOf(StorageFailure.AlreadyExists.class)
         .hasMessage("there is a volume 'v' already");
   }
 
@@ -212,8 +230,8 @@ class RemoteVolumesTest {
   void whatAChangeHasDoneIsNotKnownWhenTheServerGoesAway() throws Exception {
     var client = client(alive(_ -> Optional.of("")));
 
-    assertThatThrownBy(() -> client.create(VolumeRequest.empty("v", 1 << 20)))
-        .isInstanceOf(StorageException.Failed.class)
+    assertThatThrownBy(() -> client.apply(PLAN, Progress.none()))
+        .isInstanceOf(StorageFailure.Unreachable.class)
         .hasMessage(
             "the server does not answer (the server closed the connection without an answer); see"
                 + " whether it still runs, and what it has done before you ask again");
@@ -224,8 +242,8 @@ class RemoteVolumesTest {
     var client =
         client(alive(_ -> Optional.of(PROGRESS_FOLLOWS + "15\r\n{\"done\":1,\"total\":2}\n\r\n")));
 
-    assertThatThrownBy(() -> client.trim("v", (_, _) -> false))
-        .isExactlyInstanceOf(InterruptedIOException.class);
+    assertThatThrownBy(() -> client.apply(PLAN, new Watcher(1)))
+        .isExactlyInstanceOf(StorageFailure.Cancelled.class);
   }
 
   @ParameterizedTest
@@ -246,8 +264,8 @@ class RemoteVolumesTest {
   void anAnswerThatMakesNoSenseIsTheServersFault(String body) throws Exception {
     var client = client(alive(_ -> Optional.of(answer(body))));
 
-    assertMakesNoSense(client::pool);
-    assertMakesNoSense(() -> client.trim("v", Progress.NONE));
+    assertMakesNoSense(client::inventory);
+    assertMakesNoSense(() -> client.apply(PLAN, Progress.none()));
   }
 
   @ParameterizedTest
@@ -255,20 +273,20 @@ class RemoteVolumesTest {
   void aProblemThatMakesNoSenseIsTheServersFault(String body) throws Exception {
     var client = client(alive(_ -> Optional.of(answer(body).replace("200 OK", "500 Oh"))));
 
-    assertMakesNoSense(client::pool);
-    assertMakesNoSense(() -> client.trim("v", Progress.NONE));
+    assertMakesNoSense(client::inventory);
+    assertMakesNoSense(() -> client.apply(PLAN, Progress.none()));
   }
 
   @Test
   void aLineOfProgressThatMakesNoSenseIsTheServersFault() throws Exception {
     var client = client(alive(_ -> Optional.of(PROGRESS_FOLLOWS + "3\r\n{]\n\r\n")));
 
-    assertMakesNoSense(() -> client.trim("v", Progress.NONE));
+    assertMakesNoSense(() -> client.apply(PLAN, Progress.none()));
   }
 
   private static void assertMakesNoSense(ThrowingCallable question) {
     assertThatThrownBy(question)
-        .isInstanceOf(StorageException.Failed.class)
+        .isInstanceOf(StorageFailure.Unreachable.class)
         .message()
         .startsWith("the server's answer makes no sense (")
         .endsWith("); see whether it is a lumeo of this version")

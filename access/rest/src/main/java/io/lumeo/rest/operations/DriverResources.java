@@ -1,0 +1,190 @@
+package io.lumeo.rest.operations;
+
+import io.lumeo.accounts.Role;
+import io.lumeo.agent.ChangeRequest;
+import io.lumeo.agent.Installation;
+import io.lumeo.rest.Answer;
+import io.lumeo.rest.Call;
+import io.lumeo.rest.DriverBodies.Details;
+import io.lumeo.rest.DriverBodies.UnfinishedPlans;
+import io.lumeo.rest.Page;
+import io.lumeo.rest.Problem;
+import io.lumeo.rest.ResourceGroup;
+import io.lumeo.rest.Route;
+import io.lumeo.rest.Shape;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.ForwardingSystem;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Outcome;
+import io.lumeo.storage.Plan;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.Words;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// The served pool's [StorageSystem] over HTTP, for commands and agents in other processes.
+///
+/// They can ask for any [Change], also one that reads the server's files or sets Lumeo's own tags,
+/// so all of this is for administrators. A client never sends a plan, only the id of one that the
+/// server has made; and the driver makes that again before it applies it.
+final class DriverResources implements ResourceGroup {
+  private static final String PLANS = SystemResources.SYSTEM + "/plans";
+
+  /// Whoever applies an older plan than so many is told to plan again.
+  private static final int MOST_KEPT = 512;
+
+  private final ServedSystems systems;
+
+  /// By id, oldest first. Guarded by itself.
+  private final LinkedHashMap<String, Plan> plans = new LinkedHashMap<>();
+
+  DriverResources(ServedSystems systems) {
+    this.systems = systems;
+  }
+
+  @Override
+  public List<Route> routes() {
+    return Stream.of(
+            Route.of(
+                    "GET",
+                    SystemResources.SYSTEM + "/inventory",
+                    "all that it holds, as its driver sees it",
+                    answering(this::inventory))
+                .paged()
+                .giving(Shape.one(Inventory.class)),
+            Route.of(
+                    "GET",
+                    SystemResources.SYSTEM + "/inventory/{uuid}",
+                    "what only its driver knows of a pool or volume",
+                    answering((system, call) -> new Details(system.details(call.segment("uuid")))))
+                .giving(Shape.one(Details.class)),
+            Route.of(
+                    "GET",
+                    PLANS,
+                    "the plans that were begun and not ended",
+                    answering((system, _) -> new UnfinishedPlans(system.unfinished())))
+                .giving(Shape.one(UnfinishedPlans.class)),
+            Route.of("POST", PLANS, "plans a change", answering(this::plan))
+                .harmless()
+                .taking(Shape.one(Change.class))
+                .giving(Shape.one(Plan.class)),
+            change("apply", "applies a plan", this::apply),
+            change(
+                "finish",
+                "finishes a plan that was cut",
+                (system, call) -> settle(system, call, true)),
+            change(
+                "undo",
+                "takes back a plan that was cut",
+                (system, call) -> settle(system, call, false)))
+        .map(route -> route.needs(Role.ADMINISTRATOR))
+        .toList();
+  }
+
+  @FunctionalInterface
+  private interface Operation {
+    Object on(StorageSystem system, Call call) throws StorageFailure, IOException;
+  }
+
+  /// The client has an installation of its own, so it gets the system without this one's.
+  private Route.Action answering(Operation operation) {
+    return call -> {
+      try {
+        return Answer.ok(
+            operation.on(Installation.without(systems.served(call).setup().system()), call));
+      } catch (StorageFailure failure) {
+        throw Problem.exception(failure);
+      }
+    };
+  }
+
+  private Route change(String verb, String summary, Operation operation) {
+    Operation refreshing =
+        (system, call) -> {
+          try {
+            return operation.on(system, call);
+          } finally {
+            systems.refresh(system.name(), call);
+          }
+        };
+    return Route.of("POST", PLANS + "/{plan}/" + verb, summary, answering(refreshing))
+        .giving(Shape.one(Outcome.class))
+        .changingStorage();
+  }
+
+  /// A page has all pools, and the next volumes by name.
+  private Inventory inventory(StorageSystem system, Call call) throws StorageFailure, IOException {
+    var all = system.inventory();
+    var after = call.query("after").orElse("");
+    var page =
+        all.volumes().stream()
+            .filter(volume -> volume.name().compareTo(after) > 0)
+            .sorted(Comparator.comparing(Volume::name))
+            .limit(Page.limit(call))
+            .toList();
+    return new Inventory(
+        all.system(), all.takenAt(), all.pools(), page, all.devices(), all.warnings());
+  }
+
+  private Plan plan(StorageSystem system, Call call) throws StorageFailure, IOException {
+    var plan = system.planFromLastLook(call.body(Change.class));
+    synchronized (plans) {
+      plans.put(plan.id(), plan);
+      if (plans.size() > MOST_KEPT) {
+        plans.pollFirstEntry();
+      }
+    }
+    return plan;
+  }
+
+  /// The owner's rules are the client's to apply: it has made them part of its plan.
+  private Outcome apply(StorageSystem system, Call call) throws StorageFailure, IOException {
+    var plan = kept(call.segment("plan"));
+    var planned =
+        new ForwardingSystem(system) {
+          @Override
+          public Plan planFromLastLook(Change change) {
+            return plan;
+          }
+        };
+    var request =
+        new ChangeRequest(planned, ManagedSystems.author(call.caller()), _ -> plan.change())
+            .reportingTo(new CallProgress(call))
+            .confirmedBy(_ -> {
+              call.isDoneBy(plan.id());
+              call.markRecorded(true);
+              return true;
+            });
+    return systems.changes().change(request).outcome().orElseThrow();
+  }
+
+  private Plan kept(String id) throws StorageFailure {
+    synchronized (plans) {
+      var plan = plans.get(id);
+      if (plan == null) {
+        throw new StorageFailure.Moved(
+            "the server does not know plan %s: it is old, or was made before the server started; plan again"
+                .formatted(Words.printable(id)));
+      }
+      return plan;
+    }
+  }
+
+  private Outcome settle(StorageSystem system, Call call, boolean finish) throws StorageFailure {
+    var id = call.segment("plan");
+    var half = system.unfinished().stream().filter(one -> one.plan().id().equals(id)).findFirst();
+    if (half.isEmpty()) {
+      return Outcome.ended(id);
+    }
+    call.markRecorded(true);
+    var author = ManagedSystems.author(call.caller());
+    return finish
+        ? systems.changes().finish(system, author, half.get(), new CallProgress(call))
+        : systems.changes().undo(system, author, half.get(), new CallProgress(call));
+  }
+}
