@@ -10,6 +10,7 @@ import io.lumeo.configuration.ServerSettings;
 import io.lumeo.nbd.SocketAddresses;
 import io.lumeo.rest.RunningServer;
 import io.lumeo.rest.Token;
+import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -45,7 +46,7 @@ final class LoginCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws IOException {
+  public Integer call() throws StorageFailure, IOException {
     var folder = directory == null ? usualFolder() : directory;
     var server =
         RunningServer.find(folder)

@@ -5,6 +5,7 @@ import io.lumeo.block.TrustedFolder;
 import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -184,13 +185,13 @@ public record RunningServer(
   }
 
   /// Asks it for the path of a new link that signs its owner in to the console.
-  public String signInLink(Token token) throws IOException {
+  public String signInLink(Token token) throws StorageFailure, IOException {
     var response =
         new HttpClient(rest(), token)
             .send("POST", "/api/v1/links", null, ReadTimeout.of(HEALTH_LIMIT));
     var body = Json.read(response.body());
     if (response.status() >= 400) {
-      throw Records.fromTree(body, Problem.class).toException();
+      throw Records.fromTree(body, Problem.class).toFailure();
     }
     return Records.fromTree(body, LinkView.class).path();
   }

@@ -157,8 +157,7 @@ final class ChangeResources implements ResourceGroup {
   }
 
   private Route change(String method, String template, String summary, Wish wish) {
-    return Route.of(
-            method, template, summary, call -> Answer.ok(make(call, call.segment("system"), wish)))
+    return Route.of(method, template, summary, call -> answer(call, wish))
         .asking(Route.DRY_RUN, "boolean")
         .asking(SEQUENCE, "integer")
         .giving(Shape.one(ChangeView.class))
@@ -347,10 +346,26 @@ final class ChangeResources implements ResourceGroup {
 
   /// Makes a change that is known already, such as the remedy of an alert.
   ChangeView make(Call call, String system, Change change) throws IOException {
-    return make(call, system, (_, _) -> change);
+    try {
+      return make(call, system, (_, _) -> change);
+    } catch (StorageFailure.InvalidArgument stale) {
+      // The caller gave no value, so the pool has changed since the server chose one.
+      throw Problem.exception(
+          new StorageFailure.Moved(stale.getMessage() + "; look at the alert again"));
+    } catch (StorageFailure failure) {
+      throw Problem.exception(failure);
+    }
   }
 
-  private ChangeView make(Call call, String system, Wish wish) throws IOException {
+  private Answer answer(Call call, Wish wish) throws IOException {
+    try {
+      return Answer.ok(make(call, call.segment("system"), wish));
+    } catch (StorageFailure failure) {
+      throw Problem.exception(failure);
+    }
+  }
+
+  private ChangeView make(Call call, String system, Wish wish) throws StorageFailure, IOException {
     var host = systems.member(system).setup();
     ChangeRequest.Wish resolved =
         seen -> {
@@ -377,8 +392,6 @@ final class ChangeResources implements ResourceGroup {
       var result =
           systems.changes().guardedBy(gate).dryRun(call.flag(Route.DRY_RUN)).change(request);
       return ChangeView.of(result, begun);
-    } catch (StorageFailure failure) {
-      throw Problem.exception(failure);
     } finally {
       systems.refresh(host.name(), call);
     }

@@ -11,13 +11,14 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.snakeyaml.engine.v2.api.LoadSettings;
-import org.snakeyaml.engine.v2.api.lowlevel.Parse;
 import org.snakeyaml.engine.v2.events.CollectionEndEvent;
 import org.snakeyaml.engine.v2.events.CollectionStartEvent;
 import org.snakeyaml.engine.v2.events.Event;
 import org.snakeyaml.engine.v2.events.MappingStartEvent;
 import org.snakeyaml.engine.v2.events.NodeEvent;
 import org.snakeyaml.engine.v2.events.ScalarEvent;
+import org.snakeyaml.engine.v2.parser.ParserImpl;
+import org.snakeyaml.engine.v2.scanner.StreamReader;
 
 /// Edits a valid YAML file in place, so that its comments and layout stay.
 ///
@@ -145,7 +146,8 @@ record YamlEditor(SourceText source) {
   }
 
   private Node collection(List<Object> path) throws StorageFailure.Refused {
-    var events = new Parse(LoadSettings.builder().build()).parseString(source.text()).iterator();
+    var settings = LoadSettings.builder().build();
+    var events = new ParserImpl(settings, new StreamReader(settings, source.text()));
     var node = Optional.<Node>empty();
     while (node.isEmpty() && events.hasNext()) {
       if (events.next() instanceof NodeEvent root) {
