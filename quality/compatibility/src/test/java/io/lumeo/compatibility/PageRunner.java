@@ -30,6 +30,9 @@ record PageRunner(Path scratch) {
       set -e -o pipefail
       busybox ifconfig lo up
       mount -t tmpfs none /mnt
+      # Lists show this machine's LVM too, which other tests may change: let it see no device.
+      mount -t tmpfs none /etc/lvm
+      echo 'devices { global_filter = [ "r|.*|" ] }' >/etc/lvm/lvm.conf
       ready() {
         until [ -e "$1/server.json" ] && [ -s up.log ]; do
           kill -0 $! || { cat up.log; exit 98; }
@@ -52,7 +55,7 @@ record PageRunner(Path scratch) {
   void run(Document document) throws IOException, InterruptedException {
     var folder = Files.createTempDirectory(scratch, "page");
     var errors = folder.resolveSibling(folder.getFileName() + ".err").toFile();
-    var output = runScript(folder, PRELUDE + withoutLvm(document.script()), errors);
+    var output = runScript(folder, PRELUDE + document.script(), errors);
     var process = output.process();
     if (process.exitValue() != 0) {
       fail(
@@ -64,14 +67,6 @@ record PageRunner(Path scratch) {
           Files.readString(errors.toPath()));
     }
     compare(document, output.text());
-  }
-
-  /// Lists show this machine's LVM too, which other tests may change. So it is hidden from a page
-  /// that is not about it.
-  private static String withoutLvm(String script) {
-    return script.contains("lvm")
-        ? script
-        : "! command -v lvm >/dev/null || mount --bind /dev/null \"$(command -v lvm)\"\n" + script;
   }
 
   private static void compare(Document document, String text) {
