@@ -9,12 +9,10 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.util.Set;
 
-/// The start that makes a pool, with its first volume. That takes a moment, in which the process
-/// may be killed: a mark in the directory says that it was begun, and the next start goes on with
-/// it.
+/// Creates a pool and its first volume on the first start. The process may be killed meanwhile, so a marker in the
+/// directory lets the next start resume.
 ///
-/// Without the mark, data without metadata is a pool that has lost it, which nobody must write
-/// over.
+/// Without the marker, data without metadata is a damaged pool and must not be overwritten.
 final class FirstStart {
   private static final String MARK = "first-start";
 

@@ -5,8 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.BooleanSupplier;
 
-/// Tells what a SIGHUP means: to read the configuration again, or that the terminal is gone in
-/// which the process was begun. Then it ends, as everything there does.
+/// Decides what SIGHUP means: reload the configuration, or exit because the process's terminal is gone.
 final class Hangup implements BooleanSupplier {
   private static final Path TERMINAL = Path.of("/dev/tty");
 

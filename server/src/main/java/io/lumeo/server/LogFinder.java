@@ -7,15 +7,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/// Leads what is said through [System.Logger], by us and by the web server, to SLF4J.
+/// A lazy bridge from [System.Logger], which we and the web server use, to SLF4J.
 ///
-/// Nearly every class that may have something to say asks for its logger when it is loaded, and
-/// most commands end without a word. So SLF4J and what writes for it are loaded by the first word,
-/// and not by the first logger, as by SLF4J's own bridge. The JVM makes it, by the name in
-/// `META-INF/services`.
+/// Most classes get their logger when loaded, and most commands log nothing. So SLF4J and its backend load at the first
+/// message, not at the first logger as with SLF4J's own bridge. The JVM creates this from `META-INF/services`.
 public final class LogFinder extends System.LoggerFinder {
-  /// Of the JDK, which asks them at the end of each command and at the start of each process
-  /// whether that is to be told.
+  /// The JDK's loggers, which it queries at each exit and at each start of a process.
   private static final Set<String> SILENT = Set.of("java.lang.Runtime", "java.lang.ProcessBuilder");
 
   /// As the JVM makes it.

@@ -11,17 +11,14 @@ import java.time.Instant;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/// A record of the log as one line of JSON, of which programs can make sense: time and level, who
-/// says it, on which thread and for which request or task, the message, and what was thrown with
-/// it.
+/// Formats a log record as one line of JSON: time, level, logger, thread, request or task, message and exception.
 ///
-/// Whatever is in a message, from other hosts too, it stays one line and one field, and tells a
-/// terminal nothing. Logback's own encoder of JSON lets through what turns the direction of writing
-/// and what some programs take for the end of a line, and counts milliseconds. Logback makes this
-/// one, by the name in `logback.xml`.
+/// Any message, even from another host, stays one line and one field and cannot control a terminal. Logback's JSON
+/// encoder passes bidirectional overrides and some line separators, and writes times as milliseconds. `logback.xml`
+/// names this class.
 public final class LogLine extends EncoderBase<ILoggingEvent> {
-  /// What must not reach a terminal or end a line: control characters, those that turn the
-  /// direction of writing, separators of lines, halves of characters, and what ends a field.
+  /// Unsafe for a terminal or a line: control characters, bidirectional overrides, line separators, lone surrogates and
+  /// field delimiters.
   private static final Pattern SPECIAL =
       Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}\"\\\\]");
 

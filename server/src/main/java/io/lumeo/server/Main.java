@@ -13,7 +13,7 @@ import io.lumeo.cli.pools.QuickStart;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Where the process `lumeo` begins.
+/// The entry point of `lumeo`.
 public final class Main {
   private Main() {}
 

@@ -5,7 +5,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/// Where NBD is let in.
+/// The sockets that NBD listens on.
 ///
 /// @param socket the Unix socket, or null for none
 /// @param address where on TCP, or null for nowhere; port 0 takes a free one

@@ -8,8 +8,7 @@ import io.lumeo.configuration.Configuration;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/// What looks after the pool of a folder is told by a file in that folder. The first `lumeo up`
-/// writes it; from then on it is its owner's.
+/// The configuration file in a pool's folder. The first `lumeo up` writes it; after that it is the owner's to edit.
 final class OwnConfiguration {
   static final String NAME = PoolConfiguration.FILE;
 

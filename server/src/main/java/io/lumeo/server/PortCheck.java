@@ -13,8 +13,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/// Finds out whether the places at which a server is to listen can be had, before anything is made
-/// for it. They are let go again: a moment later another may have them, which the server then says.
+/// Checks that a server's listen addresses are free before anything is created. They are released again; if another
+/// process takes one meanwhile, the server reports it.
 final class PortCheck {
   private final boolean isConfigured;
 

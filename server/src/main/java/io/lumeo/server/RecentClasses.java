@@ -19,9 +19,8 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import java.util.zip.ZipOutputStream;
 
-/// Writes the classes of a library anew, in the format of this JDK. Those from before Java 6 have
-/// no stack maps: an AOT cache refuses them, and each process reads and verifies them again, the
-/// slow way.
+/// Rewrites a library's classes in this JDK's format. Classes from before Java 6 have no stack maps, so an AOT cache
+/// refuses them and each process verifies them again, slowly.
 final class RecentClasses {
   /// The first whose classes must have stack maps.
   private static final int FIRST_WITH_STACK_MAPS = 50;

@@ -36,7 +36,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 
-/// A pool that this process has open and serves over NBD: on a Unix socket and on TCP, as wanted.
+/// A pool that this process serves over NBD, on a Unix socket, TCP or both.
 final class ServedPool implements Closeable {
   private static final Logger LOG = System.getLogger(ServedPool.class.getName());
 

@@ -12,7 +12,7 @@ import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
-/// What a server serves and where.
+/// The options of a server.
 ///
 /// @param directory where the server keeps its socket, its token, and what it says of itself; made
 ///   if there is none

@@ -4,11 +4,10 @@ import io.lumeo.cli.StopSignal;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 
-/// Turns Ctrl-C and SIGTERM into an orderly end with the exit code of the command.
+/// Turns Ctrl-C and SIGTERM into a graceful shutdown with the command's exit code.
 ///
-/// The JVM answers these signals by running its hooks and then ending with 130 or 143, whatever was
-/// achieved. The hook here waits for the command instead and ends the process with its code: what
-/// was asked to stop and did stop has succeeded.
+/// On these signals the JVM runs its hooks and always exits with 130 or 143. This hook waits for the command and exits
+/// with its code instead: a requested stop that worked is a success.
 final class Shutdown implements StopSignal {
   private final CountDownLatch asked = new CountDownLatch(1);
   private final CompletableFuture<Integer> exitCode = new CompletableFuture<>();

@@ -8,9 +8,8 @@ import io.lumeo.cli.operations.WarmUp;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/// What the JVM watches when the AOT cache of agents is made. An agent runs beside what the host is
-/// there for, and for weeks: the classes of a server that are no use to it would take a quarter of
-/// its memory.
+/// The training run for the agent's AOT cache. An agent runs for weeks beside the host's real work, and the server's
+/// unused classes would take a quarter of its memory.
 final class TrainingOfAgent {
   private TrainingOfAgent() {}
 

@@ -10,9 +10,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// What the JVM watches when the AOT cache of commands is made: those that talk to a server, and a
-/// few about a host that was recorded. Each process of `lumeo` begins with all classes that are
-/// used here, so there are no rare ones among them.
+/// The training run for the commands' AOT cache: those that talk to a server, and a few on a recorded host. Every
+/// `lumeo` process starts with all classes used here, so rare ones are left out.
 final class TrainingOfCommands {
   private TrainingOfCommands() {}
 

@@ -13,7 +13,7 @@ import java.nio.charset.Charset;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Where a command prints, and whom it can ask.
+/// A command's output streams and prompts.
 ///
 /// @param bytes where `out` leads, for large ASCII documents; unlike `out` it throws when a write
 ///   fails

@@ -9,12 +9,11 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Trees as comma-separated values: RFC 4180, but that a line ends as lines do here.
+/// Writes trees as CSV: RFC 4180, but with this platform's line ends.
 ///
-/// A row has a column for each field, under the field's name. What is nested has its way there as
-/// its name, `data.sizeBytes`; a list of words is the words with commas between, any other is JSON.
-/// A document that consists of lists, as a host of pools and volumes, has a row for each of their
-/// items and says first which list that is from.
+/// Each field is a column under its name; a nested field is named by its path, `data.sizeBytes`. A list of words is
+/// joined by commas, any other list is JSON. A document of lists, such as a host's pools and volumes, has a row per
+/// item, whose first column names the list.
 final class Csv {
   private static final String PART = "part";
 

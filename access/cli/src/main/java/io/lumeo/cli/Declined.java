@@ -2,7 +2,7 @@ package io.lumeo.cli;
 
 import java.io.IOException;
 
-/// The person said no.
+/// Thrown when the user declines.
 public final class Declined extends IOException {
   private static final long serialVersionUID = 1;
 

@@ -2,10 +2,9 @@ package io.lumeo.cli;
 
 import java.util.function.Supplier;
 
-/// A command: its name, a line about it, and how it is made.
+/// A command's name, summary and factory.
 ///
-/// A command is made only when it is called: to look at the annotations of two dozen of them takes
-/// longer than most of them run.
+/// Commands are created lazily: reading the annotations of two dozen takes longer than most of them run.
 ///
 /// @param name of the first level, or behind the name of such a one: `snapshot hold`
 /// @param command makes the object with picocli's annotations, or a `CommandSpec`

@@ -9,8 +9,7 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/// What fish has to know to complete a command: for each of its commands the commands below it, its
-/// options, what they take, and a few words about each.
+/// Generates the fish completion script: each command's subcommands, options, arguments and short descriptions.
 final class FishCompletion {
   private final String name;
   private final List<String> commands = new ArrayList<>();

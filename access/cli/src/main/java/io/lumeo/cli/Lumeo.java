@@ -39,7 +39,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/// The command `lumeo`: its commands, and how failures are told.
+/// The root command `lumeo`, and its error reporting.
 @Command(
     name = "lumeo",
     description = "Thin, snapshotting volumes in the Linux kernel's format.",

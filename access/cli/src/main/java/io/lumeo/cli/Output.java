@@ -2,7 +2,7 @@ package io.lumeo.cli;
 
 import picocli.CommandLine.Option;
 
-/// The option of every command that lists, shows or tells something.
+/// The output format option of commands that print results.
 public final class Output {
   @Option(
       names = {"-o", "--output"},

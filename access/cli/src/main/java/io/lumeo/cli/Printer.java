@@ -19,8 +19,7 @@ public final class Printer {
   /// What the documents for programs are: within it fields are added and none is changed.
   static final String API_VERSION = "lumeo/v1";
 
-  /// Control characters, those of eight bits too, those that turn the direction of writing, and
-  /// Unicode's own line breaks.
+  /// Control characters (8-bit ones too), bidirectional overrides and Unicode line breaks.
   private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}&&[^\n\t]]");
 
   private final PrintWriter out;

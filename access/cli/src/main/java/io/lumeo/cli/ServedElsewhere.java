@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// Tells who names a pool by its files, and finds it in use, from which directory it is served.
+/// Finds the directory from which a pool is served, when it is named by its files and is in use.
 public final class ServedElsewhere {
   private ServedElsewhere() {}
 

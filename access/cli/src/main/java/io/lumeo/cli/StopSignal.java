@@ -1,6 +1,6 @@
 package io.lumeo.cli;
 
-/// Hears that the process is to end: Ctrl-C, SIGTERM. Safe for use by several threads.
+/// Handles Ctrl-C and SIGTERM. Safe for use by several threads.
 public interface StopSignal {
   /// Never comes: for what runs within a process that others end.
   StopSignal NEVER =
@@ -17,8 +17,8 @@ public interface StopSignal {
         public void await() {}
       };
 
-  /// From now on such signals are heard here, and the command ends as it likes: its exit code is
-  /// the process's. Before that, the process just ends.
+  /// From now on these signals are handled here and the command chooses the exit code. Before this call they just end
+  /// the process.
   void arm();
 
   /// Whether one has come.

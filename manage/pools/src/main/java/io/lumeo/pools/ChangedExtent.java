@@ -6,7 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Where a snapshot may hold something else than another one, in bytes.
+/// A byte range in which two snapshots may differ.
 ///
 /// @param kind what has become of it
 public record ChangedExtent(long offset, long lengthBytes, Kind kind) {

@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/// The connection of one system to its pool. Files that nobody serves can be open only once: all
-/// who want the pool at the same time share one connection, and the last of them closes it.
+/// A reference-counted connection to a pool. An unserved pool can be open only once, so concurrent users share one
+/// connection and the last closes it.
 ///
 /// Safe for use by several threads.
 final class Connections {

@@ -5,8 +5,8 @@ import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 
-/// Looks into the file systems of volumes that are served. A pool sees bytes; the host that a
-/// volume is a block device of knows what they mean.
+/// Inspects the file systems of served volumes. A pool sees only bytes, so this takes a host that attaches the volume
+/// as a block device.
 @FunctionalInterface
 public interface FileSystemInspector {
   /// Nobody looks into any.
@@ -24,6 +24,6 @@ public interface FileSystemInspector {
       String inspection, String address, InspectionRequest request, Progress progress)
       throws StorageFailure;
 
-  /// Takes down what an inspection that did not come to its end has left on the host.
+  /// Removes what an interrupted inspection has left on the host.
   default void removeLeftover(String inspection) throws StorageFailure {}
 }

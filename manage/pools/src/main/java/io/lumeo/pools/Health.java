@@ -2,7 +2,7 @@ package io.lumeo.pools;
 
 import io.lumeo.thin.PoolMode;
 
-/// How a pool is.
+/// A pool's health.
 ///
 /// @param well whether it can do all it should
 public record Health(boolean well, PoolMode mode) {}

@@ -7,11 +7,10 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Which volumes and snapshots come from one another, by the origins that the catalogue keeps.
+/// The ancestry of volumes and snapshots, from the origins in the catalogue.
 ///
-/// Of a device that was made outside Lumeo, by the kernel or by LVM, no origin is kept, and the
-/// format has no place for one. It may come from anything, so it is taken for a relative of
-/// everything, and so is what was made from it: who names it knows better than we do.
+/// The format keeps no origin for a device made outside Lumeo, by the kernel or LVM. It may come from anything, so it
+/// and its descendants count as related to everything: the user knows better.
 public final class Lineage {
   /// One before it in line.
   ///
@@ -40,8 +39,7 @@ public final class Lineage {
     this.volumes = volumes;
   }
 
-  /// Refuses a rollback of a volume to the snapshot of something else: what the volume holds would
-  /// not be older afterwards but another thing.
+  /// Refuses a rollback to the snapshot of an unrelated volume: that would replace the content, not revert it.
   ///
   /// @throws StorageException.Unsupported if both lines are known and have no ancestor in common
   public void requireRelated(VolumeView volume, VolumeView snapshot) throws IOException {

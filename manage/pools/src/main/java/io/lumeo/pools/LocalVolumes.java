@@ -48,8 +48,7 @@ public final class LocalVolumes implements VolumeService {
     this.isLent = isLent;
   }
 
-  /// Opens a pool that nobody serves. On a read-only file system, such as that of a backup, it can
-  /// still be looked at.
+  /// Opens an unserved pool. On a read-only file system, such as a backup, it can still be read.
   public static LocalVolumes open(PoolFiles files) throws IOException {
     return new LocalVolumes(openAsFarAsPossible(files), Serving.NOBODY);
   }
@@ -114,8 +113,7 @@ public final class LocalVolumes implements VolumeService {
         volumes.uuid().toString());
   }
 
-  /// Counts that only grow, and each change of the pool lets one of them grow. Not the transaction
-  /// id: whoever keeps it may set it back.
+  /// Monotonic counters; every change of the pool raises one. Not the transaction id, which its owner may set back.
   private long sequence(PoolStatus status) {
     return volumes.changeCount()
         + status.snapshotTime()
@@ -149,14 +147,14 @@ public final class LocalVolumes implements VolumeService {
         : metadataFile;
   }
 
-  /// Whoever reads it stands elsewhere. A device keeps its name, which may be a link.
+  /// The reader is in another folder. A device keeps its name, which may be a link.
   private static String place(Path file) throws IOException {
     var folder = requireNonNull(file.toAbsolutePath().getParent());
     return folder.toRealPath().resolve(file.getFileName()).toString();
   }
 
-  /// Refuses first what options are not possible, since what has grown never shrinks; and sets them
-  /// last, so that none is set for room that is not there.
+  /// Validates the options first, since growth cannot be undone, and sets them last, so that none refers to space that
+  /// is not there.
   @Override
   public PoolView changePool(PoolChange change) throws IOException {
     var status = volumes.status();
@@ -231,8 +229,8 @@ public final class LocalVolumes implements VolumeService {
     return views;
   }
 
-  /// The size after what may be refused, since what a shrink gives back is gone. The name last:
-  /// until then every step can be asked for again under the old one.
+  /// Resize after all that may be refused, since a shrink loses data. Rename last, so that each step can be retried
+  /// under the old name.
   @Override
   public VolumeView change(String name, VolumeChange change) throws IOException {
     var volume = volumes.get(name);
@@ -273,7 +271,7 @@ public final class LocalVolumes implements VolumeService {
         : volumes.relabel(volume.id(), name, tags);
   }
 
-  /// Who says what a volume is for does not know what Lumeo has written down beside it.
+  /// The caller does not know Lumeo's own tags, so they are kept.
   private static SortedSet<String> tags(Volume volume, VolumeChange change)
       throws StorageException.InvalidArgument {
     var tags = new TreeSet<>(requireNonNull(change.tags()));
@@ -386,7 +384,7 @@ public final class LocalVolumes implements VolumeService {
     return view(volume, volumes.details(volume).orElse(null), blockBytes(), null);
   }
 
-  /// Asked for once for all that are shown: the pool is locked for a moment to tell it.
+  /// Fetched once for all that are shown, since it locks the pool briefly.
   private long blockBytes() {
     return volumes.status().dataBlockBytes();
   }

@@ -14,9 +14,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// One thing that is done to a pool: how the command line says it, how it is done, and how one sees
-/// that it was. Volumes that were there before are meant by their uuid; the name is what they are
-/// called when it is done.
+/// One operation on a pool: its command line, its execution and its postcondition. Existing volumes are identified by
+/// uuid; the name is the one they have afterwards.
 sealed interface PoolAction {
 
   /// The words of the command that does the same, without those that name the pool; empty when no

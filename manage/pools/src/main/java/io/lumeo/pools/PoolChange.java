@@ -11,7 +11,7 @@ import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// What to change of a pool; what is null stays.
+/// An update of a pool's settings; null fields stay.
 ///
 /// @param dataSizeBytes the new size of the data device; it only grows
 /// @param metadataSizeBytes the new size of the metadata device; it only grows
@@ -146,8 +146,8 @@ public record PoolChange(
     return Math.ceilDiv(bytes, dataBlockBytes);
   }
 
-  /// Refuses what the size of the data makes pointless: a low-water mark above it, which would warn
-  /// for ever, and a maximum for growth below it, up to which it would never grow.
+  /// Refuses settings that conflict with the data size: a low-water mark above it would always warn, and a growth
+  /// maximum below it would never be used.
   ///
   /// @param dataBytes the size of the data now, or after what else is asked for
   /// @throws StorageException.InvalidArgument with the limit

@@ -3,7 +3,7 @@ package io.lumeo.pools;
 import io.lumeo.storage.Health;
 import io.lumeo.thin.PoolMode;
 
-/// How a pool is, from the mode it is in.
+/// A pool's condition, from its mode.
 final class PoolCondition {
   private PoolCondition() {}
 

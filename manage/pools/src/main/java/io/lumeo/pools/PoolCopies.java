@@ -13,8 +13,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// Plans for copies of snapshots from other systems. Each begins as a clone of the copy before it,
-/// and is a snapshot of the pool when it is whole. Until then a tag says that it is arriving.
+/// Plans copies of snapshots from other systems. Each begins as a clone of the previous copy, is tagged as arriving,
+/// and becomes a snapshot when complete.
 final class PoolCopies {
   private PoolCopies() {}
 
@@ -32,8 +32,8 @@ final class PoolCopies {
         : onBase(state, draft, change, PoolGuards.volume(state, base), id);
   }
 
-  /// A copy is written where its snapshot has something. The rest of a new block would be whatever
-  /// somebody else has left there, and no part of the snapshot.
+  /// A copy is written only where its snapshot has data. The rest of a new block would hold stale data that is no part
+  /// of the snapshot.
   private static void zeroesNewBlocks(PoolView pool) throws Refused {
     if (!pool.zeroNewBlocks()) {
       throw new Refused(
@@ -41,7 +41,7 @@ final class PoolCopies {
     }
   }
 
-  /// As large as the snapshot to the byte, so that it is no other after it was restored from here.
+  /// Exactly the snapshot's size, so that a restore from here gives the same volume.
   private static Draft<PoolStep> empty(PoolDrafting draft, BeginCopy change, PlanId id) {
     var name = change.name();
     var size = Words.bytes(change.sizeBytes());
@@ -92,8 +92,8 @@ final class PoolCopies {
     return tags;
   }
 
-  /// The tag goes last: as long as it is there, the copy counts as cut short. Who still has it open
-  /// is seen when it is frozen, which waits for a client that has just left.
+  /// The tag goes last: while it is there, the copy counts as incomplete. The freeze detects open clients, and waits
+  /// for one that has just left.
   static Draft<PoolStep> complete(PoolState state, PoolDrafting draft, CompleteCopy change)
       throws StorageFailure {
     var volume = PoolGuards.volume(state, change.volume());

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// A plan while it is being written. Its words are formats, as [String#formatted] takes them.
+/// Builds a plan for a pool. Its texts are [String#formatted] formats.
 @SuppressWarnings("AnnotateFormatMethod")
 final class PoolDrafting {
   private final String system;

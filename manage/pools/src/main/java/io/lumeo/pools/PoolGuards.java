@@ -15,7 +15,7 @@ import java.util.Collection;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// What is refused before anything is done, each with one sentence.
+/// The guards of a pool: checks that refuse a change before it starts.
 final class PoolGuards {
   /// What the catalogue takes.
   private static final Pattern TAG = Pattern.compile("[A-Za-z0-9+_.:/=@-]{1,255}");

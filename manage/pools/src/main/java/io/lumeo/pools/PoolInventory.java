@@ -25,7 +25,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// A Lumeo pool in the words of the model.
+/// Converts a Lumeo pool to the storage model.
 final class PoolInventory {
   private static final PoolTraits TRAITS =
       new PoolTraits(

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One step of a plan with all that running it takes.
+/// An executable step of a plan.
 ///
 /// @param undo what takes it back while it is done, or null when nothing does
 record PoolStep(String title, PoolAction action, @Nullable PoolAction undo) {

@@ -25,8 +25,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Runs the steps of one plan in a pool. When the pool does not answer, it is not known what came
-/// of a step.
+/// Runs the steps of one plan in a pool. If the pool does not answer, a step's outcome is unknown.
 final class PoolSteps implements StepRunner<PoolStep> {
   /// More volumes than this are cheaper to list than to ask for one by one.
   private static final int MOST_ASKED_SINGLY = 16;
@@ -149,7 +148,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
     }
   }
 
-  /// Returns false if the pool complained and the step was then seen to be done.
+  /// Returns false if the pool reported an error but the step proved to be done.
   ///
   /// @param advice what to say when nobody knows whether it was done
   private boolean perform(PoolStep step, Progress progress, String advice)
@@ -173,7 +172,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
     };
   }
 
-  /// What complained may have been done all the same, as when an answer was lost.
+  /// A step that failed may still have been done, as when a reply was lost.
   private void afterComplaint(PoolStep step, StorageFailure complaint, String advice)
       throws StepFailed, StorageFailure {
     try {
@@ -214,8 +213,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
         .toList();
   }
 
-  /// What the pool has less or more than before, as it is now, not as it was planned, and what was
-  /// said.
+  /// The pool's actual, not planned, change in space, and the messages.
   @Override
   public List<String> effects() {
     var effects = new ArrayList<String>();

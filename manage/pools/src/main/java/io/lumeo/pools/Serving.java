@@ -4,7 +4,7 @@ import io.lumeo.thin.Volume;
 import java.io.IOException;
 import java.util.List;
 
-/// Who serves a pool over NBD: a server, or [#NOBODY].
+/// The NBD server of a pool, or [#NOBODY].
 @FunctionalInterface
 public interface Serving {
   /// Nobody does.
@@ -13,9 +13,8 @@ public interface Serving {
   /// What is served, to whom.
   List<ExportView> exports() throws IOException;
 
-  /// Does `change` while no client has the volume open, and lets none open it meanwhile: under a
-  /// file system that is mounted, its disk must not become another. The change has to act on the
-  /// volume's id: its name may be given to another volume at any time.
+  /// Runs `change` while no client has the volume open or can open it: a disk must not change under a mounted file
+  /// system. The change must use the volume's id, since its name may be reused at any time.
   ///
   /// @throws io.lumeo.block.StorageException.Busy naming the clients, if there are any
   default <T> T undisturbed(Volume volume, Change<T> change) throws IOException {

@@ -5,9 +5,8 @@ import io.lumeo.storage.RetryWindow;
 import java.io.IOException;
 import java.time.Duration;
 
-/// A turn at the files of a pool that nobody serves. Each command opens them for itself, and the
-/// agent does at each of its polls: that is over in a moment, and who comes meanwhile need not fail
-/// for it. Who keeps a pool longer, as a server does, is named to whoever waited in vain.
+/// Waits for the lock of an unserved pool. Commands and the agent's polls hold it only briefly, so others wait instead
+/// of failing. On a timeout the error names the holder, such as a server.
 public final class Turn {
   private static final Duration PATIENCE = Duration.ofSeconds(10);
   private static final Duration PAUSE = Duration.ofMillis(20);

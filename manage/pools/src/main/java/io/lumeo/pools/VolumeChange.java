@@ -4,7 +4,7 @@ import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What to change of a volume; what is null stays.
+/// An update of a volume; null fields stay.
 ///
 /// @param name a new name
 /// @param sizeBytes a new size; what is beyond a smaller one is discarded

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/// `lumeo agent`: looks after the hosts of a configuration until it is told to stop.
+/// `lumeo agent`: manages the hosts of a configuration until it is stopped.
 @Command(
     name = "agent",
     footer = {

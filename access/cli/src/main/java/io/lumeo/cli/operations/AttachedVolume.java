@@ -13,11 +13,10 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// A volume that is served over NBD as a block device of a host, until it is closed.
+/// An NBD volume attached as a block device of a host, until closed.
 ///
-/// `nbdfuse` shows it as a file for as long as it runs, and `losetup` makes a device of the file.
-/// That takes nothing of the kernel that others could have taken first, as `/dev/nbd0`, and all of
-/// it is found again by the name of one folder.
+/// `nbdfuse` exposes it as a file and `losetup` makes that a device. This needs no contended device such as
+/// `/dev/nbd0`, and one folder's name finds all of it again.
 final class AttachedVolume implements AutoCloseable {
   private static final Duration LONGEST = Duration.ofDays(1);
   private static final Duration PATIENCE = Duration.ofSeconds(20);

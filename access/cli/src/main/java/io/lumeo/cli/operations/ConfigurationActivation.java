@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// Puts configurations in force: by telling the running agent, or in the history where none runs.
+/// Activates a configuration: through the running agent, or in the history if none runs.
 record ConfigurationActivation(OperationsSession session, ConfigurationFile file) {
 
   /// What these files say, if they are right.

@@ -2,7 +2,7 @@ package io.lumeo.cli.operations;
 
 import picocli.CommandLine.Option;
 
-/// The options of a command that changes what operations are told.
+/// The options of a command that edits the configuration.
 class ConfigurationChange extends ConfigurationOptions {
   @Option(
       names = {"-n", "--dry-run"},

@@ -3,7 +3,7 @@ package io.lumeo.cli.operations;
 import io.lumeo.cli.Output;
 import picocli.CommandLine.Mixin;
 
-/// The options of a command about operations: by which configuration, and how to print.
+/// The configuration and output options of an operations command.
 class ConfigurationOptions {
   @Mixin ConfigurationChoice choice = new ConfigurationChoice();
 

@@ -8,7 +8,7 @@ import io.lumeo.storage.StorageFailure;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// How commands get to hosts.
+/// Opens connections to hosts.
 public interface Connections {
   /// This host. A process that is not root, and may ask the helper, does.
   Commands local(boolean sudo);

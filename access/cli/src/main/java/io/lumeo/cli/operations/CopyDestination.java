@@ -105,8 +105,8 @@ record CopyDestination(String system, Optional<String> pool) {
         pool);
   }
 
-  /// In whose name the last copied snapshot is held. Disks that take turns at one mount point each
-  /// need their own, so that of a folder ends with the id of its pool.
+  /// The name of the hold on the last copied snapshot. Disks that rotate at one mount point each need their own, so a
+  /// folder's ends with its pool's id.
   String holder(CopyTarget target) {
     var name =
         Address.folderOf(system).isPresent()

@@ -34,7 +34,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo doctor`: what would bite on a host, worst first, and what mends it.
+/// `lumeo doctor`: lists a host's problems, worst first, with their fixes.
 @Command(
     name = "doctor",
     footer = {
@@ -106,8 +106,7 @@ final class DoctorCommand implements Callable<Integer> {
         : examination.whereLumeoExtends(extended, isWatched(configuration.orElseThrow()));
   }
 
-  /// Whether an agent is seen to run here. That its state cannot be reached is no reason to say
-  /// nothing of the host.
+  /// Whether an agent is known to run here. An unreachable state must not prevent the report on the host.
   private boolean isWatched(Configuration configuration) {
     var surroundings = session.surroundings();
     try {

@@ -14,8 +14,7 @@ import java.time.ZoneOffset;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One thing that fills, as `lumeo forecast` prints it. What a forecast would say is null where too
-/// little was measured.
+/// One row of `lumeo forecast`. The forecast fields are null where there are too few measurements.
 ///
 /// @param what of it is full
 /// @param growthBytesPerDay negative when it shrinks

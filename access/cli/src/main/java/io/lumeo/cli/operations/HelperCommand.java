@@ -11,7 +11,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/// `lumeo helper`: what runs as root, so that the server need not.
+/// `lumeo helper`: the root helper of an unprivileged server.
 @Command(
     name = "helper",
     footer = {

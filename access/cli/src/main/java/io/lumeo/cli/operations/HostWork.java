@@ -2,7 +2,7 @@ package io.lumeo.cli.operations;
 
 import picocli.CommandLine.Option;
 
-/// The options of a command that does on hosts what the agent does.
+/// The options of a command that runs the agent's work by hand.
 class HostWork extends HostChoice {
   @Option(
       names = {"-n", "--dry-run"},

@@ -22,11 +22,10 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.Optional;
 
-/// Where a person does by hand what the agent does by itself, with the agent's means and in its
-/// record.
+/// Runs the agent's operations by hand, with the agent's code and audit record.
 ///
-/// Beside a running agent it adds to that agent's state. What is wrong on a host the agent says
-/// there, who keeps it in its memory too; here it is then written where nobody will read it.
+/// Beside a running agent it adds to that agent's state. Troubles on a host are the agent's to record, as it also
+/// caches them; here they are discarded.
 final class LocalOperations implements ChangeService.OpenLedger {
   private final Database database;
   private final AuditLog audit;

@@ -15,11 +15,10 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
-/// A look at each host of a configuration, taken for a person's question.
+/// Polls each host of a configuration once, for a command.
 record Looks(OperationsSession session) {
 
-  /// How many hosts are looked at side by side: most of a look is waiting for another machine, but
-  /// each `ssh` is a process here.
+  /// How many hosts are polled in parallel: a poll mostly waits, but each `ssh` is a local process.
   private static final int AT_ONCE = 16;
 
   /// The looks at some hosts, in the order of the configuration.

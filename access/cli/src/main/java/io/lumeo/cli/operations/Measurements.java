@@ -18,8 +18,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// What an agent has measured, for a person who decides by hand as it would. Nothing is foreseen
-/// where nothing was measured.
+/// The agent's measurements, for commands that decide as it would. Without measurements there is no forecast.
 record Measurements(Configuration configuration, Optional<Database> state)
     implements AutoCloseable {
 

@@ -6,8 +6,7 @@ import io.lumeo.cli.Entry;
 import io.lumeo.cli.StopSignal;
 import java.util.List;
 
-/// The commands about operations: what is to be looked after, what the agent does about it, and the
-/// agent itself.
+/// The operations commands: configuration, policies, and the agent.
 public final class OperationsCommands {
   private OperationsCommands() {}
 

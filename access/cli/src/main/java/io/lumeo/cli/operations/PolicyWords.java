@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// The parts of a policy in words.
+/// Formats the parts of a policy as text.
 final class PolicyWords {
   private PolicyWords() {}
 

@@ -15,9 +15,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/// Writes what commands do to a pool that no server has open into the record of whatever looks
-/// after it: as the configuration in its folder says, which `lumeo up` makes, or else the usual
-/// one.
+/// Audits commands on an unserved pool. The record is that of the configuration in the pool's folder, which `lumeo up`
+/// writes, or else of the default one.
 ///
 /// @param console is told what could not be written
 public record PoolChronicle(ProcessEnvironment surroundings, Console console) implements Chronicle {

@@ -87,8 +87,7 @@ public final class PoolConfiguration {
     }
   }
 
-  /// Gives a pool's folder its state folder and configuration, unless it has them. The file is
-  /// there whole or not at all, whatever ends this process.
+  /// Creates the state folder and configuration in a pool's folder if they are missing. The file is written atomically.
   ///
   /// @param pool absolute
   /// @throws StorageException.Denied if another user could have written them

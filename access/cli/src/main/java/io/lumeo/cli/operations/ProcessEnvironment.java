@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
-/// What the process finds around it: its environment, time, chance, and ways to hosts.
+/// The process's environment variables, clock, randomness and connections.
 ///
 /// @param environment the value of a variable, if it is set
 /// @param usualConfiguration where the configuration is when nobody says

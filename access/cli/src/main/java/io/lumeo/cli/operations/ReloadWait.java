@@ -10,7 +10,7 @@ import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.List;
 
-/// Waits until an agent that was told to has put files in force.
+/// Waits until the agent has reloaded its configuration.
 record ReloadWait(ConfigurationHistory history, TimeSource time) {
   private static final int LOOKS = 600;
   private static final Duration BETWEEN_LOOKS = Duration.ofMillis(100);

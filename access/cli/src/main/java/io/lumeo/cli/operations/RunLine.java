@@ -9,7 +9,7 @@ import io.lumeo.storage.StorageFailure;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// What came of one thing that was to be done on a host.
+/// The result of one operation on a host.
 ///
 /// @param result `done`, `would`, `refused`, `skipped` or `failed`
 /// @param commands what would be run, each as an argument vector; empty for what was done
@@ -79,8 +79,7 @@ public record RunLine(
         .collect(Collectors.joining("; "));
   }
 
-  /// What the process says of all of it: the one thing that all of them say, that there is
-  /// something to do, or that a part went well.
+  /// The overall exit code: the one that all results share, else that work remains or that a part succeeded.
   static int exitCode(List<RunLine> lines) {
     var codes = lines.stream().map(RunLine::exitCode).distinct().toList();
     if (codes.isEmpty()) {

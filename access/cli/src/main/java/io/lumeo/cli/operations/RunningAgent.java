@@ -9,7 +9,7 @@ import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.OptionalLong;
 
-/// The agent that is in charge of a state, known by its lock.
+/// The agent that owns a state, found by its lock.
 record RunningAgent(StatePlace state, Connections connections) {
 
   /// The number of its process, if there is one.

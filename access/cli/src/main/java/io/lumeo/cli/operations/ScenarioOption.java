@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/// A supposition as people write it: `volume=200G`, `delete=14`, `monthly=6`, `homes.monthly=6`.
+/// A what-if scenario as typed: `volume=200G`, `delete=14`, `monthly=6`, `homes.monthly=6`.
 final class ScenarioOption implements ITypeConverter<Scenario> {
   private static final Map<String, Bucket> BUCKETS =
       Arrays.stream(Bucket.values()).collect(Collectors.toMap(Bucket::adverb, bucket -> bucket));

@@ -11,7 +11,7 @@ import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import java.nio.file.Path;
 
-/// Volumes that are served over NBD, as this host sees them once they are its block devices.
+/// Attaches NBD volumes as block devices of this host to inspect them.
 ///
 /// @param folder of inspections: each has a folder for its mounts there, and one for its device
 public record ServedVolumes(HostCommands host, Path folder) implements FileSystemInspector {

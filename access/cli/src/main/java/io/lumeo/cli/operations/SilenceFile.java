@@ -7,8 +7,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The file of the configuration that holds the silences which were asked for by command, and
-/// nothing else.
+/// The configuration file that holds only the silences added by command.
 ///
 /// @param silences each as its lines: `host: 'db*'`, `until: '2026-03-01T14:00:00Z'`
 record SilenceFile(List<List<String>> silences) {

@@ -10,8 +10,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.BooleanSupplier;
 
-/// One line on a terminal that says how many bytes have been carried, how fast, and for how long it
-/// will go on. It is gone when that is done.
+/// A progress line on a terminal: bytes transferred, rate and time left. It is erased at the end.
 final class TransferLine implements Progress, AutoCloseable {
   private static final long REDRAWN_EVERY_NANOS = Duration.ofMillis(250).toNanos();
 

@@ -11,7 +11,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/// Where and how much is measured.
+/// The options of `lumeo tune`: where and how much to measure.
 final class TuneOptions extends HostOptions {
   @Option(
       names = "--group",

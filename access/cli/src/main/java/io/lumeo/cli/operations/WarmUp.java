@@ -25,8 +25,8 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.random.RandomGenerator;
 
-/// What is done most often, done once on a host that exists as recorded answers only: a few
-/// commands that look, and the agent for some polls. Whoever makes the AOT caches watches.
+/// The training run for the AOT caches: a few read-only commands and some polls of the agent, against a host of
+/// recorded answers.
 public final class WarmUp {
   /// One with the whole inventory, and one that asks only how full things are.
   private static final int POLLS = 2;

@@ -8,7 +8,7 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What something would do to the day on which a pool is full.
+/// The effect of a scenario on the day a pool is full.
 ///
 /// @param freedBytes negative for what is taken
 /// @param before when it is likely to be full as things are

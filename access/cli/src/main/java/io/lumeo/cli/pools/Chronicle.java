@@ -7,8 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Records what is done to the files of a pool that is not open: a repair, a restore, a check that
-/// clears the mark.
+/// Audits offline work on a pool's files: a repair, a restore, a check that clears the needs-check mark.
 @FunctionalInterface
 public interface Chronicle {
   /// Something that was done, or failed.

@@ -12,10 +12,8 @@ import java.util.concurrent.TimeUnit;
 /// nbdfuse, started in a session of its own, so that it outlives the command that started it and
 /// its terminal.
 ///
-/// What it says while it starts, and that it has started, it writes into files that are named to
-/// it. They lie in a new folder that nobody else can reach into: in the pool's directory, which may
-/// be somebody else's, a file opened by its name could be any file there is. They are gone when it
-/// has started.
+/// It writes its startup messages and its readiness to files in a new private folder, deleted once it has started. The
+/// pool's directory may be another user's, where a name could lead to any file.
 final class FuseProgram {
   private static final int WAIT_SECONDS = 60;
   private static final long POLL_MILLIS = 20;

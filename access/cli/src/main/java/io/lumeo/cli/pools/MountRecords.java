@@ -14,12 +14,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// Where it is written down what is mounted: a file `<volume>.json` for each, in the folder
-/// `mounts` of the pool's directory.
+/// Stores the active mounts: one `<volume>.json` each, in the folder `mounts` of the pool's directory.
 ///
-/// Whoever unmounts acts on what stands there, and mostly that is root in a directory of somebody
-/// else. So nothing is believed that another could have written: folder and file must belong to the
-/// caller or to root, be what they seem (no links), and be writable by nobody else.
+/// Unmounting acts on these files, often as root in another user's directory. So folder and file must belong to the
+/// caller or root, be no links, and be writable by nobody else.
 final class MountRecords {
   private static final String FOLDER = "mounts";
   private static final int MAX_BYTES = 1 << 16;

@@ -9,7 +9,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
-/// What is mounted where, as the kernel says in `/proc/self/mountinfo`.
+/// The kernel's mount table, `/proc/self/mountinfo`.
 record MountTable(List<Entry> entries) {
   /// One mount: the device (or whatever the source is called) and the directory.
   record Entry(String directory, String source) {}

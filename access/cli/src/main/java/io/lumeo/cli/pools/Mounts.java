@@ -19,7 +19,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/// Mounts the file systems of volumes that a server serves, and takes them down again.
+/// Mounts and unmounts the file systems of served volumes.
 ///
 /// The way from a volume to a directory: where the kernel has nbd devices, `nbd-client` connects
 /// one to the server's socket; elsewhere `nbdfuse` shows the volume as a file, and `losetup` makes
@@ -195,8 +195,8 @@ final class Mounts {
     return mount.withFuse(fuse.toString(), running);
   }
 
-  /// The folder that is mounted over is new and the caller's own. In the pool's directory, which
-  /// may be somebody else's, a link put in its place would have root mount over whatever it names.
+  /// The mount point is a new folder of the caller's. In the pool's directory, which may be another user's, a link
+  /// could make root mount over anything.
   private Mount note(Mount mount, Path fuse) throws IOException {
     try {
       return records.write(mount);
@@ -369,8 +369,8 @@ final class Mounts {
     Files.deleteIfExists(Path.of(fuseDirectory));
   }
 
-  /// The kernel lets go of a loop device's file a moment after it was detached: or, when somebody
-  /// else has the device open to see what is on it, after that.
+  /// The kernel releases a loop device's file shortly after the detach, or later if another process is probing the
+  /// device.
   private void uncover(String volume, String fuseDirectory) throws IOException {
     var deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
     while (tools.run(MOUNT, List.of("umount", fuseDirectory)).exitCode() != 0) {

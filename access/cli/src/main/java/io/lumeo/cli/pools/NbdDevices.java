@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// The network block devices of the kernel, `/dev/nbd0` and on, as `/sys` and `/proc` tell of them.
+/// The kernel's NBD devices, `/dev/nbd0` and on, read from `/sys` and `/proc`.
 final class NbdDevices {
   private static final int MOST = 1024;
 
@@ -31,8 +31,8 @@ final class NbdDevices {
   ///   it has ended
   record Connection(long pid, @Nullable Long startTicks) {
 
-    /// Whether `now`, seen later on the same device, is still this connection. Process numbers are
-    /// used again: where the process was seen at work it must have begun at the same moment.
+    /// Whether `now`, seen later on the same device, is still this connection. Pids are reused, so a known process must
+    /// also have the same start time.
     boolean isStill(Connection now) {
       return pid == now.pid && (startTicks == null || startTicks.equals(now.startTicks));
     }

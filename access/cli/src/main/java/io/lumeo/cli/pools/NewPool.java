@@ -13,8 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/// A pool that is to be made: whether it can be, and what making it would do. Looking changes
-/// nothing.
+/// Validates and describes a new pool before creating it. Validating changes nothing.
 public final class NewPool {
   private static final int SUPERBLOCK_BYTES = 4096;
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/// The options with which a pool is made.
+/// The format options of a new pool.
 public final class PoolFormat {
   /// What a pool in a directory of its own has at least. The file is sparse: a promise, not a
   /// price.

@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Changes the metadata of a pool that is not open, between an intent and an outcome.
+/// Changes a closed pool's metadata between an audit intent and outcome.
 final class RecordedWork {
   private static final String POOL = "pools/pool";
 

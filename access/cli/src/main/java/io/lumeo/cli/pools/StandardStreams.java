@@ -3,8 +3,7 @@ package io.lumeo.cli.pools;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/// Which of this process's own streams a person sees. The JDK tells it of input and output together
-/// only.
+/// Detects which standard streams are terminals. The JDK answers only for input and output together.
 final class StandardStreams {
   private static final Path OPEN_FILES = Path.of("/proc/self/fd");
   private static final int OUTPUT = 1;

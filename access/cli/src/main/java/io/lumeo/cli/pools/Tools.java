@@ -6,7 +6,7 @@ import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/// Runs the programs of the system.
+/// Runs external programs.
 class Tools {
   /// How a program ended.
   record Outcome(int exitCode, String output) {}

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/// Where a client reaches a volume, as an address and in the forms that qemu and libvirt take.
+/// A volume's export: its URI and the forms that qemu and libvirt take.
 ///
 /// @param address an NBD URI or the path of a block device
 /// @param qemu the value of `-drive`

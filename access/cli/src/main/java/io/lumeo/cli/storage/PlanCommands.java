@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo plan …`: what was begun and not ended.
+/// `lumeo plan …`: unfinished plans.
 @Command(name = "plan", synopsisSubcommandLabel = "COMMAND")
 final class PlanCommands {
   private static final List<Column<PlanView>> COLUMNS =

@@ -5,9 +5,8 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Arrays;
 
-/// Which addresses may be connected to. An address that somebody types into a webhook must not lead
-/// into the network behind the host, nor to a cloud's metadata service, unless the configuration
-/// says that it may.
+/// The SSRF filter for outgoing requests: a webhook must not reach the host's internal network or a cloud's metadata
+/// service, unless the configuration allows it.
 public enum AddressRule {
   /// Only addresses of the public internet.
   PUBLIC_ONLY,
@@ -33,7 +32,7 @@ public enum AddressRule {
     return address instanceof Inet4Address ? isPublic4(bytes) : isPublic6(bytes);
   }
 
-  /// The blocks of IANA's special-purpose registry (RFC 6890) that the JDK has no question for.
+  /// The special-purpose blocks of IANA (RFC 6890) that the JDK has no method for.
   private static boolean isPublic4(byte[] bytes) {
     var a = bytes[0] & 0xff;
     var b = bytes[1] & 0xff;
@@ -48,7 +47,7 @@ public enum AddressRule {
         || a >= 240);
   }
 
-  /// Global unicast only, and what carries an IPv4 address in it is judged by that one.
+  /// Global unicast only. An address that embeds an IPv4 address is judged by it.
   private static boolean isPublic6(byte[] bytes) {
     if (starts(bytes, 0x00, 0x64, 0xff, 0x9b, 0, 0, 0, 0, 0, 0, 0, 0)) { // NAT64, RFC 6052
       return isPublic(embedded(bytes, 12));

@@ -13,8 +13,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// One trouble of one thing: a rule and the labels it was found with. All that is remembered of it
-/// between two looks.
+/// An alert: a rule, the labels of its subject, and the state kept between two evaluations.
 ///
 /// @param subject the uuid of the pool or volume that it is about; empty for anything else
 /// @param value as it was last seen
@@ -103,8 +102,8 @@ public record Alert(
     return labels.getOrDefault("host", "");
   }
 
-  /// What people call the thing: `vg0/data` of a volume or pool in a group, else its own name;
-  /// empty when it is about none.
+  /// The subject's display name: `vg0/data` for a volume or pool in a group, else its own name; empty without a
+  /// subject.
   public String object() {
     var named = labels.get("object");
     if (named != null) {

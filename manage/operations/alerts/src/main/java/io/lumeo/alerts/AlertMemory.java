@@ -11,10 +11,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.TreeMap;
 
-/// What is wrong and what is still to be told, for the one process that tells it. The state file
-/// has the same, so that a restart loses nothing; but while it takes no writes, as on a full disk,
-/// people must hear of what is wrong all the same, and once. It is brought up to date when it takes
-/// them again.
+/// A write-through cache of alerts and pending deliveries. The state file keeps them across restarts; while it is
+/// unwritable, as on a full disk, alerts are still sent from here, and only once. The file catches up when it is
+/// writable again.
 ///
 /// Safe for use by several threads.
 final class AlertMemory {
@@ -62,7 +61,7 @@ final class AlertMemory {
     writeOutbox();
   }
 
-  /// A post that waits there already gets the new body and keeps its place and attempts.
+  /// A post that is already queued gets the new body and keeps its place and attempts.
   private void add(Post post, Instant now) {
     for (var entry : outbox.values()) {
       if (entry.receiver().equals(post.receiver()) && entry.message().equals(post.message())) {
@@ -124,8 +123,7 @@ final class AlertMemory {
     }
   }
 
-  /// Keeps whether the last attempt to reach a receiver failed, if the state file takes it: the
-  /// next attempt tells anew.
+  /// Stores whether the last delivery to a receiver failed. Best effort: the next attempt stores it again.
   synchronized void note(String receiver, boolean isFailing) {
     write(() -> {
       store.note(receiver, isFailing);

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 
-/// What is watched for, and how often people are told.
+/// The alerting configuration: what to watch and how often to notify.
 ///
 /// @param repeatAfter after how long a firing alert is told of again, at least a minute
 /// @param groupFor after a message, how long the next one waits for more to tell, at least 0;
@@ -28,8 +28,7 @@ public record AlertSettings(
     }
   }
 
-  /// All rules with their defaults, no silences; told again every four hours, grouped by the
-  /// minute.
+  /// All rules with their defaults, no silences; repeated every four hours, grouped by the minute.
   public static AlertSettings defaults() {
     return new AlertSettings(
         Rules.defaults(), List.of(), Duration.ofHours(4), Duration.ofMinutes(1));

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// All that is remembered between two looks.
+/// The state kept between two evaluations.
 ///
 /// @param messagedAt when people were last told something, or null
 public record AlertState(List<Alert> alerts, @Nullable Instant messagedAt) {

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// What a person is told of an alert. Every part is one line, whatever the names in it hold.
+/// The text of an alert. Each part is one line, whatever the names in it contain.
 ///
 /// @param title what and where
 /// @param meaning what it means, with the date of what is to come, and why it is so where that is
@@ -48,7 +48,7 @@ public record AlertText(String title, String meaning, List<String> next) {
     return hasStopped(rule, alert) ? TO_COME.matcher(title).replaceFirst(STOPPED) : title;
   }
 
-  /// What was filling and does so no longer: its alert stands for a while, lest it flaps.
+  /// It has stopped filling; its alert stays for a while to avoid flapping.
   private static boolean hasStopped(Rule rule, Alert alert) {
     return rule.quantity() == Quantity.SECONDS
         && (!Double.isFinite(alert.value()) || rule.isBurstOver(alert.labels(), alert.value()));
@@ -62,8 +62,7 @@ public record AlertText(String title, String meaning, List<String> next) {
         .map(step -> Words.fill(step, name -> quoted(alert.labels().getOrDefault(name, ""))));
   }
 
-  /// When it will be, of a rule on the time that is left: whoever reads a message later needs the
-  /// date.
+  /// The predicted date, for a rule on the time left: a message may be read much later.
   private static String date(Rule rule, Alert alert, Instant now) {
     var isToCome =
         rule.quantity() == Quantity.SECONDS

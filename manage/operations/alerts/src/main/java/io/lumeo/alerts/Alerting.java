@@ -26,13 +26,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Watches and tells: looks at observations, remembers alerts in the state file, and sees to it
-/// that what is to be told arrives. Time comes from whoever calls: it calls [#look] at each poll
-/// and [#deliver] when that said so.
+/// The alerting service: evaluates observations, stores alerts in the state file and delivers notifications. The caller
+/// supplies the time: it calls [#look] at each poll, and [#deliver] when that says so.
 ///
-/// A message that was decided on is delivered at least once, across any crash, in order for each
-/// channel, until its retries are used up; every attempt is reported. Safe for use by several
-/// threads.
+/// Delivery is at least once, across crashes, in order per channel, until the retries are used up; every attempt is
+/// reported. Safe for use by several threads.
 public final class Alerting {
   private static final Duration STANDING_EVERY = Duration.ofMinutes(1);
   private static final Duration TOO_OLD = Duration.ofDays(1);
@@ -107,7 +105,7 @@ public final class Alerting {
     store.failing().forEach(receiver -> counts.put(receiver, new ChannelCount(0, 0, true)));
   }
 
-  /// Takes another configuration from now on. What waits for a channel that is no more is dropped.
+  /// Switches to another configuration. Messages queued for a removed channel are dropped.
   public void use(Setup other) {
     setup = other;
   }
@@ -178,7 +176,7 @@ public final class Alerting {
     return new Post(route.channel().name(), message.id(), Json.text(message));
   }
 
-  /// Tells of things that [have happened][Notice#info], in one message, unless they are silenced.
+  /// Sends [events][Notice#info] in one message, unless they are silenced.
   public void inform(List<Notice> news) {
     if (news.isEmpty()) {
       return;
@@ -207,8 +205,8 @@ public final class Alerting {
     }
   }
 
-  /// Delivers all that is due, each receiver's in order and the receivers side by side, and waits
-  /// until that is done. Nothing is sent twice in one call, whatever becomes of it.
+  /// Delivers all that is due, in order per receiver and in parallel across receivers, and waits for it. One call never
+  /// sends a message twice.
   ///
   /// @return when something will be due next; nothing if all is delivered
   public Optional<Instant> deliver() {
@@ -244,7 +242,7 @@ public final class Alerting {
       fail(entry, now, failure);
       return;
     } catch (RuntimeException e) {
-      // An entry that nobody can read or send must not stand in the way of the others.
+      // An unreadable or unsendable entry must not block the others.
       fail(entry, now, DeliveryFailure.lasting("it cannot be sent: " + e.getClass().getName()));
       return;
     }
@@ -321,7 +319,7 @@ public final class Alerting {
     return delivery;
   }
 
-  /// Sends a message that says it is a test to any channel, at once and without retries.
+  /// Sends a test message to any channel, at once and without retries.
   public static Delivery test(Channel channel, Instant now) {
     var message = testMessage(channel.name(), now);
     try {
@@ -386,7 +384,7 @@ public final class Alerting {
     return store.silences();
   }
 
-  /// Whether the state file takes no alerts now, so that they are in memory only.
+  /// Whether the state file is unwritable, so that alerts are in memory only.
   public boolean isStateBehind() {
     return store.isBehind();
   }

@@ -9,12 +9,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Hands alerts to Prometheus' Alertmanager, by its API v2. That one groups, repeats, silences and
-/// routes by itself, and forgets at its end what it is not told again: so it is told at each minute
-/// of all that stands, and each time until when that is to be believed.
+/// Sends alerts to Prometheus' Alertmanager (API v2), which does its own grouping, repeating, silencing and routing. It
+/// expires alerts that are not resent, so all firing alerts are sent every minute, each with an expiry time.
 ///
-/// An alert that becomes graver is another alert to it, by its `severity`; the milder one ends
-/// within [#BELIEVED_FOR].
+/// A change of `severity` is a new alert to Alertmanager; the milder one expires within [#BELIEVED_FOR].
 public final class AlertmanagerChannel implements Channel {
   static final Duration BELIEVED_FOR = Duration.ofMinutes(5);
 

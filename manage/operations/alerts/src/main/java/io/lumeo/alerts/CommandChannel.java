@@ -5,8 +5,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/// Gives messages to a local program, as JSON on its standard input. Nothing of a message gets into
-/// its arguments.
+/// A channel that passes messages to a local program, as JSON on standard input and never as arguments.
 public final class CommandChannel implements Channel {
   private static final int COMPLAINT_LIMIT = 200;
 

@@ -1,6 +1,6 @@
 package io.lumeo.alerts;
 
-/// A receiver did not take a message: which, why, and what to do, in one line and without secrets.
+/// A failed delivery: which receiver, why, and what to do, in one line and without secrets.
 public final class DeliveryFailure extends Exception {
   private static final long serialVersionUID = 1;
   private final boolean isPermanent;

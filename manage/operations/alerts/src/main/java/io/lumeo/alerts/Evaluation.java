@@ -3,7 +3,7 @@ package io.lumeo.alerts;
 import java.util.List;
 import java.util.Optional;
 
-/// What came of one look.
+/// The result of one evaluation.
 ///
 /// @param message what is to be told now, if anything
 /// @param standing every alert that fires and is not silenced, told already or not

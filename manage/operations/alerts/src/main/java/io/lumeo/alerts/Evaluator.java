@@ -21,17 +21,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Decides what is wrong and what is to be told: values in, values out, the same answer whenever it
-/// is asked again.
+/// Evaluates alert rules and decides which notifications to send. A pure function.
 ///
-/// An alert's way is that of a thermostat with patience. Its value asks for a level; when it has
-/// asked for long enough, the level is believed. Going down takes a margin and a time of its own,
-/// and the time doubles with each return within a day, so that something that flaps is told of once
-/// and not all night.
+/// Alerts have hold times and hysteresis. A level is reached once the value has stayed there long enough. Leaving it
+/// takes a margin and its own hold time, which doubles with each return within a day, so a flapping value is announced
+/// only once.
 ///
-/// A host that does not answer, or was not looked at yet, says nothing of its volumes: their alerts
-/// then stay as they are. What is no longer seen on a host that does answer is gone, and its alerts
-/// end.
+/// The alerts of a host that is down or not yet polled stay as they are. When a host answers and a subject is no longer
+/// on it, the subject's alerts end.
 ///
 /// Of the alerts of one trouble only the gravest is shown and announced: see [Inhibition]. Notes,
 /// of severity `info`, are listed and never announced.
@@ -104,8 +101,7 @@ public final class Evaluator {
     return new Evaluator(settings, now).standing(state.alerts());
   }
 
-  /// Every alert that fires, is about to, or did lately: what fires first, the gravest before
-  /// others.
+  /// All firing, pending and recently resolved alerts: firing first, then by severity.
   static List<KnownAlert> known(AlertState state, AlertSettings settings, Instant now) {
     return new Evaluator(settings, now).known(state.alerts());
   }
@@ -157,7 +153,7 @@ public final class Evaluator {
     return new Evaluation(state, message, standing(remembered));
   }
 
-  /// An alert stands for a while after it was mended, and nobody is to mend it twice.
+  /// An alert outlasts its fix for a while, and the fix must not be applied twice.
   private static List<Advice> advice(Alert alert, @Nullable Seen seen, Remedies remedies) {
     if (seen == null || seen.rule().reached(alert.labels(), alert.value(), alert.level()) < 0) {
       return List.of();
@@ -227,8 +223,7 @@ public final class Evaluator {
         .anyMatch(labels -> alert.labels().entrySet().containsAll(labels.entrySet()));
   }
 
-  /// The hosts that are down, and what was not looked at, by their labels. Of a thing there that is
-  /// not seen nothing can be known now.
+  /// The labels of hosts that are down and of what was not polled. The state of their unseen subjects is unknown.
   private static Set<SortedMap<String, String>> unknown(
       Map<String, List<Observation>> observations) {
     return Stream.concat(
@@ -327,13 +322,13 @@ public final class Evaluator {
         alert.advice());
   }
 
-  /// A time that was noted, or now: also when the clock has been set back since.
+  /// The stored time, or now if there is none or the clock was set back since.
   private Instant earlier(@Nullable Instant noted) {
     return noted == null || noted.isAfter(now) ? now : noted;
   }
 
-  /// The firings that count as flapping: those of the last day. A clock that was set back makes
-  /// later ones of no account.
+  /// The firings of the last day, which count as flapping. Those in the future, after the clock was set back, are
+  /// ignored.
   private List<Instant> recent(List<Instant> firings) {
     var begin = now.minus(FLAPPING_WINDOW);
     var recent = firings.stream().filter(at -> at.isAfter(begin) && !at.isAfter(now)).toList();
@@ -349,7 +344,7 @@ public final class Evaluator {
   /// What is to be told now, in one message, unless it is to wait for company.
   private Optional<Message> message(List<Alert> alerts, @Nullable Instant messagedAt) {
     var leading = Set.copyOf(leading(alerts));
-    // The end of what was announced is always told: its receiver may hold a ticket open.
+    // An announced alert always gets a resolution: its receiver may have a ticket open.
     var notices =
         alerts.stream()
             .filter(alert -> alert.level() < 0 || leading.contains(alert))

@@ -25,13 +25,11 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
-/// Posts to addresses that people configured, and reads no more of the answer than its status.
+/// A minimal HTTP client that posts to configured URLs and reads only the status.
 ///
-/// It is a client of its own because of one thing that the JDK's cannot do: to connect to the very
-/// address that was checked. A name is resolved once; each of its addresses is checked against the
-/// [AddressRule], and the connection goes to one that passed, so that a second answer of the name
-/// server leads nowhere else. TLS still verifies the name. Redirects are not followed, for they
-/// would lead around the check; proxies are not used.
+/// The JDK's client cannot connect to the exact address that was checked. Here a name is resolved once, each address is
+/// checked against the [AddressRule], and the connection goes to one that passed, which defeats DNS rebinding. TLS
+/// still verifies the name. Redirects would bypass the check and are not followed; proxies are not used.
 ///
 /// Safe for use by several threads.
 public final class HttpSender {
@@ -67,8 +65,7 @@ public final class HttpSender {
         InetAddress::getAllByName);
   }
 
-  /// Posts `body`. In what is thrown the address is named by host and port only, since the rest of
-  /// it is often a secret.
+  /// Posts `body`. Exceptions name only host and port, since the rest of the URL is often a secret.
   ///
   /// @throws DeliveryFailure unless the answer is a 2xx
   void post(URI address, Map<String, String> headers, byte[] body) throws DeliveryFailure {

@@ -3,7 +3,7 @@ package io.lumeo.alerts;
 import java.time.Instant;
 import java.util.Optional;
 
-/// An alert with what people are to know of it, whether it was announced or not.
+/// An alert with its details for display, announced or not.
 ///
 /// @param severity of its step; of one that does not fire, of the mildest
 /// @param since when it began to fire, or else when it last changed

@@ -28,7 +28,7 @@ public record LabelMatcher(String label, boolean equal, boolean expression, Stri
     return matcher;
   }
 
-  /// The same of one that was stored, maybe by a version that took any regular expression.
+  /// The same for a stored matcher; an older version may have accepted any expression.
   static LabelMatcher stored(String text) {
     var form = FORM.matcher(text);
     if (!form.matches()) {

@@ -1,6 +1,6 @@
 package io.lumeo.alerts;
 
-/// A letter, in both forms that a mail program may show.
+/// An email, as plain text and as HTML.
 ///
 /// @param id unique, and the same for every attempt to send it: it becomes the `Message-ID`
 /// @param subject one line; whatever would end the line is replaced

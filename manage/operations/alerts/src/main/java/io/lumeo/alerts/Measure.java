@@ -10,7 +10,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/// What a rule looks at, computed in the same way here and, as an expression, by Prometheus.
+/// The value that a rule tests, computed the same way here and in PromQL.
 public sealed interface Measure {
 
   /// One value per thing, by its labels.
@@ -67,7 +67,7 @@ public sealed interface Measure {
     }
   }
 
-  /// One metric over another of the same labels; of a thing whose divisor is 0, nothing.
+  /// The ratio of two metrics with the same labels; no value where the divisor is 0.
   record Ratio(String part, String whole) implements Measure {
     @Override
     public List<Reading> read(Map<String, List<Observation>> observations, Instant now) {

@@ -5,8 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/// All that is to be told at one moment, gravest first: people get one message of ten alerts, not
-/// ten messages.
+/// A batch of notifications, gravest first: ten alerts make one message, not ten.
 ///
 /// @param id the same for every attempt to deliver it, so that a receiver can tell a repetition
 public record Message(String id, Instant at, List<Notice> notices) {

@@ -9,7 +9,7 @@ import static io.lumeo.alerts.MetricFamily.Type.SUMMARY;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// A metric that Lumeo exposes. Names are a promise: dashboards and rules of others hold them.
+/// A metric that Lumeo exposes. Names must stay stable: others' dashboards and rules use them.
 ///
 /// @param name with its prefix and unit, as Prometheus asks; of a histogram, without `_bucket`,
 ///   `_sum` and `_count`, with which its observations are named

@@ -34,8 +34,8 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// The observations of the last poll, for Prometheus to fetch. Whoever fetches them makes nobody
-/// look at storage; `lumeo_scrape_age_seconds` says how old they are.
+/// The Prometheus metrics page, from the last poll. A scrape never touches storage; `lumeo_scrape_age_seconds` gives
+/// the age of the data.
 ///
 /// What is not in [MetricFamily#all()] is not exposed. Safe for use by several threads.
 public final class MetricsPage {
@@ -70,8 +70,7 @@ public final class MetricsPage {
     return text.toByteArray();
   }
 
-  /// Writes the same one metric after the other, since with very many volumes all at once would be
-  /// more than the heap has.
+  /// Streams the same metric by metric: with very many volumes the whole page would not fit the heap.
   ///
   /// @param told metrics to leave out: no page may name one twice, and whoever adds this to another
   ///   has them already
@@ -111,7 +110,7 @@ public final class MetricsPage {
     return series.isEmpty() ? Optional.empty() : Optional.of(snapshot(family, distinct(series)));
   }
 
-  /// The last observation of each series: a page that names one twice would be refused as a whole.
+  /// The last observation of each series: Prometheus rejects a page with a duplicate.
   private static List<Observation> distinct(List<Observation> series) {
     var byLabels = new LinkedHashMap<SortedMap<String, String>, Observation>();
     series.forEach(observation -> byLabels.put(observation.labels(), observation));
@@ -195,7 +194,7 @@ public final class MetricsPage {
     return buckets.isEmpty() ? Optional.empty() : Optional.of(histogram.build());
   }
 
-  /// From counts up to each bound, as Prometheus names them, to counts between the bounds.
+  /// Converts Prometheus' cumulative bucket counts to counts per bucket.
   private static ClassicHistogramBuckets buckets(SortedMap<Double, Double> upTo) {
     var buckets = ClassicHistogramBuckets.builder();
     var before = 0L;

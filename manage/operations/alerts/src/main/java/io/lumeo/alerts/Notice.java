@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/// What is to be told of one alert.
+/// A notification about one alert.
 ///
 /// @param severity of the step that is told of; of a resolved alert, the one last told of
 /// @param begunAt when it began to fire
@@ -28,7 +28,7 @@ public record Notice(
     RESOLVED
   }
 
-  /// Something that has happened and is no trouble: it is told once and never resolved.
+  /// An informational event: sent once and never resolved.
   ///
   /// @param rule what routes and silences know it by
   /// @param labels of what it has happened to

@@ -7,8 +7,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// One number that was seen, of one thing: the unit that rules are evaluated on and metrics are
-/// exposed from.
+/// One sample of a metric for one subject: the input of rules and of the metrics page.
 ///
 /// @param metric a name of [MetricFamily#all()], in base units: bytes, seconds, shares of 1
 /// @param labels what it was seen of: `host`, `vg`, `pool`, `lv`, `policy` and the like

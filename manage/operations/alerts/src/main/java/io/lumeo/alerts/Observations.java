@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Turns what is known of storage into observations: a pure reading of values.
+/// Converts the state of storage to observations. Pure functions.
 public final class Observations {
   static final String UNSEEN = "unseen";
   static final String CHANGED = "changed";
@@ -137,17 +137,16 @@ public final class Observations {
             up, Observation.of("lumeo_inventory_age_seconds", labels, seconds(lastSeen, now)));
   }
 
-  /// What there is to say of something of which nothing is known yet since the watch began, as of a
-  /// host that nobody has looked at. It is told to no one else: Prometheus knows by itself that it
-  /// has heard nothing.
+  /// Marks something as not observed since startup, such as a host not yet polled. It is not exported: Prometheus
+  /// detects missing data by itself.
   ///
   /// @param label what alerts about it have its name in: `host`
   public static Observation unseen(String label, String name) {
     return Observation.of(UNSEEN, Map.of(label, name), 1);
   }
 
-  /// Says that a person has just changed a host. Its alerts that no longer hold end at once: the
-  /// wait is for values that flap, not for what was mended.
+  /// Says that a person has just changed a host. Its alerts that no longer hold end at once: the wait is only for
+  /// flapping values.
   public static Observation changed(String host) {
     return Observation.of(CHANGED, Map.of("host", host), 1);
   }
@@ -185,7 +184,7 @@ public final class Observations {
     return List.copyOf(seen);
   }
 
-  /// Up to when all of a policy's snapshots are on another host too, or when that was first wanted.
+  /// The time up to which a policy's snapshots are all copied to another host, or when copying began.
   ///
   /// @param labels `host`, `policy` and `target`, the other host
   public static Observation copied(Map<String, String> labels, Instant upTo) {
@@ -287,8 +286,7 @@ public final class Observations {
         .sum();
   }
 
-  /// A thin pool is degraded by a mark that asks for a check, or by a device that its group misses,
-  /// of which another alert tells.
+  /// A thin pool is degraded by the needs-check flag, or by a missing device of its group, which has its own alert.
   private String state(Pool pool, Health health) {
     return switch (health.state()) {
       case OK, UNKNOWN -> "rw";

@@ -4,14 +4,12 @@ import java.net.URI;
 import java.time.Instant;
 import java.util.Locale;
 
-/// A sign of life of a policy, for a service that raises the alarm when none comes: the switch of a
-/// dead man.
+/// A policy's heartbeat to a dead man's switch: a service that raises an alarm when none comes.
 ///
 /// @param detail a line for whoever looks there, without secrets
 public record Ping(String policy, Kind kind, Instant at, String detail) {
 
-  /// Where life is signalled. It is often a secret, and looked up each time, so that a changed one
-  /// needs no reload.
+  /// The URL to ping. It is often a secret, and is looked up each time so that a change needs no reload.
   @FunctionalInterface
   public interface Address {
     URI find() throws DeliveryFailure;

@@ -4,10 +4,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 
-/// The table of rules as a file for Prometheus, for those who let that one watch.
+/// Renders the table of rules as a Prometheus rule file.
 ///
-/// Two things are different there: it knows no hysteresis, and each step of a rule is an alert of
-/// its own, told apart by `severity` and `threshold`.
+/// Two things differ in Prometheus: there is no hysteresis, and each step of a rule is its own alert, told apart by
+/// `severity` and `threshold`.
 public final class PrometheusRules {
   private PrometheusRules() {}
 

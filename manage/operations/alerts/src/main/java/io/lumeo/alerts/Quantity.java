@@ -4,7 +4,7 @@ import static io.lumeo.storage.Words.roughBytes;
 
 import java.util.Locale;
 
-/// What a rule's value counts, and how people read it.
+/// The unit of a rule's value, and its formatting.
 public enum Quantity {
   /// Something is so, or it is not.
   FLAG,

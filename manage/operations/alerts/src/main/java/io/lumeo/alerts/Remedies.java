@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// Which change mends which alert. For one look: a host's advisor is asked for once, and only if
-/// something is wrong there.
+/// Finds the remedies of alerts for one evaluation. A host's advisor is fetched once, and only if the host has an
+/// alert.
 final class Remedies {
   private static final System.Logger LOG = System.getLogger(Remedies.class.getName());
 
@@ -34,7 +34,7 @@ final class Remedies {
           .flatMap(advisor -> of(alert, advisor))
           .orElse(List.of());
     } catch (RuntimeException e) {
-      // The planner meets hosts at their oddest here. Its failure must not silence every alert.
+      // The planner sees broken hosts here. Its failure must not silence every alert.
       LOG.log(System.Logger.Level.WARNING, "no advice could be planned for " + alert.rule(), e);
       return List.of();
     }

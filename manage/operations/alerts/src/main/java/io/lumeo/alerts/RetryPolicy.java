@@ -3,7 +3,7 @@ package io.lumeo.alerts;
 import java.time.Duration;
 import java.util.Optional;
 
-/// How often and when a delivery is tried again: each wait is twice the one before.
+/// The retry limit and exponential backoff of deliveries: each wait doubles.
 ///
 /// @param attempts in all, at least 1
 /// @param first the wait after the first attempt

@@ -2,7 +2,7 @@ package io.lumeo.alerts;
 
 import java.util.function.Predicate;
 
-/// Which alerts go to a channel.
+/// A routing rule: which alerts go to a channel.
 ///
 /// @param from the mildest severity that it is told of
 /// @param rules by name, whose alerts it is told of

@@ -7,7 +7,7 @@ import java.util.SortedMap;
 import java.util.regex.Matcher;
 import java.util.stream.Collectors;
 
-/// When something is wrong, how wrong, and what to tell a person about it.
+/// An alert rule: its condition, severities and text.
 ///
 /// @param name in the form `PoolDataFull`, unique; part of the alert's identity
 /// @param direction on which side of a step's threshold trouble lies
@@ -176,9 +176,8 @@ public record Rule(
     return exceptions.isEmpty() ? steps : exceptions.getOrDefault(labels, steps);
   }
 
-  /// The index of the gravest step that `value` of a thing has reached, or -1. The steps up to
-  /// `level`, which are reached already, are only left by more than the hysteresis. Not-a-number
-  /// reaches none.
+  /// The index of the gravest step that `value` has reached, or -1. A step up to `level`, already reached, is left only
+  /// by more than the hysteresis. NaN reaches none.
   int reached(SortedMap<String, String> labels, double value, int level) {
     var own = stepsOf(labels);
     for (var i = own.size() - 1; i >= 0; i--) {
@@ -196,8 +195,7 @@ public record Rule(
     return -1;
   }
 
-  /// Whether this rule wakes people for a time that runs out, and `value` is ten times that time or
-  /// more: what was filling has stopped.
+  /// Whether this rule alerts on the time left and `value` is at least ten times that time: the filling has stopped.
   boolean isBurstOver(SortedMap<String, String> labels, double value) {
     var first = stepsOf(labels).getFirst();
     return quantity == Quantity.SECONDS

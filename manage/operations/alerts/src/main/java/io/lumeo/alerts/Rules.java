@@ -38,7 +38,7 @@ public final class Rules {
   private static final List<Step> NOTE_OR_WARNING =
       List.of(new Step(Severity.INFO, 1), new Step(WARNING, 2));
 
-  /// For whoever hears of an alert from Prometheus, which cannot plan a change, or hours later.
+  /// For alerts that come through Prometheus, which cannot plan a change, or are read late.
   static final String DOCTOR = look("lumeo doctor --host {host}");
 
   private static final Map<Trouble, Rule> ROWS =
@@ -464,7 +464,7 @@ public final class Rules {
         List.of("Extend it, or remove it if it is no longer needed.", DOCTOR));
   }
 
-  /// Such snapshots are for hours: a week ahead would tell of each that is gone tomorrow.
+  /// Such snapshots live for hours: a week's horizon would alert on ones gone tomorrow.
   private static Rule snapshotStoreFullSoon() {
     return fullSoon(
         "SnapshotStoreFullSoon",
@@ -537,7 +537,7 @@ public final class Rules {
                 + " spare."));
   }
 
-  /// Nothing has to fill for that to be seen: it is told of at the first look at a host.
+  /// This needs no filling, so it fires at the first poll of a host.
   private static Rule poolMetadataTooSmall() {
     return new Rule(
         "PoolMetadataFillsFirst",

@@ -4,8 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import org.jspecify.annotations.Nullable;
 
-/// A password, a key or another text that must not be seen. It shows itself to those who ask for
-/// [#reveal] and to nobody else: it never gets into a message, a log or an error by being printed.
+/// A password, key or other secret. Only [#reveal] returns it, so printing it never leaks it to a message, log or
+/// error.
 public final class Secret {
   private final String value;
 

@@ -2,7 +2,7 @@ package io.lumeo.alerts;
 
 import java.util.Locale;
 
-/// How soon somebody must act, from mild to grave.
+/// The severity of an alert, from mild to grave.
 public enum Severity {
   /// A note: worth knowing, and nothing breaks by it alone.
   INFO,

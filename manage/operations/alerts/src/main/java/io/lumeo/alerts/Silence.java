@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// A time in which certain alerts are not announced: somebody works on it, or knows. They are
-/// evaluated all the same, and announced when the time is over and they still fire.
+/// A period in which matching alerts are not announced. They are still evaluated, and announced afterwards if they
+/// still fire.
 ///
 /// @param matchers all must match; none at all matches nothing
 /// @param from the first moment of it

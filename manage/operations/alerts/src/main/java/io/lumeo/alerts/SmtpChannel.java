@@ -21,7 +21,7 @@ import java.util.Properties;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
-/// Sends messages by mail, through a server that takes them (RFC 5321), as plain text and HTML.
+/// A channel that sends email by SMTP (RFC 5321), as plain text and HTML.
 public final class SmtpChannel implements Channel {
   private final String name;
   private final Server server;

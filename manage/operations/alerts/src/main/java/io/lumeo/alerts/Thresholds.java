@@ -2,8 +2,7 @@ package io.lumeo.alerts;
 
 import org.jspecify.annotations.Nullable;
 
-/// The shares in use, 0 to 1, from which something that fills is a warning and critical. Null where
-/// no rule says so.
+/// The warning and critical usage thresholds, 0 to 1. Null where no rule sets one.
 public record Thresholds(@Nullable Double warning, @Nullable Double critical) {
   static final Thresholds NONE = new Thresholds(null, null);
 

@@ -10,7 +10,7 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
-/// Posts messages to an address.
+/// A channel that posts to a webhook.
 ///
 /// With a key, the header `Lumeo-Signature: t=SECONDS,v1=HEX` proves who sent it and when: HEX is
 /// HMAC-SHA256, by the key, of the seconds since 1970, a dot, and the body. A receiver computes it

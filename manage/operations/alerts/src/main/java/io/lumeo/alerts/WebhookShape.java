@@ -6,8 +6,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// What the body of a webhook looks like. Names in it are data: they can neither leave their JSON
-/// string nor call people by `@everyone`.
+/// The payload format of a webhook. Names are escaped: they can neither leave their JSON string nor mention
+/// `@everyone`.
 public enum WebhookShape {
   /// All there is, as JSON of our own: see the manual.
   JSON,
@@ -80,7 +80,7 @@ public enum WebhookShape {
     return json;
   }
 
-  /// The beginning of a text, whole characters only, and a sign that there is more.
+  /// Truncates a text at a whole character and marks the cut.
   private static String cut(String text, int limit) {
     if (text.length() <= limit) {
       return text;

@@ -4,7 +4,7 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Sentences with places to be filled in: `{name}`.
+/// Text templates with `{name}` placeholders.
 final class Words {
   private static final Pattern PLACE = Pattern.compile("\\{([a-z_]+)\\}");
 

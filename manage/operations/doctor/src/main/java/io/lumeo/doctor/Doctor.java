@@ -51,7 +51,7 @@ public final class Doctor {
     return Stream.concat(diagnosis.symptoms().stream(), common.all().stream()).toList();
   }
 
-  /// Whether a trouble is none where a growth rule of Lumeo's extends its subject.
+  /// Whether a trouble is ignored when a Lumeo growth rule extends its subject.
   public static boolean isCuredByGrowth(Trouble trouble, boolean isNote) {
     return switch (trouble) {
       case POOL_OVER_PROVISIONED -> !isNote;

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/// What came of looking at one system.
+/// The doctor's result for one system.
 ///
 /// @param system its name
 /// @param takenAt when it was looked at
@@ -27,8 +27,8 @@ public record Examination(
     return findings.stream().filter(finding -> finding.severity() == severity).count();
   }
 
-  /// The same for a host of which Lumeo extends some things by its growth rules. Whoever had LVM
-  /// extend them as well would keep Lumeo from it.
+  /// The same for a host where Lumeo's growth rules extend some things. LVM's own autoextend would keep Lumeo from
+  /// doing so.
   ///
   /// @param extended their names
   /// @param watched whether an agent is seen to run that does it

@@ -4,7 +4,7 @@ import io.lumeo.alerts.Thresholds;
 import io.lumeo.storage.Usage;
 import java.util.Objects;
 
-/// How full something is, with the fills at which it is a warning and critical, all from 0 to 1.
+/// A usage level with its warning and critical thresholds, all from 0 to 1.
 ///
 /// @param label of what: `vg/pool data`
 

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// An examination as people read it: worst first, each with what comes of it and what mends it.
+/// An examination as text: worst first, each finding with its consequence and fix.
 ///
 /// ```text
 /// CRITICAL  main/pool  Metadata of pool main/pool on db1 is 91 % full
