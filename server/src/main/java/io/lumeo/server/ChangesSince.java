@@ -5,8 +5,9 @@ import io.lumeo.nbd.MetadataContext;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
 
-/// The NBD metadata context `lumeo:since:OTHER`, which shows where a snapshot differs from another. Flag 1 means
-/// possibly changed, as in QEMU's dirty bitmaps; flag 2 beside it means reads as zeroes.
+/// The NBD metadata context `lumeo:since:OTHER`, which shows where a snapshot differs from another.
+/// Flag 1 means possibly changed, as in QEMU's dirty bitmaps; flag 2 beside it means reads as
+/// zeroes.
 record ChangesSince(Volumes volumes, String snapshot, String since) implements MetadataContext {
   static final String NAMESPACE = "lumeo:since:";
   private static final int CHANGED = 1;

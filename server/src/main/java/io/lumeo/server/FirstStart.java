@@ -9,8 +9,8 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.util.Set;
 
-/// Creates a pool and its first volume on the first start. The process may be killed meanwhile, so a marker in the
-/// directory lets the next start resume.
+/// Creates a pool and its first volume on the first start. The process may be killed meanwhile, so
+/// a marker in the directory lets the next start resume.
 ///
 /// Without the marker, data without metadata is a damaged pool and must not be overwritten.
 final class FirstStart {

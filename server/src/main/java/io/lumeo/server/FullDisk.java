@@ -38,12 +38,12 @@ record FullDisk(String reason) implements Auditor {
   }
 
   @Override
-  public void saw(AuditEvent deed) {
+  public void saw(AuditEvent event) {
     LOG.log(
         System.Logger.Level.INFO,
         "{0} of {1} was refused: {2}",
-        deed.verb(),
-        deed.object(),
+        event.verb(),
+        event.object(),
         reason);
   }
 }

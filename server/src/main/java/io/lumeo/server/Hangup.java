@@ -5,7 +5,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.BooleanSupplier;
 
-/// Decides what SIGHUP means: reload the configuration, or exit because the process's terminal is gone.
+/// Decides what SIGHUP means: reload the configuration, or exit because the process's terminal is
+/// gone.
 final class Hangup implements BooleanSupplier {
   private static final Path TERMINAL = Path.of("/dev/tty");
 

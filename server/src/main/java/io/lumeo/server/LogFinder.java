@@ -9,8 +9,9 @@ import org.slf4j.LoggerFactory;
 
 /// A lazy bridge from [System.Logger], which we and the web server use, to SLF4J.
 ///
-/// Most classes get their logger when loaded, and most commands log nothing. So SLF4J and its backend load at the first
-/// message, not at the first logger as with SLF4J's own bridge. The JVM creates this from `META-INF/services`.
+/// Most classes get their logger when loaded, and most commands log nothing. So SLF4J and its
+/// backend load at the first message, not at the first logger as with SLF4J's own bridge. The JVM
+/// creates this from `META-INF/services`.
 public final class LogFinder extends System.LoggerFinder {
   /// The JDK's loggers, which it queries at each exit and at each start of a process.
   private static final Set<String> SILENT = Set.of("java.lang.Runtime", "java.lang.ProcessBuilder");

@@ -11,14 +11,15 @@ import java.time.Instant;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/// Formats a log record as one line of JSON: time, level, logger, thread, request or task, message and exception.
+/// Formats a log record as one line of JSON: time, level, logger, thread, request or task, message
+/// and exception.
 ///
-/// Any message, even from another host, stays one line and one field and cannot control a terminal. Logback's JSON
-/// encoder passes bidirectional overrides and some line separators, and writes times as milliseconds. `logback.xml`
-/// names this class.
+/// Any message, even from another host, stays one line and one field and cannot control a terminal.
+/// Logback's JSON encoder passes bidirectional overrides and some line separators, and writes times
+/// as milliseconds. `logback.xml` names this class.
 public final class LogLine extends EncoderBase<ILoggingEvent> {
-  /// Unsafe for a terminal or a line: control characters, bidirectional overrides, line separators, lone surrogates and
-  /// field delimiters.
+  /// Unsafe for a terminal or a line: control characters, bidirectional overrides, line separators,
+  /// lone surrogates and field delimiters.
   private static final Pattern SPECIAL =
       Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}\"\\\\]");
 

@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
           + " beginning with the address at which you reach the console."
     })
 final class LoginCommand implements Callable<Integer> {
-  private final ProcessEnvironment surroundings;
+  private final ProcessEnvironment environment;
   private final Console console;
 
   @Parameters(
@@ -40,8 +40,8 @@ final class LoginCommand implements Callable<Integer> {
               + " that the configuration names).")
   private @Nullable Path directory;
 
-  LoginCommand(ProcessEnvironment surroundings, Console console) {
-    this.surroundings = surroundings;
+  LoginCommand(ProcessEnvironment environment, Console console) {
+    this.environment = environment;
     this.console = console;
   }
 
@@ -63,7 +63,7 @@ final class LoginCommand implements Callable<Integer> {
   /// `lumeo serve` keeps its token with its pool, or with its state if it serves no pool.
   private Path usualFolder() throws IOException {
     var pool = PoolLocation.defaultDirectory();
-    var file = ConfigurationFile.of(null, surroundings);
+    var file = ConfigurationFile.of(null, environment);
     if (Files.isDirectory(pool) || !Files.exists(file.path())) {
       return pool;
     }

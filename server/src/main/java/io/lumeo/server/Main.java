@@ -27,11 +27,11 @@ public final class Main {
   }
 
   /// Does what the words say, as the last thing that the process does.
-  static void run(ProcessEnvironment surroundings, String[] typed) {
+  static void run(ProcessEnvironment environment, String[] typed) {
     var arguments = Lumeo.words(typed);
     var console = Console.system();
     var shutdown = new Shutdown();
-    var line = Lumeo.commandLine(console, entries(surroundings, console, shutdown), arguments);
+    var line = Lumeo.commandLine(console, entries(environment, console, shutdown), arguments);
     int exitCode = ExitCode.UNEXPECTED.code();
     try {
       exitCode = line.execute(arguments);
@@ -60,26 +60,26 @@ public final class Main {
   }
 
   /// All commands.
-  static List<Entry> entries(ProcessEnvironment surroundings, Console console, StopSignal stop) {
+  static List<Entry> entries(ProcessEnvironment environment, Console console, StopSignal stop) {
     var up =
         new Entry(
             "up",
             "Serves the pool in DIR over NBD and REST; makes one if there is none.",
-            () -> new UpCommand(surroundings, console, stop));
+            () -> new UpCommand(environment, console, stop));
     var serve =
         new Entry(
             "serve",
             "Serves and looks after everything that a configuration names.",
-            () -> new ServeCommand(surroundings, console, stop));
+            () -> new ServeCommand(environment, console, stop));
     var login =
         new Entry(
             "login",
             "Prints a link that signs you in to the web console.",
-            () -> new LoginCommand(surroundings, console));
+            () -> new LoginCommand(environment, console));
     return Stream.of(
             List.of(up, serve, login),
             AllCommands.entries(
-                surroundings,
+                environment,
                 console,
                 stop,
                 // Named only when an agent begins: it brings the log along, which looks through all

@@ -204,8 +204,8 @@ final class Operations implements Closeable {
       throws IOException {
     var state = agent.state();
     var clock = state.time();
-    var estate = new ManagedSystems(agent, watch, new ConfigurationFolder(file));
-    var systems = new ServedSystems(Optional.of(estate), pool, poolState);
+    var managed = new ManagedSystems(agent, watch, new ConfigurationFolder(file));
+    var systems = new ServedSystems(Optional.of(managed), pool, poolState);
     var told = state.configuration().get().server();
     http.events(events)
         .names(told.names())
@@ -215,7 +215,7 @@ final class Operations implements Closeable {
         .state(state.database(), clock)
         .witness(new AuditLogWriter(state.audit(), clock))
         .metrics(out -> watch.metrics(out, Set.of("lumeo_build_info")))
-        .resources(new OperationsResources(estate, systems, Version.current()));
+        .resources(new OperationsResources(managed, systems, Version.current()));
     told.oidc().ifPresent(provider -> vouchedBy(provider, http));
     if (isOpen && told.tls().isPresent()) {
       var tls = told.tls().get();

@@ -8,7 +8,8 @@ import io.lumeo.configuration.Configuration;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/// The configuration file in a pool's folder. The first `lumeo up` writes it; after that it is the owner's to edit.
+/// The configuration file in a pool's folder. The first `lumeo up` writes it; after that it is the
+/// owner's to edit.
 final class OwnConfiguration {
   static final String NAME = PoolConfiguration.FILE;
 

@@ -123,8 +123,8 @@ public final class PoolExports implements Exports {
     var id = volume.id();
     long begunNanos = System.nanoTime();
     while (open.containsKey(id) || reserved.contains(id)) {
-      var patience = open.containsKey(id) && clients.apply(id).isEmpty() ? CLOSING : FAREWELL;
-      long leftMillis = patience.minusNanos(System.nanoTime() - begunNanos).toMillis();
+      var timeout = open.containsKey(id) && clients.apply(id).isEmpty() ? CLOSING : FAREWELL;
+      long leftMillis = timeout.minusNanos(System.nanoTime() - begunNanos).toMillis();
       if (leftMillis <= 0) {
         throw new StorageException.Busy(
             "'%s' is in use by %s; disconnect (or unmount) and try again"

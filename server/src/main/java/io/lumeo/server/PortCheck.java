@@ -13,8 +13,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/// Checks that a server's listen addresses are free before anything is created. They are released again; if another
-/// process takes one meanwhile, the server reports it.
+/// Checks that a server's listen addresses are free before anything is created. They are released
+/// again; if another process takes one meanwhile, the server reports it.
 final class PortCheck {
   private final boolean isConfigured;
 

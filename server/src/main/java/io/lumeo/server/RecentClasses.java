@@ -19,8 +19,8 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import java.util.zip.ZipOutputStream;
 
-/// Rewrites a library's classes in this JDK's format. Classes from before Java 6 have no stack maps, so an AOT cache
-/// refuses them and each process verifies them again, slowly.
+/// Rewrites a library's classes in this JDK's format. Classes from before Java 6 have no stack
+/// maps, so an AOT cache refuses them and each process verifies them again, slowly.
 final class RecentClasses {
   /// The first whose classes must have stack maps.
   private static final int FIRST_WITH_STACK_MAPS = 50;

@@ -32,7 +32,7 @@ import picocli.CommandLine.Option;
           + " after what is under way."
     })
 final class ServeCommand implements Callable<Integer> {
-  private final ProcessEnvironment surroundings;
+  private final ProcessEnvironment environment;
   private final Console console;
   private final StopSignal stop;
 
@@ -42,18 +42,18 @@ final class ServeCommand implements Callable<Integer> {
       description = "The configuration (default: $LUMEO_CONFIG, else /etc/lumeo/lumeo.yaml).")
   private @Nullable Path configuration;
 
-  ServeCommand(ProcessEnvironment surroundings, Console console, StopSignal stop) {
-    this.surroundings = surroundings;
+  ServeCommand(ProcessEnvironment environment, Console console, StopSignal stop) {
+    this.environment = environment;
     this.console = console;
     this.stop = stop;
   }
 
   @Override
   public Integer call() throws IOException {
-    var file = ConfigurationFile.of(configuration, surroundings);
+    var file = ConfigurationFile.of(configuration, environment);
     var read = file.read();
     Operations.Opening operations =
-        pool -> Optional.of(Operations.open(file.path(), read, surroundings, pool).openToOthers());
+        pool -> Optional.of(Operations.open(file.path(), read, environment, pool).openToOthers());
     try (var server = start(read.server(), read.state(), operations);
         var _ = HeapWatch.begin(Server.HEAP_WATCHED_EVERY)) {
       stop.arm(); // who is told that it serves may stop it at once

@@ -6,8 +6,8 @@ import java.util.concurrent.CountDownLatch;
 
 /// Turns Ctrl-C and SIGTERM into a graceful shutdown with the command's exit code.
 ///
-/// On these signals the JVM runs its hooks and always exits with 130 or 143. This hook waits for the command and exits
-/// with its code instead: a requested stop that worked is a success.
+/// On these signals the JVM runs its hooks and always exits with 130 or 143. This hook waits for
+/// the command and exits with its code instead: a requested stop that worked is a success.
 final class Shutdown implements StopSignal {
   private final CountDownLatch asked = new CountDownLatch(1);
   private final CompletableFuture<Integer> exitCode = new CompletableFuture<>();

@@ -8,8 +8,8 @@ import io.lumeo.cli.operations.WarmUp;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/// The training run for the agent's AOT cache. An agent runs for weeks beside the host's real work, and the server's
-/// unused classes would take a quarter of its memory.
+/// The training run for the agent's AOT cache. An agent runs for weeks beside the host's real work,
+/// and the server's unused classes would take a quarter of its memory.
 final class TrainingOfAgent {
   private TrainingOfAgent() {}
 

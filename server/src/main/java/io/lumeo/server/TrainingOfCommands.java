@@ -10,8 +10,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// The training run for the commands' AOT cache: those that talk to a server, and a few on a recorded host. Every
-/// `lumeo` process starts with all classes used here, so rare ones are left out.
+/// The training run for the commands' AOT cache: those that talk to a server, and a few on a
+/// recorded host. Every `lumeo` process starts with all classes used here, so rare ones are left
+/// out.
 final class TrainingOfCommands {
   private TrainingOfCommands() {}
 

@@ -8,8 +8,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// The training run for the AOT cache of `pool check` and `pool dump`. They need few of the other commands' classes,
-/// which would take longer than their work.
+/// The training run for the AOT cache of `pool check` and `pool dump`. They need few of the other
+/// commands' classes, which would take longer than their work.
 final class TrainingOfMetadata {
   /// Enough mappings for a tree that two threads read.
   private static final String DUMP =

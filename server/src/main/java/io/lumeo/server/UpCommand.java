@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
 final class UpCommand implements Callable<Integer> {
   private static final Path UNNAMED = Path.of("");
 
-  private final ProcessEnvironment surroundings;
+  private final ProcessEnvironment environment;
   private final Console console;
   private final StopSignal stop;
 
@@ -88,8 +88,8 @@ final class UpCommand implements Callable<Integer> {
 
   @Mixin private PoolFormat format = new PoolFormat();
 
-  UpCommand(ProcessEnvironment surroundings, Console console, StopSignal stop) {
-    this.surroundings = surroundings;
+  UpCommand(ProcessEnvironment environment, Console console, StopSignal stop) {
+    this.environment = environment;
     this.console = console;
     this.stop = stop;
   }
@@ -146,7 +146,7 @@ final class UpCommand implements Callable<Integer> {
     }
     var own = new OwnConfiguration(directory);
     try {
-      return Optional.of(Operations.open(own.file(), own.read(), surroundings, pool));
+      return Optional.of(Operations.open(own.file(), own.read(), environment, pool));
     } catch (StorageException.OutOfSpace full) {
       throw full;
     } catch (IOException e) {

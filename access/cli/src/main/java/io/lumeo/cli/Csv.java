@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Writes trees as CSV: RFC 4180, but with this platform's line ends.
 ///
-/// Each field is a column under its name; a nested field is named by its path, `data.sizeBytes`. A list of words is
-/// joined by commas, any other list is JSON. A document of lists, such as a host's pools and volumes, has a row per
-/// item, whose first column names the list.
+/// Each field is a column under its name; a nested field is named by its path, `data.sizeBytes`. A
+/// list of words is joined by commas, any other list is JSON. A document of lists, such as a host's
+/// pools and volumes, has a row per item, whose first column names the list.
 final class Csv {
   private static final String PART = "part";
 

@@ -4,7 +4,8 @@ import java.util.function.Supplier;
 
 /// A command's name, summary and factory.
 ///
-/// Commands are created lazily: reading the annotations of two dozen takes longer than most of them run.
+/// Commands are created lazily: reading the annotations of two dozen takes longer than most of them
+/// run.
 ///
 /// @param name of the first level, or behind the name of such a one: `snapshot hold`
 /// @param command makes the object with picocli's annotations, or a `CommandSpec`

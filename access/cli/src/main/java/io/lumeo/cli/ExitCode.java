@@ -9,8 +9,8 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.util.Locale;
 
-/// The exit codes. Scripts depend on them, so they are only added, never changed. Up to 10 they follow other storage
-/// tools.
+/// The exit codes. Scripts depend on them, so they are only added, never changed. Up to 10 they
+/// follow other storage tools.
 public enum ExitCode {
   OK(0, "done"),
   UNEXPECTED(1, "failure, or the answer was no"),

@@ -9,7 +9,8 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/// Generates the fish completion script: each command's subcommands, options, arguments and short descriptions.
+/// Generates the fish completion script: each command's subcommands, options, arguments and short
+/// descriptions.
 final class FishCompletion {
   private final String name;
   private final List<String> commands = new ArrayList<>();

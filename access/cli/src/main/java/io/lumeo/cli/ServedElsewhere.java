@@ -19,25 +19,25 @@ public final class ServedElsewhere {
   /// Does it.
   ///
   /// @throws StorageException.Busy if another has the pool; naming the directory if a server has
-  public static <T> T orSaid(PoolLocation where, Work<T> work) throws IOException {
+  public static <T> T orSaid(PoolLocation location, Work<T> work) throws IOException {
     try {
       return work.run();
     } catch (StorageException.Busy e) {
-      var directory = where.isDirectory() ? Optional.<Path>empty() : directory(where, e);
+      var directory = location.isDirectory() ? Optional.<Path>empty() : directory(location, e);
       if (directory.isEmpty()) {
         throw e;
       }
       throw new StorageException.Busy(
           "the pool in %s is served from %s; name it with --dir %s in place of its files"
-              .formatted(where, directory.get(), directory.get()));
+              .formatted(location, directory.get(), directory.get()));
     }
   }
 
   /// What goes wrong on the way to a better answer leaves the first one.
-  private static Optional<Path> directory(PoolLocation where, StorageException.Busy answer)
+  private static Optional<Path> directory(PoolLocation location, StorageException.Busy answer)
       throws StorageException.Busy {
     try {
-      return ServedFrom.find(where.files());
+      return ServedFrom.find(location.files());
     } catch (StorageException.Busy better) {
       throw better; // a server has it that cannot be reached
     } catch (IOException e) {

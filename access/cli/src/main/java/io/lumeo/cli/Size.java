@@ -10,8 +10,8 @@ import picocli.CommandLine.TypeConversionException;
 /// A number of bytes as people write it: `10G`, `10GiB`, `1.5T`, `512MiB`, `64K`, `65536`, and
 /// `4096s` for sectors of 512 bytes. Units are powers of 1024; the `iB` may be left out.
 ///
-/// Decimal units (`GB`) are refused: half of those who write them mean binary ones, and a disk that is 7 % too small is
-/// noticed late.
+/// Decimal units (`GB`) are refused: half of those who write them mean binary ones, and a disk that
+/// is 7 % too small is noticed late.
 public record Size(long bytes) {
   private static final Pattern TEXT = Pattern.compile("([0-9]+(?:\\.[0-9]+)?)\\s*([A-Za-z]*)");
   private static final Map<Character, Integer> SHIFTS =

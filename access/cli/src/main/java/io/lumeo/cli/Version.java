@@ -5,8 +5,8 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
-/// Lumeo's version. It has no dependencies, so a program that asks before each use of `lumeo` makes the JVM load only
-/// this class.
+/// Lumeo's version. It has no dependencies, so a program that asks before each use of `lumeo` makes
+/// the JVM load only this class.
 public final class Version {
   private Version() {}
 

@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Who is logged in, who could, and the tokens of programs.
+/// The REST routes for sessions, users and API tokens.
 final class AccountResources implements ResourceGroup {
   private static final String SESSION = "/api/v1/session";
   private static final String PROVIDER = SESSION + "/provider";
@@ -215,8 +215,8 @@ final class AccountResources implements ResourceGroup {
     return call.headers().find("Cookie").flatMap(cookie(call)::in);
   }
 
-  /// Whoever comes by a proxy may have come to it encrypted. Who only says so has a cookie that is
-  /// sent to fewer places.
+  /// A client behind a proxy may have used TLS to it. A false claim only gets a cookie that is sent
+  /// to fewer places.
   private SessionCookie cookie(Call call) {
     var isEncryptedBefore = call.headers().find("X-Forwarded-Proto").equals(Optional.of("https"));
     return SessionCookie.of(

@@ -10,7 +10,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// What is sent back.
+/// An HTTP response.
 ///
 /// @param content the body
 /// @param kept what may be written down of it: in the audit, and for a client that asks again

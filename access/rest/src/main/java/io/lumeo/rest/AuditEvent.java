@@ -4,7 +4,7 @@ import io.lumeo.accounts.Caller;
 import java.time.Duration;
 import java.util.Map;
 
-/// Something that somebody did through this server, or was refused.
+/// An audit event: a request to this server that was carried out or refused.
 ///
 /// @param verb as `volume.create`
 /// @param object what it was done to, as its path names it: `volumes/db`

@@ -4,14 +4,14 @@ import io.lumeo.accounts.Caller;
 import java.io.IOException;
 import java.util.List;
 
-/// Writes down what is done through the server: the intent before a change, the outcome after it.
-/// Must be safe for use by several threads.
+/// Audits requests: the intent before a change, the outcome after it. Must be safe for use by
+/// several threads.
 @FunctionalInterface
 public interface Auditor {
   /// Writes down what has no intent: a log-in, a log-out, or a request that was refused at once.
   ///
   /// @throws IOException if it cannot be written down
-  void saw(AuditEvent deed) throws IOException;
+  void saw(AuditEvent event) throws IOException;
 
   /// Makes room to record a request, before anything is stored for it.
   ///
@@ -28,7 +28,7 @@ public interface Auditor {
   }
 
   /// Counts a change of storage, which has recorded itself, towards the limits of its caller.
-  default void count(AuditEvent deed) {}
+  default void count(AuditEvent event) {}
 
   /// Takes the outcome of one change.
   @FunctionalInterface
@@ -39,10 +39,10 @@ public interface Auditor {
     void saw(List<AuditEvent> deeds) throws IOException;
 
     /// Tells a witness of each deed on its own.
-    static Ending withoutIntent(Auditor witness) {
+    static Ending withoutIntent(Auditor auditor) {
       return deeds -> {
-        for (var deed : deeds) {
-          witness.saw(deed);
+        for (var event : deeds) {
+          auditor.saw(event);
         }
       };
     }

@@ -11,11 +11,10 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// Decides who asks, and turns away who asks for another host or shows nothing that holds.
+/// Authenticates requests, and rejects those with a foreign `Host` or no valid credentials.
 ///
-/// A page from elsewhere in the user's browser can make any name lead here, and can make the
-/// browser send a cookie; it cannot put our name into `Host`, nor does it know what a change must
-/// show.
+/// A foreign page can point any name here (DNS rebinding) and make the browser send a cookie
+/// (CSRF); it cannot put our name into `Host`, nor know the token that a change needs.
 final class Authenticator {
   static final String CSRF = "X-CSRF-Token";
 

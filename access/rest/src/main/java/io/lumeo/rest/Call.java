@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// One request, as the resources see it.
+/// One request, as a route's handler sees it.
 ///
 /// @param caller who asks, and from where
 /// @param path the named segments of the path
@@ -68,8 +68,8 @@ public record Call(
     return progress.update(done, total);
   }
 
-  /// Tells whoever keeps it as a task which plan does it: after a crash the plan is brought to an
-  /// end, and the task with it.
+  /// Links the request's task to its plan, so that recovering the plan after a crash ends the task
+  /// too.
   public void isDoneBy(String plan) {
     if (progress instanceof Tasks.Errand errand) {
       errand.isDoneBy(plan);

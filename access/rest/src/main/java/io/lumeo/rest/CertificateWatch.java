@@ -11,8 +11,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/// Reads certificates again when their files have changed, so that nobody has to start the server
-/// anew for that. Until both belong together again, those before go on.
+/// Reloads certificates when their files change, without a restart. The old ones stay in use until
+/// chain and key match again.
 final class CertificateWatch implements AutoCloseable {
   private static final Logger LOG = System.getLogger(CertificateWatch.class.getName());
   private static final Duration EVERY = Duration.ofSeconds(2);

@@ -20,8 +20,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// How a server proves who it is: a chain of certificates and the key of the first, in PEM files as
-/// every authority gives them.
+/// The server's TLS certificate chain and private key, from PEM files.
 record Certificates(Path chain, Path key) {
   private static final Pattern KEY =
       Pattern.compile("-----BEGIN PRIVATE KEY-----([^-]+)-----END PRIVATE KEY-----");

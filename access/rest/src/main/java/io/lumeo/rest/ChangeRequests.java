@@ -16,13 +16,13 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Has changes made as the caller wishes: once, however often it asks; as a task, so that it need
-/// not wait; and only to the version of an object that it has seen.
+/// Runs requests that change something, with idempotency keys, background tasks and `If-Match`
+/// preconditions.
 final class ChangeRequests {
   private static final int LOCKS = 64;
 
   private final Router router;
-  private final RequestAudit testimony;
+  private final RequestAudit audit;
   private final @Nullable Tasks tasks;
   private final @Nullable IdempotencyCache replies;
   private final Bulkheads bulkheads;
@@ -33,12 +33,12 @@ final class ChangeRequests {
   /// @param replies the same
   ChangeRequests(
       Router router,
-      Auditor witness,
+      Auditor auditor,
       @Nullable Tasks tasks,
       @Nullable IdempotencyCache replies,
       Bulkheads bulkheads) {
     this.router = router;
-    this.testimony = new RequestAudit(witness);
+    this.audit = new RequestAudit(auditor);
     this.tasks = tasks;
     this.replies = replies;
     this.bulkheads = bulkheads;
@@ -55,7 +55,7 @@ final class ChangeRequests {
   /// On a worker, and within the route's deadline. Logging in has limits of its own, and nothing
   /// may keep somebody from logging out.
   Answer make(Route route, Call call, Request request) throws IOException {
-    testimony.admit(route, request, call.caller());
+    audit.admit(route, request, call.caller());
     if (route.role() == null || Verb.of(route).equals(AuditEvent.LOG_OUT)) {
       return once(route, call, request, Start.ALWAYS);
     }
@@ -122,8 +122,8 @@ final class ChangeRequests {
     return Answer.accepted(TaskResources.TASKS + "/" + task.id(), task);
   }
 
-  /// Changes of fields take turns for each object, or two could both find the version that they
-  /// want. Others may take long, and wait for nobody unless they ask for a version.
+  /// Field updates are serialized per object, or two could both match the same version. Other
+  /// changes may take long, and wait only if they name a version.
   private Answer inTurn(Route route, Call call, Request request, Start start) throws IOException {
     var match = call.headers().find("If-Match");
     if (match.isEmpty() && !route.isUpdate()) {
@@ -162,7 +162,7 @@ final class ChangeRequests {
   private Answer witnessed(
       Route route, Call call, Request request, Optional<String> match, Start start)
       throws IOException {
-    var deed = testimony.begin(route, request, call.caller());
+    var event = audit.begin(route, request, call.caller());
     try {
       var isNeeded = match.isPresent() || !route.isStorageChange();
       var before = isNeeded ? look(route, request, call.caller()) : Look.NOTHING;
@@ -173,18 +173,18 @@ final class ChangeRequests {
       start.allow();
       if (route.isStorageChange()) {
         var answer = route.action().answer(call);
-        deed.doneElsewhere();
+        event.doneElsewhere();
         return answer;
       }
-      deed.intend(before.tree());
+      event.intend(before.tree());
       var answer = route.action().answer(call);
-      deed.done(answer, before.tree(), look(route, request, call.caller()).tree());
+      event.done(answer, before.tree(), look(route, request, call.caller()).tree());
       return answer;
     } catch (IOException | RuntimeException e) {
       if (call.isRecorded().get()) {
-        deed.recordedElsewhere();
+        event.recordedElsewhere();
       }
-      deed.failed(e);
+      event.failed(e);
       throw e;
     }
   }
@@ -215,8 +215,8 @@ final class ChangeRequests {
     static final Look NOTHING = new Look(null, Optional.empty(), null);
   }
 
-  /// Shows the object that a change is made to, if it is made to one. That it cannot be shown stops
-  /// nobody: whoever makes the change will say what is wrong.
+  /// Reads the object of a change, if it has one. A failure is ignored here: the change itself will
+  /// report it.
   private Look look(Route route, Request request, Caller caller) {
     return route.hasObject() ? look(route.pathOfObject(request.rawPath()), caller) : Look.NOTHING;
   }

@@ -4,7 +4,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 
-/// A body in chunks, as HTTP/1.1 sends one whose length is not known when it begins.
+/// Decodes an HTTP/1.1 chunked body.
 final class ChunkedInput extends InputStream {
   private static final int MAX_LINE_BYTES = 64;
 

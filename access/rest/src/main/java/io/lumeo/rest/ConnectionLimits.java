@@ -23,8 +23,8 @@ import java.util.function.Predicate;
 /// Bounds the open connections: those of an address until somebody authenticates on them, and from
 /// then on those of that account.
 ///
-/// Each takes memory of the process that serves the volumes too. Whoever is over a limit loses its
-/// own oldest connection, so a client that sits there and says nothing keeps nobody else out.
+/// Each connection takes memory of the process that also serves the volumes. A client over its
+/// limit loses its own oldest connection, so idle clients lock nobody out.
 ///
 /// The web server has no such thing, but asks for the options of each connection that it accepts.
 /// Safe for use by several threads.

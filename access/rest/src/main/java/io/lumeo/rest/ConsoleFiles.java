@@ -8,10 +8,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// The web console's files, which lie on the class path.
+/// Serves the web console's files from the class path.
 ///
-/// Paths without a dot are places within the console, and lead to its one page. What lies in
-/// `assets/` has its content's hash in its name, so a browser may keep it for good.
+/// Paths without a dot are console routes and get its one page. Files in `assets/` have a content
+/// hash in their names, so browsers may cache them forever.
 final class ConsoleFiles {
   private static final String ROOT = "io/lumeo/console/";
 

@@ -6,7 +6,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// What is different between two looks at an object, field by field as text.
+/// A field-by-field diff of two versions of an object, as text.
 public record Difference(Map<String, String> before, Map<String, String> after) {
   static final Difference NONE = new Difference(Map.of(), Map.of());
 

@@ -9,7 +9,7 @@ import java.lang.System.Logger.Level;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/// Finds out who asks and what is asked, and has it done. Knows nothing of the web server.
+/// Authenticates, routes and runs requests, independently of the web server.
 final class Dispatcher {
   /// What is not of the console.
   private static final Pattern RESOURCE = Pattern.compile("/(?:api|metrics|health|debug)(?:/.*)?");
@@ -20,19 +20,19 @@ final class Dispatcher {
 
   private static final Logger LOG = System.getLogger(Dispatcher.class.getName());
 
-  private final Authenticator doorkeeper;
+  private final Authenticator authenticator;
   private final Router router;
   private final ChangeRequests changes;
   private final ConsoleFiles console;
   private final Bulkheads bulkheads;
 
   Dispatcher(
-      Authenticator doorkeeper,
+      Authenticator authenticator,
       Router router,
       ChangeRequests changes,
       ConsoleFiles console,
       Bulkheads bulkheads) {
-    this.doorkeeper = doorkeeper;
+    this.authenticator = authenticator;
     this.router = router;
     this.changes = changes;
     this.console = console;
@@ -42,7 +42,7 @@ final class Dispatcher {
   /// Whatever happens, there is an answer.
   Answer answer(Request request, Progress progress) {
     try {
-      doorkeeper.checkWay(request);
+      authenticator.checkWay(request);
       return RESOURCE.matcher(request.rawPath()).matches()
           ? resource(request, progress)
           : page(request);
@@ -65,7 +65,7 @@ final class Dispatcher {
   private Answer resource(Request request, Progress progress) throws IOException {
     var found = router.find(request.method(), request.rawPath());
     var isOpen = found instanceof Router.Found.Resource(var route, _) && route.role() == null;
-    var caller = isOpen ? Caller.nobody(request.address()) : doorkeeper.identify(request);
+    var caller = isOpen ? Caller.nobody(request.address()) : authenticator.identify(request);
     if (isOpen) {
       request.body().isOfStranger();
     } else {
@@ -91,7 +91,7 @@ final class Dispatcher {
     }
     route.admit(call.caller(), request.rawPath());
     return read(request, route, call)
-        .guardedBy(() -> route.admit(doorkeeper.identify(request), request.rawPath()));
+        .guardedBy(() -> route.admit(authenticator.identify(request), request.rawPath()));
   }
 
   /// What is open to everybody is small and at hand, and events are shared: neither needs a slot.

@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The version of an object in a word: a hash of what others can change of it. It is not for
-/// caches: what is measured of the object may be different all the same.
+/// An object's ETag: a hash of its changeable fields. It is not for caching, since measured fields
+/// may differ under the same tag.
 final class EntityTag {
   private EntityTag() {}
 

@@ -6,11 +6,10 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 
-/// One watcher's connection: server-sent events, as HTML specifies them.
+/// One subscriber's stream of server-sent events.
 ///
-/// When nothing happens a comment is sent now and then, by which both sides learn that the other is
-/// still there. When something was missed, `reset` says so: what the watcher knows is then old, and
-/// it should read anew.
+/// An idle stream sends comments as keep-alives. After missed events it sends `reset`: the
+/// subscriber's state is stale and must be read again.
 final class EventStream {
   static final String MEDIA_TYPE = "text/event-stream";
 

@@ -15,12 +15,12 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/// What changes, for those who watch: whoever changes something publishes how it is now, and every
-/// watcher is sent it in the same order.
+/// The event bus: each change publishes the new state, and all subscribers get it in the same
+/// order.
 ///
-/// The latest are kept, so that a watcher who lost its connection goes on where it was. Nothing is
-/// kept for each watcher: one that is too slow finds what it should read next gone, and is told to
-/// begin anew. Safe for use by several threads.
+/// The latest events are buffered, so a subscriber can resume after a lost connection. There is no
+/// queue per subscriber: one that falls behind the buffer is told to start over. Safe for use by
+/// several threads.
 public final class Events implements AutoCloseable {
   public Events() {}
 
@@ -46,8 +46,8 @@ public final class Events implements AutoCloseable {
   private long published;
   private boolean isClosed;
 
-  /// One event, as HTML specifies them, written once for all who watch. Never compared with
-  /// another, so the array does no harm.
+  /// One server-sent event, encoded once for all subscribers. Never compared, so the array does no
+  /// harm.
   @SuppressWarnings("ArrayRecordComponent")
   record Event(long number, byte[] text) {}
 

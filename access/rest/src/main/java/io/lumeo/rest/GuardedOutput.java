@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
 
-/// What is sent for minutes, as events are: whoever is shut out meanwhile, or logs out, is sent no
-/// more of it. That is looked at every few seconds, when something is sent.
+/// A long-lived response, such as events, that ends when the caller logs out or is disabled. That
+/// is checked every few seconds, on a write.
 final class GuardedOutput extends FilterOutputStream {
   private static final long PAUSE_NANOS = Duration.ofSeconds(5).toNanos();
 

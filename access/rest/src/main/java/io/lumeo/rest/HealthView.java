@@ -3,7 +3,7 @@ package io.lumeo.rest;
 import io.lumeo.thin.PoolMode;
 import org.jspecify.annotations.Nullable;
 
-/// Whether the server does its work. Open to all, so it says little.
+/// The server's health. It is public, so it says little.
 ///
 /// @param status `ok`, or `degraded` when the pool cannot do all it should
 /// @param instance names this run of the server; a client knows by it that it speaks to the run

@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.MDC;
 
-/// Takes requests from the web server to the [Dispatcher], and sends what comes back.
+/// Adapts the web server's requests and responses to the [Dispatcher].
 final class HttpAdapter {
   private static final HeaderName FORWARDED_FOR = HeaderNames.create(Proxies.FORWARDED_FOR);
   private static final HeaderName CHALLENGE = HeaderNames.create(Token.CHALLENGE);
@@ -125,8 +125,7 @@ final class HttpAdapter {
         exchange);
   }
 
-  /// The address itself: its name is whatever its owner lets it be called, and is written down and
-  /// counted by nobody.
+  /// The numeric address: its owner controls the DNS name, so that is neither recorded nor counted.
   private String address(ServerRequest received) {
     if (!(received.remotePeer().address() instanceof InetSocketAddress peer)) {
       throw new CloseConnectionException("the connection was closed to make room for another");

@@ -21,9 +21,8 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// As much of an HTTP/1.1 client as one request to our own server takes: a connection each, bodies
-/// of known length, and lines of progress. The JDK's client costs a short command a good part of
-/// its time.
+/// A minimal HTTP/1.1 client for our own server: a connection per request, bodies of known length,
+/// and progress lines. The JDK's client costs a short command a good part of its time.
 ///
 /// The token is shown only to a server that has proved to know it; any other is refused with
 /// [StorageException.Denied].
@@ -45,25 +44,25 @@ final class HttpClient {
   /// Sends one request; `body` is a record, a list of records, or null for none.
   ///
   /// @throws ConnectException if nothing was sent
-  Response send(String method, String path, @Nullable Object body, ReadTimeout patience)
+  Response send(String method, String path, @Nullable Object body, ReadTimeout timeout)
       throws IOException {
-    try (var socket = connect(patience)) {
-      var in = ask(socket, request(method, path, body, "application/json"), patience);
+    try (var socket = connect(timeout)) {
+      var in = ask(socket, request(method, path, body, "application/json"), timeout);
       var head = head(in);
       return new Response(head.status(), content(head, in));
     }
   }
 
-  /// Sends one request for work that may take long, and watches it. When `progress` says so it is
-  /// left alone: the server notices, and stops.
+  /// Sends a long-running request and reports its progress. If `progress` cancels, it disconnects;
+  /// the server notices and stops.
   ///
   /// @throws ConnectException if nothing was sent
   /// @throws InterruptedIOException if `progress` stopped it
   Response watch(
-      String method, String path, @Nullable Object body, Progress progress, ReadTimeout patience)
+      String method, String path, @Nullable Object body, Progress progress, ReadTimeout timeout)
       throws IOException {
-    try (var socket = connect(patience)) {
-      var in = ask(socket, request(method, path, body, ProgressLines.MEDIA_TYPE), patience);
+    try (var socket = connect(timeout)) {
+      var in = ask(socket, request(method, path, body, ProgressLines.MEDIA_TYPE), timeout);
       var head = head(in);
       return head.header("content-type").startsWith(ProgressLines.MEDIA_TYPE)
           ? lastLine(new ChunkedInput(in), progress)
@@ -72,16 +71,16 @@ final class HttpClient {
   }
 
   /// A server whose queue of connections is full is silent, not gone.
-  private Socket connect(ReadTimeout patience) throws IOException {
+  private Socket connect(ReadTimeout timeout) throws IOException {
     long begunNanos = System.nanoTime();
     while (true) {
       var socket = new Socket();
       try {
-        socket.connect(address, Math.toIntExact(patience.step().toMillis()));
+        socket.connect(address, Math.toIntExact(timeout.step().toMillis()));
         return socket;
       } catch (SocketTimeoutException _) {
         socket.close();
-        patience.bear(Duration.ofNanos(System.nanoTime() - begunNanos));
+        timeout.bear(Duration.ofNanos(System.nanoTime() - begunNanos));
       } catch (IOException e) {
         socket.close();
         throw e;
@@ -90,8 +89,8 @@ final class HttpClient {
   }
 
   /// Sends a request, and returns the stream of its answer.
-  private InputStream ask(Socket socket, byte[] request, ReadTimeout patience) throws IOException {
-    var in = new BufferedInputStream(new TimedInput(socket, patience));
+  private InputStream ask(Socket socket, byte[] request, ReadTimeout timeout) throws IOException {
+    var in = new BufferedInputStream(new TimedInput(socket, timeout));
     if (token != null) {
       requireProof(token, socket, in);
     }

@@ -2,7 +2,8 @@ package io.lumeo.rest;
 
 import java.time.Duration;
 
-/// How much of the server its clients can hold. The manual's page on the server lists the same.
+/// The limits on what clients can hold of the server. The manual's page on the server lists the
+/// same.
 ///
 /// @param anonymous connections on which nobody has authenticated, from all addresses together
 /// @param perAddress the same from one address

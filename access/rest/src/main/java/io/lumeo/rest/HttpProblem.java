@@ -2,7 +2,7 @@ package io.lumeo.rest;
 
 import java.io.IOException;
 
-/// A request that HTTP itself refuses, before any volume is asked.
+/// An HTTP-level refusal of a request, before storage is touched.
 final class HttpProblem extends IOException {
   private static final long serialVersionUID = 1;
 

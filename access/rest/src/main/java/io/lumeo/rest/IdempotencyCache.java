@@ -15,10 +15,10 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jdbi.v3.core.Handle;
 
-/// What was answered to changes that carried an `Idempotency-Key`, for a day: who lost the answer
-/// can send the same request again, and it is not made twice.
+/// Caches for a day the responses to changes with an `Idempotency-Key`, so that a retry is not
+/// applied twice.
 ///
-/// Only what went well is kept; what was refused or failed may be tried again.
+/// Only successes are cached; refused or failed requests may be retried.
 final class IdempotencyCache {
   private static final Duration KEPT = Duration.ofDays(1);
   private static final int LONGEST_KEY = 200;

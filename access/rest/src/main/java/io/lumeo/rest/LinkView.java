@@ -1,4 +1,4 @@
 package io.lumeo.rest;
 
-/// Where in the console a browser is logged in as the owner, once and within ten minutes.
+/// The owner's one-time sign-in link, valid for ten minutes.
 public record LinkView(String path) {}

@@ -1,6 +1,6 @@
 package io.lumeo.rest;
 
-/// That the process answers.
+/// The liveness response.
 ///
 /// @param status always `ok`
 public record LiveView(String status) {}

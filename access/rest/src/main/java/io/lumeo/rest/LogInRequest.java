@@ -4,8 +4,7 @@ import io.lumeo.oidc.ProviderReply;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A user and the password, or a one-time link's code, or what a provider has sent the browser back
-/// with.
+/// The body of a log-in: user and password, a one-time link's code, or a provider's callback.
 public record LogInRequest(
     @Nullable String user,
     @Nullable String password,

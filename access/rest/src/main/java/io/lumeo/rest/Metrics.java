@@ -36,8 +36,7 @@ final class Metrics {
     this.version = version;
   }
 
-  /// The page of this moment, which is written one metric after the other: with very many volumes
-  /// all at once would be more than the heap has.
+  /// The current page, streamed metric by metric: with very many volumes it would not fit the heap.
   Answer.Source page() throws IOException {
     var pool = volumes.pool();
     var list = volumes.list();

@@ -23,8 +23,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The resources described as OpenAPI 3.1. It is made of the routes that answer and of the records
-/// that they read and write, so it cannot say anything else than they do.
+/// The OpenAPI 3.1 description. It is generated from the routes and their records, so it cannot
+/// disagree with them.
 final class OpenApi {
   private static final String DESCRIPTION =
       """

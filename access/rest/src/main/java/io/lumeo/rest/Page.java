@@ -14,11 +14,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// A piece of a long list: `limit` items that come after the one that `after` names, and in `Link`
-/// where the next ones are.
+/// A page of a list: `limit` items after the one that `after` names, with the next page in `Link`.
 ///
-/// The position is a key and not a number, so nothing is shown twice or left out when items come or
-/// go between two pieces.
+/// The cursor is a key, not an offset, so no item is repeated or skipped when the list changes
+/// between pages.
 public final class Page {
   private static final int LARGEST = 10_000;
 
@@ -46,8 +45,8 @@ public final class Page {
     List<T> read(Optional<String> after, int limit) throws IOException;
   }
 
-  /// The piece that a call asks for of a list that is never whole in memory: where it names no
-  /// limit, as much as one can ask for.
+  /// The requested page of a list that is never whole in memory; without a limit, the largest page
+  /// allowed.
   public static <T> Answer read(Call call, Function<T, String> key, Reader<T> reader)
       throws IOException {
     int limit = Math.min(limit(call), LARGEST);

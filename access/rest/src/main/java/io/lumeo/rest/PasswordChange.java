@@ -1,6 +1,6 @@
 package io.lumeo.rest;
 
-/// A new password for whoever knows the old one.
+/// The body of a password change; it needs the old password.
 public record PasswordChange(String currentPassword, String password) {
   /// Never the passwords: records end up in logs.
   @Override

@@ -11,7 +11,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Stands between a caller who waits for a change and the worker that makes it.
+/// Hands a change's response from its worker to the waiting caller.
 ///
 /// At the route's deadline the caller is answered. A change that has not begun by then never
 /// begins; one that has is finished and recorded. It is never interrupted, which would close the

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import org.jspecify.annotations.Nullable;
 
-/// What went wrong, as HTTP says it: RFC 9457, `application/problem+json`.
+/// An error response: RFC 9457, `application/problem+json`.
 ///
 /// @param type `urn:lumeo:problem:<kind>`; the kind is what a program decides on
 /// @param title the kind in words
@@ -67,8 +67,8 @@ public record Problem(String type, String title, int status, String detail) {
     return new Problem(TYPE_PREFIX + Records.word(kind), kind.title, kind.status, detail);
   }
 
-  /// The problem a failure is to the caller. The text of failures that are ours is not shown: it
-  /// belongs in the log.
+  /// Converts a failure to a problem. The text of internal errors is not shown: it belongs in the
+  /// log.
   static Problem of(Throwable failure) {
     return switch (failure) {
       case HttpProblem refused -> refused.problem();

@@ -13,11 +13,11 @@ import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The answer to a client that watches long work: lines of JSON, `{"done":…,"total":…}` now and
-/// then, and a last one with the `result` or the `problem`.
+/// Streams the progress of long work as JSON lines: `{"done":…,"total":…}` now and then, and last
+/// the `result` or the `problem`.
 ///
-/// The answer begins with the first line, so that what fails before the work has begun is answered
-/// as ever. When the client is gone the work is asked to stop.
+/// The response starts with the first line, so an earlier failure gets a normal error response. If
+/// the client disconnects, the work is asked to stop.
 final class ProgressLines implements Progress {
   static final String MEDIA_TYPE = "application/x-ndjson";
 

@@ -22,11 +22,11 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 
-/// Logs in people for whom an OpenID provider vouches.
+/// Logs users in through an OpenID provider.
 ///
-/// The provider sends the browser back to a page of the console, which shows us what it was given
-/// as it would show a password. So it is always our own page that asks, the cookie need not be sent
-/// along from anywhere else, and whatever guards a log-in guards this one.
+/// The provider redirects to a console page, which posts the result as it would a password. So the
+/// request always comes from our own page, the cookie is never needed cross-site, and the usual
+/// log-in protections apply.
 ///
 /// Safe for use by several threads.
 final class ProviderLogIn {
@@ -141,8 +141,8 @@ final class ProviderLogIn {
     }
   }
 
-  /// Where the provider sends people back: by the name by which they came, which is one of ours, or
-  /// the request would not be here. The provider has its own list of such addresses.
+  /// The redirect URI, on the host name of the request, which was already checked to be ours. The
+  /// provider has its own allowlist of these.
   private static URI back(Call call) throws StorageException {
     return origin(call).resolve(PAGE);
   }

@@ -1,6 +1,6 @@
 package io.lumeo.rest;
 
-/// A log-in by a provider that was begun.
+/// A started OpenID log-in.
 ///
 /// @param address where the browser goes on
 public record ProviderStart(String address) {}

@@ -4,12 +4,12 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.Set;
 
-/// Reverse proxies in front of this server, which are believed when they say for whom they ask.
+/// The trusted reverse proxies, whose forwarded client addresses are believed.
 record Proxies(Set<InetAddress> addresses) {
   static final String FORWARDED_FOR = "X-Forwarded-For";
 
-  /// Who asks. Each on the way has added whoever came to it, so the row is read from its end, and
-  /// only as far as our own have written it: what stands before that could be anybody's invention.
+  /// The client's address. Each hop appends its peer, so the list is read from the end, and only as
+  /// far as trusted proxies wrote it: the rest could be forged.
   ///
   /// @param peer at the other end of the connection
   /// @param row of addresses, parted by commas, in one header or several

@@ -5,7 +5,7 @@ import java.net.SocketTimeoutException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// How long a server may be silent before its answer is given up.
+/// How long a client waits for a silent server.
 ///
 /// @param step how long it may be silent before it is asked whether it lives
 /// @param limit how long it may be silent though it lives; null for work that takes its time

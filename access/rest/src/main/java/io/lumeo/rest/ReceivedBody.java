@@ -8,13 +8,13 @@ import java.io.OutputStream;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The body of a request: read once, when it is first wanted, and no more of it than is allowed.
+/// A request body: read once, on first use, up to a size limit.
 final class ReceivedBody implements Call.Body {
   /// A batch of a thousand snapshots fits.
   static final int LONGEST_BYTES = 256 << 10;
 
-  /// What somebody sends who has shown nothing yet: a password, or what a provider gave. It is kept
-  /// in memory for as long as it takes to come.
+  /// The body of an unauthenticated request: a password or a provider's callback. It stays in
+  /// memory while it arrives.
   static final int LONGEST_OF_STRANGERS_BYTES = 8 << 10;
 
   private final String type;
@@ -69,8 +69,7 @@ final class ReceivedBody implements Call.Body {
     return bytes;
   }
 
-  /// The web server tells of a body in pieces that are not as HTTP wants them, or too many, in
-  /// exceptions of several kinds.
+  /// The web server reports malformed or too many chunks with several kinds of exception.
   private byte[] read() throws IOException {
     try {
       var in = content.get();

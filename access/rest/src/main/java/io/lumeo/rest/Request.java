@@ -2,7 +2,7 @@ package io.lumeo.rest;
 
 import java.util.Map;
 
-/// One request as it came in.
+/// An incoming HTTP request.
 ///
 /// @param rawPath with what is encoded in it left so: an encoded slash belongs to a name
 /// @param authority the host and port it asks for

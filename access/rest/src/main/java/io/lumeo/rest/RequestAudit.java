@@ -16,15 +16,15 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Tells the witness what is about to be done, what was done, and what was refused.
+/// Reports each request's intent, outcome or refusal to the [Auditor].
 final class RequestAudit {
   private static final String API = "/api/v1/";
   private static final Logger LOG = System.getLogger(RequestAudit.class.getName());
 
-  private final Auditor witness;
+  private final Auditor auditor;
 
-  RequestAudit(Auditor witness) {
-    this.witness = witness;
+  RequestAudit(Auditor auditor) {
+    this.auditor = auditor;
   }
 
   /// What a request is about, as its path names it: `volumes/db`.
@@ -38,7 +38,7 @@ final class RequestAudit {
   void admit(Route route, Request request, Caller caller) throws IOException {
     try {
       route.admit(caller, request.rawPath());
-      witness.admit(caller, Verb.of(route));
+      auditor.admit(caller, Verb.of(route));
     } catch (IOException e) {
       begin(route, request, caller).failed(e);
       throw e;
@@ -56,7 +56,7 @@ final class RequestAudit {
     private final Request request;
     private final Caller caller;
     private final long begunNanos;
-    private Auditor.Ending ending = Auditor.Ending.withoutIntent(witness);
+    private Auditor.Ending ending = Auditor.Ending.withoutIntent(auditor);
     private boolean hasIntent;
 
     private Pending(Route route, Request request, Caller caller, long begunNanos) {
@@ -68,17 +68,17 @@ final class RequestAudit {
 
     /// A change of storage has recorded itself: its outcome is only counted.
     void recordedElsewhere() {
-      ending = deeds -> deeds.forEach(witness::count);
+      ending = deeds -> deeds.forEach(auditor::count);
     }
 
     /// The same of one that was made.
     void doneElsewhere() {
-      witness.count(
+      auditor.count(
           deed(caller, object(route, request), null, Difference.NONE, AuditEvent.Outcome.DONE, ""));
     }
 
-    /// It is about to be done. Sessions have no intent: strangers must not be able to write one,
-    /// and nothing may keep somebody from logging out.
+    /// Records the intent. Sessions have none: strangers must not be able to write one, and nothing
+    /// may block a log-out.
     ///
     /// @param before the object as it is, or null
     /// @throws IOException if that cannot be written down; it must not be done then
@@ -90,7 +90,7 @@ final class RequestAudit {
       var object = object(route, request);
       var made = wantedNames().stream().map(name -> object + "/" + name).toList();
       var changed = Stream.concat(Stream.of(object), uuidOf(before).stream()).toList();
-      ending = witness.begin(caller, verb, made.isEmpty() ? changed : made);
+      ending = auditor.begin(caller, verb, made.isEmpty() ? changed : made);
       hasIntent = true;
     }
 
@@ -138,8 +138,8 @@ final class RequestAudit {
           : caller;
     }
 
-    /// What is new has no path in the request yet: `volumes` was asked, and it is `volumes/db`. Its
-    /// name is in the answer, or was in what was wanted.
+    /// A new object's path is not in the request: `volumes` becomes `volumes/db`. The name comes
+    /// from the response or the request body.
     private String madeObject(Map<String, String> made) throws IOException {
       var name = made.containsKey("name") ? made.get("name") : String.join("", wantedNames());
       return name.isEmpty() ? object(route, request) : object(route, request) + "/" + name;
@@ -160,8 +160,8 @@ final class RequestAudit {
       return names;
     }
 
-    /// It was refused or went wrong. Who tries far too often is not written down each time, nor is
-    /// what somebody unknown sends that is no attempt to log in: it would fill the disk.
+    /// Records a refusal or failure. To spare the disk it skips some of a caller over the rate
+    /// limit, and anonymous requests other than log-ins.
     void failed(Exception failure) {
       var problem = Problem.of(failure);
       boolean isNoise =

@@ -116,8 +116,8 @@ public final class RestServer implements AutoCloseable {
   /// The door for other machines.
   private record Open(InetSocketAddress address, Certificates certificates) {}
 
-  /// Loads what every web server is made of. It takes a while and needs nothing, so it can be done
-  /// beside something else that has to be done first.
+  /// Preloads the web server's classes. It is slow and depends on nothing, so it can run beside
+  /// other startup work.
   public static void load() {
     WebServer.builder().routing(routing -> routing.any((_, _) -> {})).buildPrototype();
   }
@@ -145,7 +145,7 @@ public final class RestServer implements AutoCloseable {
     private final Set<String> names = new HashSet<>(OUR_HOSTS);
     private @Nullable VolumeService pool;
     private Events events = new Events();
-    private Auditor witness = _ -> {};
+    private Auditor auditor = _ -> {};
     private SlowRequests slow = new SlowRequests(SlowRequests.SLOW);
     private @Nullable Accounts accounts;
     private @Nullable ProviderLogIn provider;
@@ -220,7 +220,7 @@ public final class RestServer implements AutoCloseable {
 
     /// Has everything that is done written down.
     public Builder witness(Auditor told) {
-      witness = told;
+      auditor = told;
       return this;
     }
 
@@ -236,8 +236,7 @@ public final class RestServer implements AutoCloseable {
       return this;
     }
 
-    /// Opens a second door, for other machines: it speaks TLS only. The first one stays for the
-    /// commands of this machine.
+    /// Opens a second, TLS-only listener for other machines. The first stays for local commands.
     ///
     /// @param chain of certificates, in PEM; it and the key are read again when they change
     /// @param key of the first certificate, in PEM
@@ -281,7 +280,7 @@ public final class RestServer implements AutoCloseable {
       return new Dispatcher(
           new Authenticator(names, token, accounts),
           router,
-          new ChangeRequests(router, witness, tasks, replies, bulkheads),
+          new ChangeRequests(router, auditor, tasks, replies, bulkheads),
           new ConsoleFiles(RestServer.class.getClassLoader()),
           bulkheads);
     }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /// One resource and method: `GET /api/v1/users/{user}`.
 ///
-/// Who reads must be a viewer, who changes an operator, unless the route [says otherwise][#needs].
+/// Reading needs a viewer and changing an operator, unless the route [says otherwise][#needs].
 ///
 /// @param summary what it does, in some words
 /// @param role that the caller must have, or null when everybody may ask

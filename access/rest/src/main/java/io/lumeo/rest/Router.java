@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/// Finds what is asked for: the route of a method and a path.
+/// Finds the route of a method and a path.
 final class Router {
   private final List<Known> routes;
 

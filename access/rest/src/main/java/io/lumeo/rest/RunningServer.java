@@ -23,8 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// What a server says of itself in `server.json` in the directory it serves, so that the commands
-/// find it.
+/// The file `server.json` in a served directory, by which commands find the server.
 ///
 /// @param instance names the run of the server
 /// @param pid its process
@@ -48,8 +47,8 @@ public record RunningServer(
   /// The name of the NBD socket in the directory, unless another place is chosen.
   public static final String SOCKET = "nbd.sock";
 
-  /// How long a server may take to say that it lives. One that is gone refuses at once, so only one
-  /// that is stopped or overloaded is waited for.
+  /// The timeout of the liveness check. A dead server refuses at once, so only a stopped or
+  /// overloaded one is waited for.
   static final Duration HEALTH_LIMIT = Duration.ofMinutes(1);
 
   /// The field with the device and inode of the folder. A path would differ in a container.

@@ -8,8 +8,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// A note beside the catalogue of a pool that is served from a directory elsewhere. Who names the
-/// pool by its files learns from it where its server can be found.
+/// A note beside the catalogue that names the directory from which the pool is served, for commands
+/// that name the pool by its files.
 public final class ServedFrom {
   private static final int MAX_BYTES = 1 << 16;
 
@@ -47,8 +47,8 @@ public final class ServedFrom {
     return own.isPresent() && RunningServer.find(own.get()).isPresent() ? own : Optional.empty();
   }
 
-  /// What a killed server left behind is not believed: the directory may have another pool's server
-  /// by now. Nor is a note that a power cut left empty or full of zeroes.
+  /// A killed server's note is ignored, since the directory may serve another pool by now. So is
+  /// one that a power cut left empty or zeroed.
   private static Optional<Path> noted(PoolFiles files) throws IOException {
     try (var folder = TrustedFolder.around(files.catalogue())) {
       var lines =

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 /// The client of the server that serves a pool's folder. It sends requests with the owner's token,
 /// and turns answers into records and failures. Safe for use by several threads.
 ///
-/// A silent server is asked from time to time whether it lives, which it says at once whatever it
-/// does; only then is work waited for however long it takes.
+/// A silent server gets periodic liveness checks, which it answers at once even when busy. While it
+/// does, work is awaited without limit.
 public final class ServerClient {
   /// Stands in a path for the served pool and its system, whatever the server calls them.
   public static final String OWN = "_own";

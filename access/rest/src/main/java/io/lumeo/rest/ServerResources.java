@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// What the server says of itself: health, metrics, events, and what else there is.
+/// The REST routes about the server itself: health, metrics, events and the index.
 final class ServerResources implements ResourceGroup {
   private final String instance;
   private final String version;

@@ -5,11 +5,10 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// The cookie by which a browser shows its session. No script can read it, and it is not sent along
-/// when another site leads here.
+/// The browser's session cookie. Scripts cannot read it, and it is not sent on cross-site requests.
 ///
-/// A browser gives a host's cookies to all its ports. So that several servers can be reached as
-/// `localhost`, through tunnels say, the port that was asked for is part of the name.
+/// Browsers send a host's cookies to all its ports. So the name includes the requested port, and
+/// several servers can be reached as `localhost`, as through tunnels.
 record SessionCookie(String name, boolean isSecure) {
   private static final Pattern PORT = Pattern.compile(":(\\d+)$");
 

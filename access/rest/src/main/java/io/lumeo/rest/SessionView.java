@@ -4,7 +4,7 @@ import io.lumeo.accounts.Role;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/// Who asks, and whom.
+/// The current session: the caller and the server.
 ///
 /// @param csrf what changes must show in `X-CSRF-Token`; empty for who shows a token
 /// @param instance names this run of the server

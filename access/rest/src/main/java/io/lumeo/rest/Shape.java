@@ -1,6 +1,6 @@
 package io.lumeo.rest;
 
-/// What a body is, for those who want to know before they send or read it.
+/// The type of a request or response body, for the API description.
 public sealed interface Shape {
   /// There is no body.
   record Nothing() implements Shape {}

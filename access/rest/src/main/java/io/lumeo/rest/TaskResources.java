@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 
-/// What is being done while nobody waits for it, and what was.
+/// The REST routes for background tasks, running and ended.
 final class TaskResources implements ResourceGroup {
   static final String TASKS = "/api/v1/tasks";
   private static final String[] NARROWED = {"state", "verb", "by"};

@@ -3,7 +3,7 @@ package io.lumeo.rest;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/// Work that goes on while nobody waits for it.
+/// A background task as REST shows it.
 ///
 /// @param title what is done, to what
 /// @param verb the same as the audit calls it, `volume.delete`

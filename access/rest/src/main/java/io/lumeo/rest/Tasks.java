@@ -25,18 +25,17 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 
-/// Work that goes on while nobody waits for it: who began it can look how far it is, stop it, and
-/// see later what came of it.
+/// Runs background tasks. Whoever started one can see its progress, stop it, and read its result
+/// later.
 ///
-/// Tasks are kept in the state file. One that was under way when the process was killed is shown as
-/// failed after the next start: what it had done stays, and nobody goes on with it. Only what a
-/// plan does is gone on with, or taken back: such a task goes on until its plan [ends][#follow].
-/// Safe for use by several threads.
+/// Tasks are kept in the state file. One that was running when the process was killed shows as
+/// failed after the restart; its work stays and is not resumed. Only plans are resumed or rolled
+/// back, and such a task runs until its plan [ends][#follow]. Safe for use by several threads.
 public final class Tasks implements AutoCloseable {
   private static final int MOST_RUNNING = 100;
 
-  /// How long tasks may take at the end to come to a safe point, and how long more to take back
-  /// what they were at when they are interrupted.
+  /// How long tasks get at shutdown to reach a safe point, and how much longer to roll back once
+  /// interrupted.
   private static final Duration GRACE = Duration.ofSeconds(5);
 
   private static final Duration LAST_GRACE = Duration.ofSeconds(60);
@@ -310,9 +309,9 @@ public final class Tasks implements AutoCloseable {
   }
 
   /// Waits for all of them together.
-  private static List<Running> stillRunning(List<Running> tasks, Duration patience)
+  private static List<Running> stillRunning(List<Running> tasks, Duration timeout)
       throws InterruptedException {
-    long end = System.nanoTime() + patience.toNanos();
+    long end = System.nanoTime() + timeout.toNanos();
     var left = new ArrayList<Running>();
     for (var task : tasks) {
       if (!task.over.await(end - System.nanoTime(), TimeUnit.NANOSECONDS)) {

@@ -6,15 +6,15 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 
-/// What a server sends, waited for with [ReadTimeout].
+/// A server's response stream with a [ReadTimeout].
 final class TimedInput extends InputStream {
   private final InputStream in;
-  private final ReadTimeout patience;
+  private final ReadTimeout timeout;
 
-  TimedInput(Socket socket, ReadTimeout patience) throws IOException {
-    socket.setSoTimeout(Math.toIntExact(patience.step().toMillis()));
+  TimedInput(Socket socket, ReadTimeout timeout) throws IOException {
+    socket.setSoTimeout(Math.toIntExact(timeout.step().toMillis()));
     this.in = socket.getInputStream();
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
   @Override
@@ -30,7 +30,7 @@ final class TimedInput extends InputStream {
       try {
         return in.read(target, from, lengthBytes);
       } catch (SocketTimeoutException e) {
-        patience.bear(Duration.ofNanos(System.nanoTime() - begun));
+        timeout.bear(Duration.ofNanos(System.nanoTime() - begun));
       }
     }
   }

@@ -19,8 +19,8 @@ import java.util.Set;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
-/// The secret that the owner of a directory shows to the server that serves it: 256 random bits in
-/// a file that only the owner can read.
+/// The owner's token for a directory's server: 256 random bits in a file that only the owner can
+/// read.
 public final class Token {
   /// The header in which a client sends a random challenge.
   public static final String CHALLENGE = "Lumeo-Challenge";
@@ -102,9 +102,8 @@ public final class Token {
     return new Token(text, isForeign ? folder.owner() : folder.check(FILE).owner());
   }
 
-  /// Shows that a server knows the token, without giving it away: an HMAC of the challenge and of
-  /// the connection. Whoever passes the challenge on to the true server does so over another
-  /// connection, and gets another proof.
+  /// Proves that a server knows the token without revealing it: an HMAC of the challenge and the
+  /// connection. A relay to the true server uses another connection, and so gets another proof.
   ///
   /// @param client the end of the TCP connection that sent the challenge
   /// @param server its other end

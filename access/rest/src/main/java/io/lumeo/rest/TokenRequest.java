@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A token to be.
+/// A new API token.
 ///
 /// @param name which program will have it
 /// @param scopes the paths that it is for, without `/api/v1/`, each with all that lies below it;

@@ -7,7 +7,7 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What a program shows to be let in.
+/// An API token as REST shows it.
 ///
 /// @param scopes the paths that it is for, each with all below it; all that the role may if there
 ///   are none

@@ -6,8 +6,8 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/// Ends writes to clients that have stopped reading, and bodies that come drop by drop. A socket
-/// has no time limit for either, so the connection is closed. Safe for use by several threads.
+/// Times out writes to clients that stopped reading, and bodies that trickle in. A socket has no
+/// time limit for either, so the connection is closed. Safe for use by several threads.
 final class TransferDeadline implements AutoCloseable {
   private final ScheduledThreadPoolExecutor clock;
   private final Duration limit;

@@ -3,7 +3,7 @@ package io.lumeo.rest;
 import io.lumeo.accounts.Role;
 import org.jspecify.annotations.Nullable;
 
-/// What is to be different of a user; null leaves as it is.
+/// An update of a user; null fields stay.
 ///
 /// @param disabled whether it is shut out
 public record UserChange(

@@ -2,7 +2,7 @@ package io.lumeo.rest;
 
 import io.lumeo.accounts.Role;
 
-/// A user to be.
+/// A new user.
 public record UserRequest(String name, Role role, String password) {
   /// Never the password: records end up in logs.
   @Override

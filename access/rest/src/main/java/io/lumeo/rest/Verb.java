@@ -2,9 +2,8 @@ package io.lumeo.rest;
 
 import java.util.List;
 
-/// What a route does, in the words of the audit: `POST /api/v1/systems/S/volumes` is
-/// `volume.create`, and `POST /api/v1/systems/S/volumes/{volume}/rollback` is `volume.rollback`. On
-/// which of the systems is no part of what is done.
+/// A route's audit verb: `POST /api/v1/systems/S/volumes` is `volume.create`, and `POST
+/// /api/v1/systems/S/volumes/{volume}/rollback` is `volume.rollback`. The system is not part of it.
 final class Verb {
   private Verb() {}
 

@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/// A reference-counted connection to a pool. An unserved pool can be open only once, so concurrent users share one
-/// connection and the last closes it.
+/// A reference-counted connection to a pool. An unserved pool can be open only once, so concurrent
+/// users share one connection and the last closes it.
 ///
 /// Safe for use by several threads.
 final class Connections {

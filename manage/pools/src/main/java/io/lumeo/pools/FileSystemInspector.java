@@ -5,8 +5,8 @@ import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 
-/// Inspects the file systems of served volumes. A pool sees only bytes, so this takes a host that attaches the volume
-/// as a block device.
+/// Inspects the file systems of served volumes. A pool sees only bytes, so this takes a host that
+/// attaches the volume as a block device.
 @FunctionalInterface
 public interface FileSystemInspector {
   /// Nobody looks into any.

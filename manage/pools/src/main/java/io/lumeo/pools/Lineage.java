@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The ancestry of volumes and snapshots, from the origins in the catalogue.
 ///
-/// The format keeps no origin for a device made outside Lumeo, by the kernel or LVM. It may come from anything, so it
-/// and its descendants count as related to everything: the user knows better.
+/// The format keeps no origin for a device made outside Lumeo, by the kernel or LVM. It may come
+/// from anything, so it and its descendants count as related to everything: the user knows better.
 public final class Lineage {
   /// One before it in line.
   ///
@@ -39,7 +39,8 @@ public final class Lineage {
     this.volumes = volumes;
   }
 
-  /// Refuses a rollback to the snapshot of an unrelated volume: that would replace the content, not revert it.
+  /// Refuses a rollback to the snapshot of an unrelated volume: that would replace the content, not
+  /// revert it.
   ///
   /// @throws StorageException.Unsupported if both lines are known and have no ancestor in common
   public void requireRelated(VolumeView volume, VolumeView snapshot) throws IOException {

@@ -113,7 +113,8 @@ public final class LocalVolumes implements VolumeService {
         volumes.uuid().toString());
   }
 
-  /// Monotonic counters; every change of the pool raises one. Not the transaction id, which its owner may set back.
+  /// Monotonic counters; every change of the pool raises one. Not the transaction id, which its
+  /// owner may set back.
   private long sequence(PoolStatus status) {
     return volumes.changeCount()
         + status.snapshotTime()
@@ -153,8 +154,8 @@ public final class LocalVolumes implements VolumeService {
     return folder.toRealPath().resolve(file.getFileName()).toString();
   }
 
-  /// Validates the options first, since growth cannot be undone, and sets them last, so that none refers to space that
-  /// is not there.
+  /// Validates the options first, since growth cannot be undone, and sets them last, so that none
+  /// refers to space that is not there.
   @Override
   public PoolView changePool(PoolChange change) throws IOException {
     var status = volumes.status();
@@ -229,8 +230,8 @@ public final class LocalVolumes implements VolumeService {
     return views;
   }
 
-  /// Resize after all that may be refused, since a shrink loses data. Rename last, so that each step can be retried
-  /// under the old name.
+  /// Resize after all that may be refused, since a shrink loses data. Rename last, so that each
+  /// step can be retried under the old name.
   @Override
   public VolumeView change(String name, VolumeChange change) throws IOException {
     var volume = volumes.get(name);

@@ -14,8 +14,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// One operation on a pool: its command line, its execution and its postcondition. Existing volumes are identified by
-/// uuid; the name is the one they have afterwards.
+/// One operation on a pool: its command line, its execution and its postcondition. Existing volumes
+/// are identified by uuid; the name is the one they have afterwards.
 sealed interface PoolAction {
 
   /// The words of the command that does the same, without those that name the pool; empty when no

@@ -146,8 +146,8 @@ public record PoolChange(
     return Math.ceilDiv(bytes, dataBlockBytes);
   }
 
-  /// Refuses settings that conflict with the data size: a low-water mark above it would always warn, and a growth
-  /// maximum below it would never be used.
+  /// Refuses settings that conflict with the data size: a low-water mark above it would always
+  /// warn, and a growth maximum below it would never be used.
   ///
   /// @param dataBytes the size of the data now, or after what else is asked for
   /// @throws StorageException.InvalidArgument with the limit

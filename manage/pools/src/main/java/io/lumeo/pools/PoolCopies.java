@@ -13,8 +13,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// Plans copies of snapshots from other systems. Each begins as a clone of the previous copy, is tagged as arriving,
-/// and becomes a snapshot when complete.
+/// Plans copies of snapshots from other systems. Each begins as a clone of the previous copy, is
+/// tagged as arriving, and becomes a snapshot when complete.
 final class PoolCopies {
   private PoolCopies() {}
 
@@ -32,8 +32,8 @@ final class PoolCopies {
         : onBase(state, draft, change, PoolGuards.volume(state, base), id);
   }
 
-  /// A copy is written only where its snapshot has data. The rest of a new block would hold stale data that is no part
-  /// of the snapshot.
+  /// A copy is written only where its snapshot has data. The rest of a new block would hold stale
+  /// data that is no part of the snapshot.
   private static void zeroesNewBlocks(PoolView pool) throws Refused {
     if (!pool.zeroNewBlocks()) {
       throw new Refused(
@@ -92,8 +92,8 @@ final class PoolCopies {
     return tags;
   }
 
-  /// The tag goes last: while it is there, the copy counts as incomplete. The freeze detects open clients, and waits
-  /// for one that has just left.
+  /// The tag goes last: while it is there, the copy counts as incomplete. The freeze detects open
+  /// clients, and waits for one that has just left.
   static Draft<PoolStep> complete(PoolState state, PoolDrafting draft, CompleteCopy change)
       throws StorageFailure {
     var volume = PoolGuards.volume(state, change.volume());

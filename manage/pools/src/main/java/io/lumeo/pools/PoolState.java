@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The state of a pool at one moment, for planning and for checking steps.
 ///
-/// Indexed by uuid and by name: a pool can have 100,000 volumes, and an inventory looks up the origin and clients of
-/// each.
+/// Indexed by uuid and by name: a pool can have 100,000 volumes, and an inventory looks up the
+/// origin and clients of each.
 final class PoolState {
   /// How often one looks again at a pool that others change meanwhile.
   private static final int LOOKS = 5;
@@ -69,8 +69,9 @@ final class PoolState {
     return index;
   }
 
-  /// Reads a pool's state. It is consistent unless others change the pool all the time; then each volume is right by
-  /// itself, and the sequence is that before the listing, so that [#refreshed] does not take the list for current.
+  /// Reads a pool's state. It is consistent unless others change the pool all the time; then each
+  /// volume is right by itself, and the sequence is that before the listing, so that [#refreshed]
+  /// does not take the list for current.
   static PoolState read(VolumeService service, Instant now) throws IOException {
     var pool = service.pool();
     for (int look = 1; ; look++) {
@@ -133,9 +134,9 @@ final class PoolState {
     return clients.getOrDefault(volume.name(), List.of());
   }
 
-  /// The uuid of a volume's origin, or null if it has none or it is unknown. A volume younger than this one only reuses
-  /// the name of a deleted origin. A copy from another system has the volume there as its origin, whatever it began as
-  /// here.
+  /// The uuid of a volume's origin, or null if it has none or it is unknown. A volume younger than
+  /// this one only reuses the name of a deleted origin. A copy from another system has the volume
+  /// there as its origin, whatever it began as here.
   @Nullable String origin(VolumeView volume) {
     var tagged = OwnTags.originIn(volume.tags());
     if (volume.origin() == null

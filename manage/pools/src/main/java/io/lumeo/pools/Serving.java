@@ -13,8 +13,9 @@ public interface Serving {
   /// What is served, to whom.
   List<ExportView> exports() throws IOException;
 
-  /// Runs `change` while no client has the volume open or can open it: a disk must not change under a mounted file
-  /// system. The change must use the volume's id, since its name may be reused at any time.
+  /// Runs `change` while no client has the volume open or can open it: a disk must not change under
+  /// a mounted file system. The change must use the volume's id, since its name may be reused at
+  /// any time.
   ///
   /// @throws io.lumeo.block.StorageException.Busy naming the clients, if there are any
   default <T> T undisturbed(Volume volume, Change<T> change) throws IOException {

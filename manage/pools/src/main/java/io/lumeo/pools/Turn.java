@@ -5,8 +5,8 @@ import io.lumeo.storage.RetryWindow;
 import java.io.IOException;
 import java.time.Duration;
 
-/// Waits for the lock of an unserved pool. Commands and the agent's polls hold it only briefly, so others wait instead
-/// of failing. On a timeout the error names the holder, such as a server.
+/// Waits for the lock of an unserved pool. Commands and the agent's polls hold it only briefly, so
+/// others wait instead of failing. On a timeout the error names the holder, such as a server.
 public final class Turn {
   private static final Duration PATIENCE = Duration.ofSeconds(10);
   private static final Duration PAUSE = Duration.ofMillis(20);

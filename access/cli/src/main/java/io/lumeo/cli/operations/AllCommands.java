@@ -20,16 +20,16 @@ public final class AllCommands {
   ///
   /// @param monitoring watches for the agent
   public static List<Entry> entries(
-      ProcessEnvironment surroundings,
+      ProcessEnvironment environment,
       Console console,
       StopSignal stop,
       Monitoring.Factory monitoring) {
-    var storage = new StorageSession(new LocatedSystems(surroundings), console, stop);
+    var storage = new StorageSession(new LocatedSystems(environment), console, stop);
     return Stream.of(
             StorageCommands.entries(storage),
-            PoolVerbs.entries(storage, new PoolChronicle(surroundings, console), console),
+            PoolVerbs.entries(storage, new PoolChronicle(environment, console), console),
             List.of(LvmCommands.entry(storage)),
-            OperationsCommands.entries(surroundings, console, stop, monitoring))
+            OperationsCommands.entries(environment, console, stop, monitoring))
         .flatMap(List::stream)
         .toList();
   }

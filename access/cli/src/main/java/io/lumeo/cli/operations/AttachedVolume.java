@@ -15,8 +15,8 @@ import java.util.concurrent.TimeoutException;
 
 /// An NBD volume attached as a block device of a host, until closed.
 ///
-/// `nbdfuse` exposes it as a file and `losetup` makes that a device. This needs no contended device such as
-/// `/dev/nbd0`, and one folder's name finds all of it again.
+/// `nbdfuse` exposes it as a file and `losetup` makes that a device. This needs no contended device
+/// such as `/dev/nbd0`, and one folder's name finds all of it again.
 final class AttachedVolume implements AutoCloseable {
   private static final Duration LONGEST = Duration.ofDays(1);
   private static final Duration PATIENCE = Duration.ofSeconds(20);

@@ -26,27 +26,27 @@ final class ConfigurationChoice {
   @Nullable Path directory;
 
   /// The pool that the command is about, if it is about one.
-  Optional<Path> pool(ProcessEnvironment surroundings) {
+  Optional<Path> pool(ProcessEnvironment environment) {
     if (directory != null) {
       return Optional.of(directory);
     }
-    return file != null || surroundings.environment().apply("LUMEO_CONFIG").isPresent()
+    return file != null || environment.environment().apply("LUMEO_CONFIG").isPresent()
         ? Optional.empty()
-        : surroundings.poolFolder();
+        : environment.poolFolder();
   }
 
   /// The choice for an address with this SYSTEM, in the order of [SystemLocator].
-  ConfigurationChoice forSystem(String system, ProcessEnvironment surroundings) throws IOException {
+  ConfigurationChoice forSystem(String system, ProcessEnvironment environment) throws IOException {
     var choice = new ConfigurationChoice();
     choice.file = file;
     choice.directory = Address.folderOf(system).orElse(directory);
     if (!system.isEmpty() && Address.folderOf(system).isEmpty()) {
-      var usual = ConfigurationFile.ifThere(file, surroundings).map(Configuration::hosts);
+      var usual = ConfigurationFile.ifThere(file, environment).map(Configuration::hosts);
       if (system.equals("local")
           || usual
               .filter(hosts -> hosts.contains(ConfiguredHosts.settings(system, hosts)))
               .isPresent()) {
-        choice.file = ConfigurationFile.of(file, surroundings).path();
+        choice.file = ConfigurationFile.of(file, environment).path();
       }
     }
     return choice;
@@ -56,7 +56,7 @@ final class ConfigurationChoice {
   /// host, else the only one there is.
   ///
   /// @param system its SYSTEM, for which this is [the choice][#forSystem]
-  HostSettings host(String system, Configuration configuration, ProcessEnvironment surroundings)
+  HostSettings host(String system, Configuration configuration, ProcessEnvironment environment)
       throws IOException {
     var hosts = configuration.hosts();
     if (!system.isEmpty() && Address.folderOf(system).isEmpty()) {
@@ -65,7 +65,7 @@ final class ConfigurationChoice {
           ? meant
           : OperationsSession.hosts(configuration, system).getFirst();
     }
-    var pool = pool(surroundings);
+    var pool = pool(environment);
     if (pool.isPresent()) {
       return OperationsSession.poolHost(configuration, pool.get());
     }
@@ -78,12 +78,12 @@ final class ConfigurationChoice {
             .formatted(hosts.size()));
   }
 
-  ConfigurationFile choose(ProcessEnvironment surroundings) throws IOException {
-    var pool = pool(surroundings);
+  ConfigurationFile choose(ProcessEnvironment environment) throws IOException {
+    var pool = pool(environment);
     if (file != null || pool.isEmpty()) {
-      return ConfigurationFile.of(file, surroundings);
+      return ConfigurationFile.of(file, environment);
     }
-    var found = PoolConfiguration.find(pool.get(), null, surroundings);
+    var found = PoolConfiguration.find(pool.get(), null, environment);
     return found.isPresent() ? found.get() : PoolConfiguration.initial(pool.get());
   }
 }

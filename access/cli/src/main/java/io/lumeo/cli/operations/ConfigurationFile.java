@@ -27,17 +27,17 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   }
 
   /// The file, whether it is there or not. That of a pool follows its folder to a new place.
-  public static ConfigurationFile of(@Nullable Path named, ProcessEnvironment surroundings)
+  public static ConfigurationFile of(@Nullable Path named, ProcessEnvironment environment)
       throws IOException {
     var file =
         new ConfigurationFile(
             named != null
                 ? named
-                : surroundings
+                : environment
                     .environment()
                     .apply("LUMEO_CONFIG")
                     .map(Path::of)
-                    .orElse(surroundings.usualConfiguration()));
+                    .orElse(environment.usualConfiguration()));
     if (file.pool().isPresent() && Files.exists(file.path)) {
       PoolConfiguration.followIfMoved(file.pool().get());
     }
@@ -54,10 +54,10 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   /// there.
   ///
   /// @throws StorageException.InvalidArgument if it has mistakes
-  static Optional<Configuration> ifThere(@Nullable Path named, ProcessEnvironment surroundings)
+  static Optional<Configuration> ifThere(@Nullable Path named, ProcessEnvironment environment)
       throws IOException {
-    var file = of(named, surroundings);
-    var optional = file.path.equals(surroundings.usualConfiguration());
+    var file = of(named, environment);
+    var optional = file.path.equals(environment.usualConfiguration());
     if (file.path.equals(NONE) || (optional && Files.notExists(file.path))) {
       return Optional.empty();
     }

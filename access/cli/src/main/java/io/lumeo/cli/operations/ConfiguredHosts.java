@@ -38,20 +38,20 @@ import org.jspecify.annotations.Nullable;
 public final class ConfiguredHosts {
   private static final String THIS_HOST = "local";
 
-  private final ProcessEnvironment surroundings;
+  private final ProcessEnvironment environment;
   private final Function<Path, Optional<PoolAccess>> pools;
 
   /// Hosts as these surroundings know them.
-  public ConfiguredHosts(ProcessEnvironment surroundings) {
-    this(surroundings, _ -> Optional.empty());
+  public ConfiguredHosts(ProcessEnvironment environment) {
+    this(environment, _ -> Optional.empty());
   }
 
   /// The same in a process that may have a pool open itself.
   ///
   /// @param pools opens the pool of a folder in this process; empty to look for its server first
   public ConfiguredHosts(
-      ProcessEnvironment surroundings, Function<Path, Optional<PoolAccess>> pools) {
-    this.surroundings = surroundings;
+      ProcessEnvironment environment, Function<Path, Optional<PoolAccess>> pools) {
+    this.environment = environment;
     this.pools = pools;
   }
 
@@ -68,14 +68,14 @@ public final class ConfiguredHosts {
 
   /// The installation whose agent has begun with the state of a configuration.
   Optional<Installation> installation(Configuration configuration) throws StateException {
-    try (var state = surroundings.stateOf(configuration, Installation.COMPONENT).orElse(null)) {
+    try (var state = environment.stateOf(configuration, Installation.COMPONENT).orElse(null)) {
       return state == null ? Optional.empty() : Installation.in(state);
     }
   }
 
   /// The host that the options name, with the way to run commands on it.
   HostSetup setup(HostOptions options) throws StorageFailure, IOException {
-    return setup(options, ConfigurationFile.ifThere(options.configuration(), surroundings));
+    return setup(options, ConfigurationFile.ifThere(options.configuration(), environment));
   }
 
   private HostSetup setup(HostOptions options, Optional<Configuration> configuration)
@@ -90,12 +90,12 @@ public final class ConfiguredHosts {
     if (named != null) {
       return named;
     }
-    return surroundings
+    return environment
         .environment()
         .apply("LUMEO_STATE")
         .map(Path::of)
         .or(() -> configuration.map(Configuration::state))
-        .orElse(surroundings.usualState());
+        .orElse(environment.usualState());
   }
 
   static HostSettings settings(@Nullable String wanted, List<HostSettings> hosts) {
@@ -157,34 +157,34 @@ public final class ConfiguredHosts {
       case LocalLvm(var deadline, var always) ->
           lvm(
               settings,
-              surroundings.connections().local(sudo || always),
+              environment.connections().local(sudo || always),
               deadline,
               folder,
               DriverRules.keepingStateIn(folder));
       case RemoteLvm(var destination, var deadline, var always) ->
           lvm(
               settings,
-              surroundings.connections().ssh(destination, sudo || always),
+              environment.connections().ssh(destination, sudo || always),
               deadline,
               folder,
               DriverRules.defaults());
       case LumeoPool pool ->
-          pool(settings, pool.folder(), surroundings.connections().local(sudo), folder);
+          pool(settings, pool.folder(), environment.connections().local(sudo), folder);
       case HostSettings.Provided(var driver, var options) ->
           new HostSetup(
               settings,
               driver.open(settings.name(), options, folder),
-              new CommandRecorder(surroundings.connections().local(sudo), surroundings.time()));
+              new CommandRecorder(environment.connections().local(sudo), environment.time()));
     };
   }
 
   private HostSetup pool(HostSettings settings, Path pool, Commands commands, Path state) {
-    var heard = new CommandRecorder(commands, surroundings.time());
+    var heard = new CommandRecorder(commands, environment.time());
     var inspector =
         new OwnerWarning(pool, ServedVolumes.seenBy(heard, commands instanceof HelperCommands));
     var name = settings.name();
-    var time = surroundings.time();
-    var random = surroundings.random();
+    var time = environment.time();
+    var random = environment.random();
     var system =
         pools
             .apply(pool)
@@ -199,15 +199,15 @@ public final class ConfiguredHosts {
   private HostSetup lvm(
       HostSettings settings, Commands commands, Duration deadline, Path state, DriverRules rules) {
     boolean throughHelper = commands instanceof HelperCommands;
-    var instrumented = HostSetup.instrumented(commands, deadline, surroundings.time());
+    var instrumented = HostSetup.instrumented(commands, deadline, environment.time());
     var system =
         new LvmSystem(
             settings.name(),
             instrumented,
             state,
             throughHelper ? DriverRules.throughHelper() : rules,
-            surroundings.time(),
-            surroundings.random());
+            environment.time(),
+            environment.random());
     var devices = new BlockDevices(VolumeDevices.COMMAND, VolumeDevices::read);
     return new HostSetup(settings, system, instrumented, throughHelper, Optional.of(devices));
   }

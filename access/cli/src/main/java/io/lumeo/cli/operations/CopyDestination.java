@@ -105,8 +105,8 @@ record CopyDestination(String system, Optional<String> pool) {
         pool);
   }
 
-  /// The name of the hold on the last copied snapshot. Disks that rotate at one mount point each need their own, so a
-  /// folder's ends with its pool's id.
+  /// The name of the hold on the last copied snapshot. Disks that rotate at one mount point each
+  /// need their own, so a folder's ends with its pool's id.
   String holder(CopyTarget target) {
     var name =
         Address.folderOf(system).isPresent()

@@ -106,11 +106,12 @@ final class DoctorCommand implements Callable<Integer> {
         : examination.whereLumeoExtends(extended, isWatched(configuration.orElseThrow()));
   }
 
-  /// Whether an agent is known to run here. An unreachable state must not prevent the report on the host.
+  /// Whether an agent is known to run here. An unreachable state must not prevent the report on the
+  /// host.
   private boolean isWatched(Configuration configuration) {
-    var surroundings = session.surroundings();
+    var environment = session.surroundings();
     try {
-      return new RunningAgent(surroundings.statePlace(configuration), surroundings.connections())
+      return new RunningAgent(environment.statePlace(configuration), environment.connections())
           .id()
           .isPresent();
     } catch (IOException unknown) {

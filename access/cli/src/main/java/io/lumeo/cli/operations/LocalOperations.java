@@ -24,8 +24,8 @@ import java.util.Optional;
 
 /// Runs the agent's operations by hand, with the agent's code and audit record.
 ///
-/// Beside a running agent it adds to that agent's state. Troubles on a host are the agent's to record, as it also
-/// caches them; here they are discarded.
+/// Beside a running agent it adds to that agent's state. Troubles on a host are the agent's to
+/// record, as it also caches them; here they are discarded.
 final class LocalOperations implements ChangeService.OpenLedger {
   private final Database database;
   private final AuditLog audit;
@@ -36,7 +36,7 @@ final class LocalOperations implements ChangeService.OpenLedger {
   private final ChangeService changes;
 
   private LocalOperations(
-      ProcessEnvironment surroundings,
+      ProcessEnvironment environment,
       Database database,
       Configuration configuration,
       boolean dryRun,
@@ -49,20 +49,20 @@ final class LocalOperations implements ChangeService.OpenLedger {
             place(configuration),
             Agent.reserveOf(configuration),
             database,
-            surroundings.time(),
-            surroundings.random(),
-            redaction(surroundings, configuration));
-    this.ledger = Ledger.open(audit, database).askedBy(surroundings.actor());
+            environment.time(),
+            environment.random(),
+            redaction(environment, configuration));
+    this.ledger = Ledger.open(audit, database).askedBy(environment.actor());
     this.runs = RunHistory.open(database);
     this.troubles = Troubles.open(scratch.database().orElse(database));
-    this.changes = new ChangeService(surroundings.time()).recordedIn(ledger).dryRun(dryRun);
+    this.changes = new ChangeService(environment.time()).recordedIn(ledger).dryRun(dryRun);
   }
 
   /// Opens it, beside the agent that has the state if there is one.
   static LocalOperations open(
-      ProcessEnvironment surroundings, Configuration configuration, boolean dryRun)
+      ProcessEnvironment environment, Configuration configuration, boolean dryRun)
       throws IOException {
-    var place = surroundings.statePlace(configuration);
+    var place = environment.statePlace(configuration);
     Agent.reserveOf(configuration).release();
     Files.createDirectories(configuration.state());
     var isBeside = Database.writerOf(place).isPresent();
@@ -70,7 +70,7 @@ final class LocalOperations implements ChangeService.OpenLedger {
     try {
       var database = isBeside ? Database.openBeside(place) : Database.open(place);
       try {
-        return new LocalOperations(surroundings, database, configuration, dryRun, scratch);
+        return new LocalOperations(environment, database, configuration, dryRun, scratch);
       } catch (IOException | RuntimeException e) {
         database.close();
         throw e;
@@ -84,16 +84,16 @@ final class LocalOperations implements ChangeService.OpenLedger {
   /// The same for a system that may have no configuration. Then nothing is recorded, as for any
   /// other change: a record in a guessed place would not match the one that an agent keeps later.
   static LocalOperations open(
-      ProcessEnvironment surroundings, Optional<Configuration> configuration, boolean dryRun)
+      ProcessEnvironment environment, Optional<Configuration> configuration, boolean dryRun)
       throws IOException {
     if (configuration.isPresent()) {
-      return open(surroundings, configuration.get(), dryRun);
+      return open(environment, configuration.get(), dryRun);
     }
     var scratch = Scratch.make();
     try {
       var standard = Configuration.standard(scratch.folder().orElseThrow());
       return new LocalOperations(
-          surroundings, scratch.database().orElseThrow(), standard, dryRun, scratch.folderOnly());
+          environment, scratch.database().orElseThrow(), standard, dryRun, scratch.folderOnly());
     } catch (IOException | RuntimeException e) {
       scratch.close();
       throw e;
@@ -106,8 +106,8 @@ final class LocalOperations implements ChangeService.OpenLedger {
   }
 
   /// What the agent would not write down is not written down here either.
-  private static Redaction redaction(ProcessEnvironment surroundings, Configuration configuration) {
-    var known = new KnownSecrets(new Secrets(surroundings.environment()));
+  private static Redaction redaction(ProcessEnvironment environment, Configuration configuration) {
+    var known = new KnownSecrets(new Secrets(environment.environment()));
     known.learn(configuration);
     return Redaction.of(known::texts);
   }

@@ -18,14 +18,15 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// The agent's measurements, for commands that decide as it would. Without measurements there is no forecast.
+/// The agent's measurements, for commands that decide as it would. Without measurements there is no
+/// forecast.
 record Measurements(Configuration configuration, Optional<Database> state)
     implements AutoCloseable {
 
   /// Those of a configuration's state file, which stays open until this is closed.
-  static Measurements open(ProcessEnvironment surroundings, Configuration configuration)
+  static Measurements open(ProcessEnvironment environment, Configuration configuration)
       throws StateException {
-    return new Measurements(configuration, surroundings.stateOf(configuration, "samples"));
+    return new Measurements(configuration, environment.stateOf(configuration, "samples"));
   }
 
   /// What comes of them on a host.
@@ -42,7 +43,7 @@ record Measurements(Configuration configuration, Optional<Database> state)
 
   /// What stands against a change by the owner's limits for new volumes.
   static Gate.Verdict judge(
-      ProcessEnvironment surroundings,
+      ProcessEnvironment environment,
       Configuration configuration,
       StorageSystem system,
       Change change)
@@ -50,9 +51,9 @@ record Measurements(Configuration configuration, Optional<Database> state)
     if (!OverProvisioningGuard.concern(change)) {
       return new Gate.Open();
     }
-    try (var measured = open(surroundings, configuration)) {
+    try (var measured = open(environment, configuration)) {
       return new OverProvisioningGuard(configuration, measured.state())
-          .judge(system.inventory(), change, surroundings.time().instant());
+          .judge(system.inventory(), change, environment.time().instant());
     } catch (StateException e) {
       throw new StorageFailure.Refused(
           "what the agent has measured cannot be read: %s".formatted(e.getMessage()));

@@ -14,11 +14,11 @@ public final class OperationsCommands {
   ///
   /// @param monitoring watches for the agent
   public static List<Entry> entries(
-      ProcessEnvironment surroundings,
+      ProcessEnvironment environment,
       Console console,
       StopSignal stop,
       Monitoring.Factory monitoring) {
-    var session = new OperationsSession(surroundings, console);
+    var session = new OperationsSession(environment, console);
     return List.of(
         new Entry(
             "doctor",

@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/// Audits commands on an unserved pool. The record is that of the configuration in the pool's folder, which `lumeo up`
-/// writes, or else of the default one.
+/// Audits commands on an unserved pool. The record is that of the configuration in the pool's
+/// folder, which `lumeo up` writes, or else of the default one.
 ///
 /// @param console is told what could not be written
 public record PoolChronicle(ProcessEnvironment surroundings, Console console) implements Chronicle {

@@ -36,8 +36,8 @@ public final class PoolConfiguration {
 
   /// The configuration that has a pool among its hosts, as [#find] chooses it.
   static Optional<Configuration> read(
-      Path folder, @Nullable Path named, ProcessEnvironment surroundings) throws IOException {
-    var file = find(folder, named, surroundings);
+      Path folder, @Nullable Path named, ProcessEnvironment environment) throws IOException {
+    var file = find(folder, named, environment);
     return file.isPresent() ? Optional.of(file.get().read()) : Optional.empty();
   }
 
@@ -47,14 +47,14 @@ public final class PoolConfiguration {
   /// @throws StorageException.Denied if another user could have written the pool's own
   /// @throws StorageException.InvalidArgument if the pool's own is about another pool
   static Optional<ConfigurationFile> find(
-      Path folder, @Nullable Path named, ProcessEnvironment surroundings) throws IOException {
+      Path folder, @Nullable Path named, ProcessEnvironment environment) throws IOException {
     var pool = folder.toAbsolutePath().normalize();
     if (!Files.isDirectory(pool)) {
       throw Files.exists(pool)
           ? new StorageException.InvalidArgument(folder + " is not a folder; name that of a pool")
           : noPool(folder);
     }
-    if (named != null && covers(ConfigurationFile.of(named, surroundings), pool)) {
+    if (named != null && covers(ConfigurationFile.of(named, environment), pool)) {
       return Optional.of(new ConfigurationFile(named));
     }
     var own = ownFile(pool);
@@ -63,7 +63,7 @@ public final class PoolConfiguration {
     if (own.isPresent() && (others.isEmpty() || hostOf(others.get(), pool).isPresent())) {
       return own;
     }
-    var usual = ConfigurationFile.of(null, surroundings);
+    var usual = ConfigurationFile.of(null, environment);
     if (covers(usual, pool)) {
       return Optional.of(usual);
     }
@@ -87,7 +87,8 @@ public final class PoolConfiguration {
     }
   }
 
-  /// Creates the state folder and configuration in a pool's folder if they are missing. The file is written atomically.
+  /// Creates the state folder and configuration in a pool's folder if they are missing. The file is
+  /// written atomically.
   ///
   /// @param pool absolute
   /// @throws StorageException.Denied if another user could have written them

@@ -79,7 +79,8 @@ public record RunLine(
         .collect(Collectors.joining("; "));
   }
 
-  /// The overall exit code: the one that all results share, else that work remains or that a part succeeded.
+  /// The overall exit code: the one that all results share, else that work remains or that a part
+  /// succeeded.
   static int exitCode(List<RunLine> lines) {
     var codes = lines.stream().map(RunLine::exitCode).distinct().toList();
     if (codes.isEmpty()) {

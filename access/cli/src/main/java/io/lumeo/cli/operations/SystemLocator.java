@@ -28,11 +28,11 @@ import java.util.stream.Stream;
 public final class SystemLocator {
   private static final String LOCAL = "local";
 
-  private final ProcessEnvironment surroundings;
+  private final ProcessEnvironment environment;
   private final SystemOptions options;
 
-  public SystemLocator(ProcessEnvironment surroundings, SystemOptions options) {
-    this.surroundings = surroundings;
+  public SystemLocator(ProcessEnvironment environment, SystemOptions options) {
+    this.environment = environment;
     this.options = options;
   }
 
@@ -60,11 +60,11 @@ public final class SystemLocator {
     if (folder.isPresent()) {
       found.put(realPath(folder.get()), inFolder("", folder.get()));
     }
-    var untrusted = surroundings.whyPoolFolderIsUntrusted();
+    var untrusted = environment.whyPoolFolderIsUntrusted();
     untrusted.ifPresent(warnings);
     var usual = orWarn(this::usualConfiguration, warnings);
     var hosts = new ArrayList<Host>();
-    if (surroundings.connections().hasLocalLvm()) {
+    if (environment.connections().hasLocalLvm()) {
       hosts.add(local(usual));
     }
     Stream.concat(usual.stream(), orWarn(this::folderConfiguration, warnings).stream())
@@ -105,11 +105,11 @@ public final class SystemLocator {
       return inFolder("", folder.get());
     }
     // Going on to this host would delete its volume where the pool's was meant.
-    var untrusted = surroundings.whyPoolFolderIsUntrusted();
+    var untrusted = environment.whyPoolFolderIsUntrusted();
     if (untrusted.isPresent()) {
       throw new StorageException.Denied(untrusted.get());
     }
-    if (!surroundings.connections().hasLocalLvm() && usualConfiguration().isEmpty()) {
+    if (!environment.connections().hasLocalLvm() && usualConfiguration().isEmpty()) {
       throw new StorageException.NotFound(
           "there is no pool in this folder, and this host has no LVM; make a pool with 'lumeo up', or name its folder with --dir");
     }
@@ -123,9 +123,9 @@ public final class SystemLocator {
   }
 
   private Optional<Path> defaultFolder() throws IOException {
-    return options.directory().isPresent() || surroundings.whyPoolFolderIsUntrusted().isPresent()
+    return options.directory().isPresent() || environment.whyPoolFolderIsUntrusted().isPresent()
         ? options.directory()
-        : surroundings.poolFolder();
+        : environment.poolFolder();
   }
 
   // --- hosts
@@ -166,7 +166,7 @@ public final class SystemLocator {
   }
 
   private LocatedSystem located(String prefix, Host host) throws StorageFailure {
-    var systems = new ConfiguredHosts(surroundings);
+    var systems = new ConfiguredHosts(environment);
     var state = systems.state(options.state(), host.configuration());
     var setup = systems.setup(host.settings(), state, options.sudo());
     return new LocatedSystem(
@@ -186,7 +186,7 @@ public final class SystemLocator {
   // --- pools
 
   private LocatedSystem inFolder(String prefix, Path folder) throws StorageFailure {
-    return inFolder(prefix, folder, new ConfiguredHosts(surroundings));
+    return inFolder(prefix, folder, new ConfiguredHosts(environment));
   }
 
   private LocatedSystem inFolder(String prefix, Path folder, ConfiguredHosts systems)
@@ -202,7 +202,7 @@ public final class SystemLocator {
 
   private Configured configured(Path folder, ConfiguredHosts systems)
       throws StorageFailure, IOException {
-    var configuration = PoolConfiguration.read(folder, options.configuration(), surroundings);
+    var configuration = PoolConfiguration.read(folder, options.configuration(), environment);
     if (configuration.isPresent()) {
       var settings = PoolConfiguration.hostOf(configuration.get(), folder).orElseThrow();
       var state = systems.state(options.state(), configuration);
@@ -224,7 +224,7 @@ public final class SystemLocator {
   /// Plans and locks are kept beside the catalogue, unless the files are those of a pool's folder.
   private LocatedSystem inFiles(Path catalogue) throws StorageFailure, IOException {
     var access = options.filesAccess();
-    var systems = new ConfiguredHosts(surroundings, _ -> Optional.of(access));
+    var systems = new ConfiguredHosts(environment, _ -> Optional.of(access));
     var home = options.folderOfFiles();
     if (home.isPresent()) {
       return inFolder("", home.get(), systems);
@@ -239,13 +239,13 @@ public final class SystemLocator {
   // --- configurations
 
   private Optional<Configuration> usualConfiguration() throws IOException {
-    return ConfigurationFile.ifThere(options.configuration(), surroundings);
+    return ConfigurationFile.ifThere(options.configuration(), environment);
   }
 
   private Optional<Configuration> folderConfiguration() throws IOException {
     var folder = defaultFolder().filter(Files::isDirectory);
     return folder.isPresent() && PoolConfiguration.mayNameOthers(folder.get())
-        ? PoolConfiguration.read(folder.get(), null, surroundings)
+        ? PoolConfiguration.read(folder.get(), null, environment)
         : Optional.empty();
   }
 

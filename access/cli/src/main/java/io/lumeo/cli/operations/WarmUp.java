@@ -25,8 +25,8 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.random.RandomGenerator;
 
-/// The training run for the AOT caches: a few read-only commands and some polls of the agent, against a host of
-/// recorded answers.
+/// The training run for the AOT caches: a few read-only commands and some polls of the agent,
+/// against a host of recorded answers.
 public final class WarmUp {
   /// One with the whole inventory, and one that asks only how full things are.
   private static final int POLLS = 2;
@@ -36,12 +36,12 @@ public final class WarmUp {
 
   private final Path folder;
   private final CountDownLatch polls = new CountDownLatch(POLLS);
-  private final ProcessEnvironment surroundings;
+  private final ProcessEnvironment environment;
 
   private WarmUp(Path folder) throws IOException {
     this.folder = folder;
     var host = new Answers(recorded(), polls);
-    this.surroundings =
+    this.environment =
         new ProcessEnvironment(
             _ -> Optional.empty(),
             folder.resolve("none.yaml"),
@@ -72,7 +72,7 @@ public final class WarmUp {
   ///
   /// @param monitoring for an agent, which none of them is
   public void commands(Console console, Monitoring.Factory monitoring) throws IOException {
-    var entries = AllCommands.entries(surroundings, console, StopSignal.NEVER, monitoring);
+    var entries = AllCommands.entries(environment, console, StopSignal.NEVER, monitoring);
     for (var command :
         List.of("doctor", "doctor --output=json", "host show", "host usage", "volume list")) {
       var words = command.split(" ");
@@ -88,11 +88,11 @@ public final class WarmUp {
     var file = Files.writeString(folder.resolve("lumeo.yaml"), configuration(folder));
     var parts =
         new Agent.Parts(
-            surroundings.time(),
-            surroundings.random(),
-            new ConfiguredHosts(surroundings).ofAgent(),
+            environment.time(),
+            environment.random(),
+            new ConfiguredHosts(environment).ofAgent(),
             monitoring,
-            new Secrets(surroundings.environment()));
+            new Secrets(environment.environment()));
     try (var agent = Agent.open(file, parts)) {
       var stopper =
           Thread.ofVirtual()

@@ -7,7 +7,8 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Audits offline work on a pool's files: a repair, a restore, a check that clears the needs-check mark.
+/// Audits offline work on a pool's files: a repair, a restore, a check that clears the needs-check
+/// mark.
 @FunctionalInterface
 public interface Chronicle {
   /// Something that was done, or failed.

@@ -12,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 /// nbdfuse, started in a session of its own, so that it outlives the command that started it and
 /// its terminal.
 ///
-/// It writes its startup messages and its readiness to files in a new private folder, deleted once it has started. The
-/// pool's directory may be another user's, where a name could lead to any file.
+/// It writes its startup messages and its readiness to files in a new private folder, deleted once
+/// it has started. The pool's directory may be another user's, where a name could lead to any file.
 final class FuseProgram {
   private static final int WAIT_SECONDS = 60;
   private static final long POLL_MILLIS = 20;

@@ -2,8 +2,8 @@ package io.lumeo.cli.pools;
 
 import org.jspecify.annotations.Nullable;
 
-/// The steps taken to mount a volume, so that it can be undone from any of them. Each is written to [MountRecords]
-/// before the next begins.
+/// The steps taken to mount a volume, so that it can be undone from any of them. Each is written to
+/// [MountRecords] before the next begins.
 ///
 /// @param bootId the kernel's name for the time between two starts of the machine: what was set up
 ///   in another is gone

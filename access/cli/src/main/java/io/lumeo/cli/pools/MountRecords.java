@@ -14,10 +14,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// Stores the active mounts: one `<volume>.json` each, in the folder `mounts` of the pool's directory.
+/// Stores the active mounts: one `<volume>.json` each, in the folder `mounts` of the pool's
+/// directory.
 ///
-/// Unmounting acts on these files, often as root in another user's directory. So folder and file must belong to the
-/// caller or root, be no links, and be writable by nobody else.
+/// Unmounting acts on these files, often as root in another user's directory. So folder and file
+/// must belong to the caller or root, be no links, and be writable by nobody else.
 final class MountRecords {
   private static final String FOLDER = "mounts";
   private static final int MAX_BYTES = 1 << 16;

@@ -195,8 +195,8 @@ final class Mounts {
     return mount.withFuse(fuse.toString(), running);
   }
 
-  /// The mount point is a new folder of the caller's. In the pool's directory, which may be another user's, a link
-  /// could make root mount over anything.
+  /// The mount point is a new folder of the caller's. In the pool's directory, which may be another
+  /// user's, a link could make root mount over anything.
   private Mount note(Mount mount, Path fuse) throws IOException {
     try {
       return records.write(mount);
@@ -369,8 +369,8 @@ final class Mounts {
     Files.deleteIfExists(Path.of(fuseDirectory));
   }
 
-  /// The kernel releases a loop device's file shortly after the detach, or later if another process is probing the
-  /// device.
+  /// The kernel releases a loop device's file shortly after the detach, or later if another process
+  /// is probing the device.
   private void uncover(String volume, String fuseDirectory) throws IOException {
     var deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
     while (tools.run(MOUNT, List.of("umount", fuseDirectory)).exitCode() != 0) {

@@ -31,8 +31,8 @@ final class NbdDevices {
   ///   it has ended
   record Connection(long pid, @Nullable Long startTicks) {
 
-    /// Whether `now`, seen later on the same device, is still this connection. Pids are reused, so a known process must
-    /// also have the same start time.
+    /// Whether `now`, seen later on the same device, is still this connection. Pids are reused, so
+    /// a known process must also have the same start time.
     boolean isStill(Connection now) {
       return pid == now.pid && (startTicks == null || startTicks.equals(now.startTicks));
     }

@@ -58,11 +58,11 @@ final class PoolCheck implements Callable<Integer> {
     return (report.isSound() ? ExitCode.OK : ExitCode.DAMAGED).code();
   }
 
-  private static String verdict(CheckReport report, PoolLocation where) throws IOException {
+  private static String verdict(CheckReport report, PoolLocation location) throws IOException {
     if (!report.problems().isEmpty()) {
       var pool =
-          where.isDirectory()
-              ? "--dir " + where.directory()
+          location.isDirectory()
+              ? "--dir " + location.directory()
               : "this pool's --dir, or its --meta and --data,";
       return String.join("\n", report.problems())
           + "\ndamaged: 'lumeo pool repair --dry-run' with %s tells what a repair would keep"

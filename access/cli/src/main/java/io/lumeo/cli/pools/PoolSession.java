@@ -30,11 +30,11 @@ record PoolSession(Chronicle chronicle, Console console) {
   }
 
   /// Says who serves the pool before the lock says only that somebody does.
-  static void refuseServed(PoolLocation where, String verb) throws IOException {
-    if (!where.isDirectory()) {
+  static void refuseServed(PoolLocation location, String verb) throws IOException {
+    if (!location.isDirectory()) {
       return;
     }
-    Path directory = where.directory();
+    Path directory = location.directory();
     var server = RunningServer.find(directory);
     if (server.isPresent()) {
       throw new StorageException.Busy(

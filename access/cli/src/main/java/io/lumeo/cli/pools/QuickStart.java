@@ -37,7 +37,7 @@ public final class QuickStart {
   }
 
   /// Returns false if the words are not of a plain form.
-  private static boolean take(List<String> words, PoolLocation where) throws IOException {
+  private static boolean take(List<String> words, PoolLocation location) throws IOException {
     if (words.isEmpty()) {
       return true;
     }
@@ -46,8 +46,8 @@ public final class QuickStart {
       return false;
     }
     switch (words.size() == 1 ? "--meta" : words.getFirst()) {
-      case "--meta" -> where.takeMetadata(Path.of(path));
-      case "--dir" -> where.takeDirectory(Path.of(path));
+      case "--meta" -> location.takeMetadata(Path.of(path));
+      case "--dir" -> location.takeDirectory(Path.of(path));
       default -> {
         return false;
       }

@@ -17,9 +17,9 @@ final class RecordedWork {
 
   /// Does `work`, whose report goes into the record of the pool, if that has one.
   static <T extends Record> T run(
-      Chronicle chronicle, PoolLocation where, String verb, ServedElsewhere.Work<T> work)
+      Chronicle chronicle, PoolLocation location, String verb, ServedElsewhere.Work<T> work)
       throws IOException {
-    var home = where.home();
+    var home = location.home();
     if (home.isEmpty()) {
       return work.run();
     }

@@ -16,7 +16,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/// The steps of `pool repair` and `pool restore`: build new metadata, show what it lacks, ask, install.
+/// The steps of `pool repair` and `pool restore`: build new metadata, show what it lacks, ask,
+/// install.
 final class RecoveryDialogue {
   private static final List<Column<Candidate>> CANDIDATES =
       List.of(

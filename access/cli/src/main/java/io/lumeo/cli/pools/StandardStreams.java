@@ -3,7 +3,8 @@ package io.lumeo.cli.pools;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/// Detects which standard streams are terminals. The JDK answers only for input and output together.
+/// Detects which standard streams are terminals. The JDK answers only for input and output
+/// together.
 final class StandardStreams {
   private static final Path OPEN_FILES = Path.of("/proc/self/fd");
   private static final int OUTPUT = 1;

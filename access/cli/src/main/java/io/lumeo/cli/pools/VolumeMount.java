@@ -116,12 +116,12 @@ final class VolumeMount implements Callable<Integer> {
   }
 
   /// Takes the folder of an address as if it stood behind `--dir`.
-  static void takeFolder(PoolLocation where, Address address) throws StorageException {
+  static void takeFolder(PoolLocation location, Address address) throws StorageException {
     var folder = Address.folderOf(address.system());
-    if (!where.isDirectory() || (folder.isEmpty() && !address.system().isEmpty())) {
+    if (!location.isDirectory() || (folder.isEmpty() && !address.system().isEmpty())) {
       throw new StorageException.Unsupported(
           "only a pool in a directory can be mounted from; serve it with 'lumeo up' and name it with --dir");
     }
-    folder.ifPresent(where::takeDirectory);
+    folder.ifPresent(location::takeDirectory);
   }
 }

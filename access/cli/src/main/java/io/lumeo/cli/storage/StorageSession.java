@@ -241,12 +241,12 @@ public final class StorageSession {
   /// An attempt that found something in use has done nothing, so it is repeated.
   private <T> T waiting(ChangeOptions options, Attempt<T> attempt)
       throws StorageFailure, IOException {
-    var patience = new RetryWindow(options.patience, BETWEEN_TRIES);
+    var readTimeout = new RetryWindow(options.patience, BETWEEN_TRIES);
     while (true) {
       try {
         return attempt.run();
       } catch (StorageFailure.Busy busy) {
-        if (stop.isAsked() || !patience.goesOn()) {
+        if (stop.isAsked() || !readTimeout.goesOn()) {
           throw busy;
         }
       }

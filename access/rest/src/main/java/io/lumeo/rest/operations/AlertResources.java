@@ -23,7 +23,7 @@ import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/// What is wrong, and what somebody knows of already.
+/// The REST routes for alerts and silences.
 final class AlertResources implements ResourceGroup {
   private static final String SILENCES = "/api/v1/silences";
   private static final int MOST_MATCHERS = 20;
@@ -31,11 +31,11 @@ final class AlertResources implements ResourceGroup {
 
   private static final String[] NARROWED = {"state", "severity", "system"};
 
-  private final ManagedSystems estate;
+  private final ManagedSystems managed;
   private final ServedSystems systems;
 
-  AlertResources(ManagedSystems estate, ServedSystems systems) {
-    this.estate = estate;
+  AlertResources(ManagedSystems managed, ServedSystems systems) {
+    this.managed = managed;
     this.systems = systems;
   }
 
@@ -115,7 +115,7 @@ final class AlertResources implements ResourceGroup {
   private Answer alerts(Call call) {
     return Answer.ok(
         Page.narrowed(
-            call, estate.watch().alerts().stream().map(AlertView::of).toList(), NARROWED));
+            call, managed.watch().alerts().stream().map(AlertView::of).toList(), NARROWED));
   }
 
   // --- remedies
@@ -175,17 +175,17 @@ final class AlertResources implements ResourceGroup {
     if (change != null) {
       var made = new ChangeResources(systems).make(call, system, change);
       if (!call.flag(Route.DRY_RUN)) {
-        estate.watch().checkAgain(alert);
+        managed.watch().checkAgain(alert);
       }
       return Answer.ok(new RemedyResult(made, List.of()));
     }
     var policy = Objects.requireNonNull(remedy.policy());
-    var runs = new PolicyResources(estate).run(call, policy, List.of(estate.member(system)));
+    var runs = new PolicyResources(managed).run(call, policy, List.of(managed.member(system)));
     return Answer.ok(new RemedyResult(null, runs));
   }
 
   private Alert alert(String id) throws StorageException {
-    return estate.watch().alerts().stream()
+    return managed.watch().alerts().stream()
         .map(KnownAlert::alert)
         .filter(any -> any.fingerprint().equals(id))
         .findFirst()
@@ -217,7 +217,7 @@ final class AlertResources implements ResourceGroup {
       @Nullable String alert, List<String> matchers, Instant until, String comment) {}
 
   private SilenceView view(Silence silence) {
-    var now = estate.now();
+    var now = managed.now();
     return new SilenceView(
         silence.id(),
         silence.matchers().stream().map(LabelMatcher::toString).toList(),
@@ -230,12 +230,12 @@ final class AlertResources implements ResourceGroup {
   }
 
   private Answer silences() {
-    return Answer.ok(estate.watch().silences().stream().map(this::view).toList());
+    return Answer.ok(managed.watch().silences().stream().map(this::view).toList());
   }
 
   private Answer silence(Call call) throws IOException {
     var wanted = call.body(SilenceRequest.class);
-    var now = estate.now();
+    var now = managed.now();
     if (!wanted.until().isAfter(now)) {
       throw new StorageException.InvalidArgument(
           "%s is over; say until when nothing is to be announced".formatted(wanted.until()));
@@ -251,7 +251,7 @@ final class AlertResources implements ResourceGroup {
             wanted.until().truncatedTo(ChronoUnit.MILLIS),
             call.caller().name(),
             wanted.comment());
-    estate.watch().silence(silence);
+    managed.watch().silence(silence);
     return Answer.created(SILENCES + "/" + silence.id(), view(silence));
   }
 
@@ -292,7 +292,7 @@ final class AlertResources implements ResourceGroup {
 
   private Answer end(Call call) throws IOException {
     var id = call.segment("silence");
-    if (!estate.watch().endSilence(id)) {
+    if (!managed.watch().endSilence(id)) {
       throw new StorageException.NotFound(
           id.startsWith("configuration-")
               ? "silence '%s' stands in the configuration; take it out there".formatted(id)

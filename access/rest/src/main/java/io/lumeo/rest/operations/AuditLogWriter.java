@@ -17,8 +17,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Writes into the record what is done over HTTP: who, from where, what, and what was different
-/// before.
+/// Writes HTTP requests to the audit record: who, from where, what, and the values before.
 ///
 /// Refused requests cannot crowd out changes. On a full disk, and beyond a rate, they are only
 /// counted; a caller whose changes fail too often must wait, and does not get the second half of
@@ -93,8 +92,8 @@ public final class AuditLogWriter implements Auditor {
     try {
       var pending = PendingChange.begin(audit, intent);
       return deeds -> {
-        deeds.forEach(deed -> refusalsOf(caller).countAfterIntent(deed, clock.instant()));
-        pending.end(deeds.stream().map(deed -> entry(deed, "")).toList());
+        deeds.forEach(event -> refusalsOf(caller).countAfterIntent(event, clock.instant()));
+        pending.end(deeds.stream().map(event -> entry(event, "")).toList());
       };
     } catch (IOException e) {
       throw notDone(e);
@@ -102,8 +101,8 @@ public final class AuditLogWriter implements Auditor {
   }
 
   @Override
-  public void count(AuditEvent deed) {
-    refusalsOf(deed.caller()).countAfterIntent(deed, clock.instant());
+  public void count(AuditEvent event) {
+    refusalsOf(event.caller()).countAfterIntent(event, clock.instant());
   }
 
   private StorageException notDone(IOException e) {
@@ -114,14 +113,14 @@ public final class AuditLogWriter implements Auditor {
   }
 
   @Override
-  public void saw(AuditEvent deed) throws IOException {
-    if (deed.outcome() == AuditEvent.Outcome.DONE) {
-      audit.append(entry(deed, ""));
+  public void saw(AuditEvent event) throws IOException {
+    if (event.outcome() == AuditEvent.Outcome.DONE) {
+      audit.append(entry(event, ""));
       return;
     }
-    var count = refusalsOf(deed.caller());
-    var isOverRate = isLimited(deed.caller()) && count.isOverRate(clock.instant());
-    count.count(deed, clock.instant());
+    var count = refusalsOf(event.caller());
+    var isOverRate = isLimited(event.caller()) && count.isOverRate(clock.instant());
+    count.count(event, clock.instant());
     if (isOverRate || audit.reserve().shortage().isPresent()) {
       count.omit();
       return;
@@ -129,7 +128,7 @@ public final class AuditLogWriter implements Auditor {
     var omitted = count.takeOmitted();
     audit.append(
         entry(
-            deed,
+            event,
             omitted == 0 ? "" : " (%d refusals before it were not recorded)".formatted(omitted)));
   }
 
@@ -137,16 +136,16 @@ public final class AuditLogWriter implements Auditor {
     return refusals.computeIfAbsent(ManagedSystems.actor(caller), _ -> new RefusalRateLimit());
   }
 
-  private static AuditEntry entry(AuditEvent deed, String remark) {
+  private static AuditEntry entry(AuditEvent event, String remark) {
     return AuditEntry.of(
-            ManagedSystems.actor(deed.caller()),
-            deed.caller().from(),
-            deed.verb(),
-            result(deed.outcome()),
-            cut(deed.problem(), LONGEST_PROBLEM) + remark)
-        .about(bounded(List.of(deed.object(), deed.uuid())), "")
-        .ran(List.of(), deed.took(), Optional.empty())
-        .changed(withoutText(deed.before()), withoutText(deed.after()));
+            ManagedSystems.actor(event.caller()),
+            event.caller().from(),
+            event.verb(),
+            result(event.outcome()),
+            cut(event.problem(), LONGEST_PROBLEM) + remark)
+        .about(bounded(List.of(event.object(), event.uuid())), "")
+        .ran(List.of(), event.took(), Optional.empty())
+        .changed(withoutText(event.before()), withoutText(event.after()));
   }
 
   private static List<String> bounded(List<String> targets) {

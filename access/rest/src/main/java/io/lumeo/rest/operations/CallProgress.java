@@ -3,7 +3,7 @@ package io.lumeo.rest.operations;
 import io.lumeo.rest.Call;
 import io.lumeo.storage.Progress;
 
-/// Tells the caller how far something is, and stops it when the caller wants that.
+/// Reports progress to the caller, and passes on its cancellation.
 final class CallProgress implements Progress {
   private final Call call;
   private long done;

@@ -6,7 +6,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What came of a change to a system, or would come of it.
+/// The result of a change to a system, or of its dry run.
 ///
 /// @param plan the steps with their exact commands, what takes them back, and what is lost; the
 ///   same as the command line's `--dry-run` prints

@@ -29,21 +29,21 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/// What operations are told, and what they were told before.
+/// The REST routes for the configuration and its history.
 ///
-/// Its text may hold addresses that let whoever knows them in, so that only administrators see it;
-/// differences are shown to all, with such things masked.
+/// The text may hold secret URLs, so only administrators see it; everybody sees diffs, with secrets
+/// masked.
 final class ConfigurationResources implements ResourceGroup {
   private static final String CONFIGURATION = "/api/v1/configuration";
   private static final String VERSIONS = CONFIGURATION + "/versions";
   private static final String VERSION = VERSIONS + "/{version}";
   private static final int PATIENCE_SECONDS = 60;
 
-  private final ManagedSystems estate;
+  private final ManagedSystems managed;
   private final ReentrantLock changing = new ReentrantLock();
 
-  ConfigurationResources(ManagedSystems estate) {
-    this.estate = estate;
+  ConfigurationResources(ManagedSystems managed) {
+    this.managed = managed;
   }
 
   @Override
@@ -109,7 +109,7 @@ final class ConfigurationResources implements ResourceGroup {
   public record DiffView(int from, int to, String diff) {}
 
   private ConfigurationHistory history() {
-    return ConfigurationHistory.view(estate.state().database());
+    return ConfigurationHistory.view(managed.state().database());
   }
 
   private int latest() {
@@ -117,7 +117,7 @@ final class ConfigurationResources implements ResourceGroup {
   }
 
   private Answer configuration() throws IOException {
-    return view(estate.files().read(), latest());
+    return view(managed.files().read(), latest());
   }
 
   private static Answer view(List<SourceText> sources, int version) {
@@ -134,7 +134,7 @@ final class ConfigurationResources implements ResourceGroup {
 
   /// The files with another main one.
   private List<SourceText> with(String text) throws IOException {
-    var sources = new ArrayList<>(estate.files().read());
+    var sources = new ArrayList<>(managed.files().read());
     sources.set(0, new SourceText(sources.getFirst().file(), text));
     return sources;
   }
@@ -155,8 +155,8 @@ final class ConfigurationResources implements ResourceGroup {
     }
   }
 
-  /// Nobody's change is lost because somebody else had the page open. Whoever names no version is
-  /// asked by the server whether he has seen what there is.
+  /// Prevents lost updates from a stale page. A request that names no version is asked to confirm
+  /// that it has seen the current one.
   private void requireLatest(Optional<String> match) throws StorageException {
     var latest = latest();
     var named = match.map(tag -> tag.replace("\"", "")).filter(tag -> tag.matches("\\d{1,9}"));
@@ -176,19 +176,19 @@ final class ConfigurationResources implements ResourceGroup {
   /// @param verb for the history: `add`
   record Edited(String verb, String policy, List<SourceText> sources) {}
 
-  /// Puts an edit of the policies in force. An operator may do that, and so it must not put in
-  /// force whatever else an administrator has left in the files.
+  /// Activates an edit of the policies. Operators may do this, so it must not activate other edits
+  /// that an administrator left in the files.
   ///
   /// @return the id of the policy
   String edit(Call call, Edit edit) throws IOException {
     changing.lock();
     try {
-      var sources = estate.files().read();
+      var sources = managed.files().read();
       if (!history().sources(latest()).equals(Optional.of(sources))) {
         throw new StorageException.Busy(
             "the configuration's files have changes that are not in force; 'lumeo config apply' first");
       }
-      var edited = edit.of(new PolicyEditor(sources, estate.configuration()));
+      var edited = edit.of(new PolicyEditor(sources, managed.configuration()));
       apply(call, edited.sources(), "%s policy '%s'".formatted(edited.verb(), edited.policy()));
       return edited.policy();
     } catch (StorageFailure failure) {
@@ -203,13 +203,13 @@ final class ConfigurationResources implements ResourceGroup {
     if (new ConfigurationReader().read(sources) instanceof ReadResult.Refused(var mistakes)) {
       throw refused(mistakes);
     }
-    var before = estate.files().read();
-    estate.files().replace(sources);
+    var before = managed.files().read();
+    managed.files().replace(sources);
     var change = reload(ManagedSystems.actor(call.caller()), comment);
     return switch (change) {
       case ConfigurationSource.Change.Applied(var version, _) -> view(sources, version.number());
       case ConfigurationSource.Change.Refused(var mistakes) -> {
-        estate.files().replace(before);
+        managed.files().replace(before);
         throw refused(mistakes);
       }
     };
@@ -225,7 +225,7 @@ final class ConfigurationResources implements ResourceGroup {
 
   private ConfigurationSource.Change reload(String author, String comment) throws IOException {
     try {
-      return estate.agent().reload(author, comment).get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+      return managed.agent().reload(author, comment).get(PATIENCE_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("the server is stopping");

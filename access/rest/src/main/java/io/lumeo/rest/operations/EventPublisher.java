@@ -143,8 +143,8 @@ public final class EventPublisher implements Monitoring {
     watch.close();
   }
 
-  /// What was there before there were watchers is no news; all that comes later is, also when it
-  /// came before the first glance. For one thread at a time.
+  /// What existed before there were subscribers is not published; all later changes are, even
+  /// before the first scan. For one thread at a time.
   private static final class Glances implements PeriodicJob {
     private static final Duration EVERY = Duration.ofSeconds(1);
     private static final int MOST_LINES = 100;
@@ -204,8 +204,8 @@ public final class EventPublisher implements Monitoring {
       return latest.isEmpty() ? 0 : latest.getFirst().sequence();
     }
 
-    /// What came of a plan that was begun before this process. Of a system that is no longer looked
-    /// after nobody will know.
+    /// The outcome of a plan begun before this process. It stays unknown if the system is no longer
+    /// managed.
     private Optional<Tasks.Ending> ending(String plan) {
       var isOpen =
           state.configuration().get().hosts().stream()

@@ -35,17 +35,17 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// What was measured, what it will become, and what needs a person because of it.
+/// The REST routes for measurements, forecasts and what needs attention.
 final class ForecastResources implements ResourceGroup {
   private static final int USUAL_POINTS = 300;
   private static final int MOST_POINTS = 2000;
   private static final int POINTS_AHEAD = 24;
 
-  private final ManagedSystems estate;
+  private final ManagedSystems managed;
   private final String version;
 
-  ForecastResources(ManagedSystems estate, String version) {
-    this.estate = estate;
+  ForecastResources(ManagedSystems managed, String version) {
+    this.managed = managed;
     this.version = version;
   }
 
@@ -119,17 +119,17 @@ final class ForecastResources implements ResourceGroup {
   public record Capacity(long sizeBytes, long usedBytes, long reservedBytes, long freeBytes) {}
 
   private Answer overview() throws IOException {
-    var now = estate.now();
+    var now = managed.now();
     var needs = new ArrayList<Need>();
-    var statuses = estate.watch().statuses();
+    var statuses = managed.watch().statuses();
     var status = statuses.overall();
-    estate.watch().alerts().stream()
+    managed.watch().alerts().stream()
         .filter(known -> known.alert().phase() == Alert.Phase.FIRING && known.silence().isEmpty())
         .filter(known -> known.severity() != Severity.INFO)
         .map(AlertView::of)
         .map(Need::of)
         .forEach(needs::add);
-    for (var member : estate.members()) {
+    for (var member : managed.members()) {
       var isTold = needs.stream().anyMatch(need -> need.system().equals(member.name()));
       if (member.look().orElse(null) instanceof PollResult.Missed && !isTold) {
         // Its alert waits for a while before it says so.
@@ -141,7 +141,7 @@ final class ForecastResources implements ResourceGroup {
         Comparator.comparing(Need::severity, Comparator.reverseOrder())
             .thenComparing(Need::since)
             .thenComparing(Need::title));
-    var inventories = estate.inventories(Optional.empty());
+    var inventories = managed.inventories(Optional.empty());
     return Answer.ok(
         new Overview(status, needs, capacity(inventories), earliest(inventories), version));
   }
@@ -251,13 +251,13 @@ final class ForecastResources implements ResourceGroup {
   }
 
   private Answer forecasts(Call call) throws IOException {
-    return Answer.ok(views(estate.inventories(call.query("system"))));
+    return Answer.ok(views(managed.inventories(call.query("system"))));
   }
 
   private List<ForecastView> views(List<Inventory> inventories) {
     return inventories.stream()
         .flatMap(inventory ->
-            estate.watch().fillings(inventory.system()).stream()
+            managed.watch().fillings(inventory.system()).stream()
                 .map(filling -> ForecastView.of(inventory, filling)))
         .toList();
   }
@@ -275,19 +275,19 @@ final class ForecastResources implements ResourceGroup {
   private Answer series(Call call) throws IOException {
     var system = wanted(call, "system");
     var inventory =
-        estate
+        managed
             .member(system)
             .inventory()
             .orElseThrow(() ->
                 new StorageException.Failed(
                     "%s was not looked at yet; try again in a moment".formatted(system)));
     var key = new SeriesKey(system, uuid(inventory, wanted(call, "object")), measure(call));
-    var now = estate.now();
+    var now = managed.now();
     var to = instant(call, "to").orElse(now);
     var from = instant(call, "from").orElse(to.minus(Duration.ofDays(7)));
     var count = points(call);
     var resolution = Resolution.fitting(from, now);
-    var history = Samples.openToRead(estate.state().database()).history(key, from, to, resolution);
+    var history = Samples.openToRead(managed.state().database()).history(key, from, to, resolution);
     return Answer.ok(
         new Series(
             Records.word(key.measure()),
@@ -363,7 +363,7 @@ final class ForecastResources implements ResourceGroup {
   }
 
   private List<List<Double>> ahead(SeriesKey key, Instant until) {
-    var outlook = estate.watch().outlooks().get(key.system());
+    var outlook = managed.watch().outlooks().get(key.system());
     if (outlook == null
         || !(outlook.outlook(key.uuid(), key.measure()).orElse(null) instanceof Forecast forecast)
         || !forecast.from().isBefore(until)) {

@@ -18,8 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// All that is looked after, as the resources ask for it: the agent of this process, what it has
-/// seen and what it is told.
+/// The REST routes' access to this process's agent: its systems, observations and configuration.
 ///
 /// @param files of the configuration
 public record ManagedSystems(EmbeddedAgent agent, Watch watch, ConfigurationFolder files) {

@@ -52,8 +52,8 @@ record Member(
         .or(() -> Optional.of(opening.get()).filter(host -> host.system().isInventoryCheap()));
   }
 
-  /// What it holds, as far as is known. A system that is cheap to ask says what is so now; others
-  /// are not kept busy by those who watch them.
+  /// Its last known inventory. A system that is cheap to ask is read now; others are not, so that
+  /// viewers do not load them.
   Optional<Inventory> inventory() {
     var cheap = ready().map(HostSetup::system).filter(StorageSystem::isInventoryCheap);
     try {

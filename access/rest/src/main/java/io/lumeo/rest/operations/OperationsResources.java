@@ -5,22 +5,22 @@ import io.lumeo.rest.Route;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// All resources of operations.
+/// All REST routes of operations.
 public final class OperationsResources implements ResourceGroup {
   private final List<Route> routes;
 
   /// @param version of this program
-  public OperationsResources(ManagedSystems estate, ServedSystems systems, String version) {
-    var configuration = new ConfigurationResources(estate);
-    var policies = new PolicyResources(estate);
+  public OperationsResources(ManagedSystems managed, ServedSystems systems, String version) {
+    var configuration = new ConfigurationResources(managed);
+    var policies = new PolicyResources(managed);
     this.routes =
         Stream.of(
-                new SnapshotResources(estate, systems),
-                new ForecastResources(estate, version),
+                new SnapshotResources(managed, systems),
+                new ForecastResources(managed, version),
                 policies,
-                new PolicyChangeResources(estate, policies, configuration),
-                new AlertResources(estate, systems),
-                new RecordResources(estate),
+                new PolicyChangeResources(managed, policies, configuration),
+                new AlertResources(managed, systems),
+                new RecordResources(managed),
                 configuration)
             .flatMap(group -> group.routes().stream())
             .toList();

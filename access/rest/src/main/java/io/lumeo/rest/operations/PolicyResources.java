@@ -45,7 +45,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// What is done by itself: policies with their runs, what is kept and why, what grows and why.
+/// The REST routes for policies, their runs, retention and growth.
 final class PolicyResources implements ResourceGroup {
   static final String POLICIES = "/api/v1/policies";
   static final String POLICY = POLICIES + "/{policy}";
@@ -58,10 +58,10 @@ final class PolicyResources implements ResourceGroup {
   private static final int USUAL_DAYS = 30;
   private static final int MOST_DAYS = 400;
 
-  private final ManagedSystems estate;
+  private final ManagedSystems managed;
 
-  PolicyResources(ManagedSystems estate) {
-    this.estate = estate;
+  PolicyResources(ManagedSystems managed) {
+    this.managed = managed;
   }
 
   @Override
@@ -95,12 +95,12 @@ final class PolicyResources implements ResourceGroup {
 
   private Answer policies() {
     return Answer.ok(
-        estate.configuration().policies().stream().map(PolicyTerms::of).map(this::view).toList());
+        managed.configuration().policies().stream().map(PolicyTerms::of).map(this::view).toList());
   }
 
   private PolicyTerms find(String id) throws IOException {
     try {
-      return PolicyTerms.of(estate.configuration().policy(id));
+      return PolicyTerms.of(managed.configuration().policy(id));
     } catch (StorageFailure failure) {
       throw Problem.exception(failure);
     }
@@ -133,12 +133,12 @@ final class PolicyResources implements ResourceGroup {
         selected(terms),
         lastRun(terms),
         copies(terms),
-        NextRun.of(terms.id(), terms.timetable(), estate.now(), RUNS_SHOWN));
+        NextRun.of(terms.id(), terms.timetable(), managed.now(), RUNS_SHOWN));
   }
 
   private List<String> selected(PolicyTerms terms) {
     var names = new ArrayList<String>();
-    for (var member : estate.members()) {
+    for (var member : managed.members()) {
       member
           .inventory()
           .ifPresent(inventory ->
@@ -152,9 +152,9 @@ final class PolicyResources implements ResourceGroup {
   /// Those that were not begun yet too: whoever has just asked for them sees that they are wanted.
   private List<CopyView> copies(PolicyTerms terms) {
     var views = new ArrayList<CopyView>();
-    for (var member : estate.members()) {
+    for (var member : managed.members()) {
       var standings =
-          CopyStatus.of(estate.state().runs(), terms.settings(), member.name()).stream()
+          CopyStatus.of(managed.state().runs(), terms.settings(), member.name()).stream()
               .collect(Collectors.toMap(CopyStatus::copies, standing -> standing));
       boolean selects =
           member
@@ -177,9 +177,9 @@ final class PolicyResources implements ResourceGroup {
   }
 
   private @Nullable LastRun lastRun(PolicyTerms terms) {
-    return estate.configuration().hosts().stream()
+    return managed.configuration().hosts().stream()
         .flatMap(
-            host -> estate.state().runs().last(Task.snapshot(terms.id()), host.name()).stream())
+            host -> managed.state().runs().last(Task.snapshot(terms.id()), host.name()).stream())
         .max(Comparator.comparing(RunRecord::begunAt))
         .map(run ->
             new LastRun(
@@ -203,10 +203,10 @@ final class PolicyResources implements ResourceGroup {
       var timetable = timetable(wanted);
       var calendar =
           RetentionCalendar.of(
-              timetable, retention(wanted.retention()).in(timetable.zone()), estate.now(), days);
+              timetable, retention(wanted.retention()).in(timetable.zone()), managed.now(), days);
       return Answer.ok(
           new PreviewView(
-              NextRun.of("preview", timetable, estate.now(), RUNS_SHOWN),
+              NextRun.of("preview", timetable, managed.now(), RUNS_SHOWN),
               calendar.days(),
               calendar.truncatedAt()));
     } catch (IllegalArgumentException | DateTimeException e) {
@@ -268,14 +268,14 @@ final class PolicyResources implements ResourceGroup {
   // --- a policy that runs now
 
   private Answer run(Call call) throws IOException {
-    return Answer.ok(run(call, call.segment("policy"), estate.members()));
+    return Answer.ok(run(call, call.segment("policy"), managed.members()));
   }
 
   /// Runs a policy on these systems in the caller's name, or says what that would do.
   List<RunView> run(Call call, String policy, List<Member> members) throws IOException {
     var terms = find(policy);
     var isDry = call.flag("dryRun");
-    var state = estate.state();
+    var state = managed.state();
     var ledger = state.ledger().askedBy(ManagedSystems.actor(call.caller()));
     var changes = state.changes().recordedIn(ledger).dryRun(isDry);
     var now =
@@ -283,13 +283,13 @@ final class PolicyResources implements ResourceGroup {
             changes,
             ledger,
             state.runs(),
-            (_, _, _) -> estate.watch(),
-            () -> estate.configuration().trash(),
+            (_, _, _) -> managed.watch(),
+            () -> managed.configuration().trash(),
             state.time());
     var lines = new ArrayList<RunView>();
     for (var member : members) {
       lines.addAll(run(member, terms, now));
-      estate.refresh(member.name(), call);
+      managed.refresh(member.name(), call);
     }
     return lines;
   }
@@ -346,7 +346,7 @@ final class PolicyResources implements ResourceGroup {
   private Answer retention(Call call) throws IOException {
     var wanted = call.query("policy");
     var policies =
-        estate.configuration().policiesAndCopies().stream()
+        managed.configuration().policiesAndCopies().stream()
             .filter(policy -> wanted.isEmpty() || policy.id().equals(wanted.get()))
             .map(PolicyTerms::of)
             .toList();
@@ -355,9 +355,9 @@ final class PolicyResources implements ResourceGroup {
     }
     return Page.of(
         call,
-        estate.inventories(call.query("system")).stream()
+        managed.inventories(call.query("system")).stream()
             .flatMap(inventory ->
-                RetentionExplanation.of(policies, inventory, estate.now()).lines().stream())
+                RetentionExplanation.of(policies, inventory, managed.now()).lines().stream())
             .filter(line -> wanted.isEmpty() || wanted.get().equals(line.policy()))
             .map(RetentionLine::of)
             .toList(),
@@ -390,21 +390,21 @@ final class PolicyResources implements ResourceGroup {
 
   private Answer growth() throws IOException {
     var lines = new ArrayList<GrowthView>();
-    for (var inventory : estate.inventories(Optional.empty())) {
+    for (var inventory : managed.inventories(Optional.empty())) {
       lines.addAll(growth(inventory));
     }
     return Answer.ok(lines);
   }
 
   private List<GrowthView> growth(Inventory inventory) {
-    var rules = estate.configuration().growth();
-    return GrowthItem.of(inventory.system(), inventory, rules, estate.watch()).stream()
+    var rules = managed.configuration().growth();
+    return GrowthItem.of(inventory.system(), inventory, rules, managed.watch()).stream()
         .map(item -> view(inventory.system(), item))
         .toList();
   }
 
   private GrowthView view(String system, GrowthItem item) {
-    var explained = GrowthExplanation.of(system, item, estate.now());
+    var explained = GrowthExplanation.of(system, item, managed.now());
     return new GrowthView(
         system,
         item.name(),

@@ -2,7 +2,7 @@ package io.lumeo.rest.operations;
 
 import org.jspecify.annotations.Nullable;
 
-/// A schedule and a retention that somebody thinks about.
+/// A schedule and a retention to preview.
 ///
 /// @param zone whose clocks are meant; UTC if it is not said
 /// @param jitterSeconds by how much runs may be late

@@ -6,7 +6,7 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What a schedule and a retention come to.
+/// The preview of a schedule and a retention.
 ///
 /// @param truncatedAt from when on the calendar knows nothing; null if it is complete
 public record PreviewView(

@@ -25,7 +25,7 @@ import java.util.OptionalLong;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// What was done, and what was reported of it.
+/// The REST routes for the audit record and reports.
 final class RecordResources implements ResourceGroup {
   private static final String AUDIT = "/api/v1/audit";
   private static final String REPORTS = "/api/v1/reports";
@@ -37,10 +37,10 @@ final class RecordResources implements ResourceGroup {
   private static final String REPORT_POLICY =
       "default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'self'";
 
-  private final ManagedSystems estate;
+  private final ManagedSystems managed;
 
-  RecordResources(ManagedSystems estate) {
-    this.estate = estate;
+  RecordResources(ManagedSystems managed) {
+    this.managed = managed;
   }
 
   @Override
@@ -129,7 +129,7 @@ final class RecordResources implements ResourceGroup {
     }
     var after = call.query("after");
     var page =
-        estate
+        managed
             .state()
             .audit()
             .search(
@@ -208,7 +208,7 @@ final class RecordResources implements ResourceGroup {
 
   private Answer verify() throws IOException {
     return Answer.ok(
-        switch (estate.state().audit().verify()) {
+        switch (managed.state().audit().verify()) {
           case Verification.Intact intact ->
               new VerificationView(
                   true,
@@ -238,7 +238,7 @@ final class RecordResources implements ResourceGroup {
   public record ReportRequest(@Nullable String report, @Nullable Integer days) {}
 
   private Answer reports() {
-    return Answer.ok(estate.watch().reports().stream().map(ReportView::of).toList());
+    return Answer.ok(managed.watch().reports().stream().map(ReportView::of).toList());
   }
 
   private Answer report(Call call) throws IOException {
@@ -258,13 +258,13 @@ final class RecordResources implements ResourceGroup {
 
   /// One at a time: a report reads the history of everything.
   private synchronized MadeReport make(Optional<String> name, Duration period) throws IOException {
-    return Workers.call(() -> estate.watch().makeReport(name, period, estate.now()));
+    return Workers.call(() -> managed.watch().makeReport(name, period, managed.now()));
   }
 
   private Answer page(Call call) throws IOException {
     var id = call.segment("report");
     var report =
-        estate.watch().reports().stream()
+        managed.watch().reports().stream()
             .filter(any -> any.id().equals(id))
             .findFirst()
             .orElseThrow(

@@ -5,7 +5,7 @@ import io.lumeo.rest.AuditEvent;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
-/// How many requests of one caller were refused or failed. Safe for use by several threads.
+/// Rate-limits each caller's refused and failed requests. Safe for use by several threads.
 final class RefusalRateLimit {
   private static final int MOST_PER_MINUTE = 100;
   private static final int MOST_IN_A_ROW = 3;
@@ -18,11 +18,11 @@ final class RefusalRateLimit {
 
   /// Only what may use the reserve counts for [#keepsFailing]: a full disk refuses all else, and
   /// that must not keep the caller from making room.
-  synchronized void count(AuditEvent deed, Instant now) {
-    if (deed.outcome() == AuditEvent.Outcome.DONE) {
+  synchronized void count(AuditEvent event, Instant now) {
+    if (event.outcome() == AuditEvent.Outcome.DONE) {
       inARow = 0;
     } else {
-      if (AuditLog.mayUseReserve(deed.verb())) {
+      if (AuditLog.mayUseReserve(event.verb())) {
         inARow++;
       }
       advanceTo(now);
@@ -31,9 +31,9 @@ final class RefusalRateLimit {
   }
 
   /// Counts one that had an intent, and so took two records.
-  synchronized void countAfterIntent(AuditEvent deed, Instant now) {
-    count(deed, now);
-    if (deed.outcome() != AuditEvent.Outcome.DONE) {
+  synchronized void countAfterIntent(AuditEvent event, Instant now) {
+    count(event, now);
+    if (event.outcome() != AuditEvent.Outcome.DONE) {
       intentsInMinute++;
     }
   }

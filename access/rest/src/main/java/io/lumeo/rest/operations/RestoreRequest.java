@@ -2,7 +2,7 @@ package io.lumeo.rest.operations;
 
 import org.jspecify.annotations.Nullable;
 
-/// A snapshot that a volume is to become.
+/// The body of a restore from a snapshot.
 ///
 /// @param keepSnapshot whether it is still wanted afterwards; if it is not said, it is kept where
 ///   that is possible, which is not with a classic one

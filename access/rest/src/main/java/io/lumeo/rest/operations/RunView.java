@@ -5,7 +5,7 @@ import io.lumeo.agent.runs.RunReport;
 import io.lumeo.storage.Plan;
 import java.util.List;
 
-/// What came of one thing that was to be done.
+/// The result of one operation.
 ///
 /// @param host the name of the system
 /// @param verb what was to be done: `snapshot.create`

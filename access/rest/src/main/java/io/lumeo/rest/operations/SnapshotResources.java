@@ -27,11 +27,11 @@ import java.util.stream.Stream;
 final class SnapshotResources implements ResourceGroup {
   private static final String SNAPSHOT = SystemResources.SYSTEM + "/snapshots/{snapshot}";
 
-  private final ManagedSystems estate;
+  private final ManagedSystems managed;
   private final ServedSystems systems;
 
-  SnapshotResources(ManagedSystems estate, ServedSystems systems) {
-    this.estate = estate;
+  SnapshotResources(ManagedSystems managed, ServedSystems systems) {
+    this.managed = managed;
     this.systems = systems;
   }
 
@@ -84,9 +84,9 @@ final class SnapshotResources implements ResourceGroup {
   }
 
   private Restores restores(Caller caller) {
-    var ledger = estate.state().ledger();
+    var ledger = managed.state().ledger();
     return new Restores(
-        estate.state().changes(), ledger, ManagedSystems.actor(caller), caller.from());
+        managed.state().changes(), ledger, ManagedSystems.actor(caller), caller.from());
   }
 
   private Answer verify(Call call) throws IOException {
@@ -96,7 +96,7 @@ final class SnapshotResources implements ResourceGroup {
         "snapshot.verify",
         found -> {
           var result =
-              new VerificationRun(estate.state().ledger(), ConcurrentHashMap.newKeySet())
+              new VerificationRun(managed.state().ledger(), ConcurrentHashMap.newKeySet())
                   .verify(
                       found.host(),
                       ManagedSystems.actor(call.caller()),
@@ -122,7 +122,7 @@ final class SnapshotResources implements ResourceGroup {
     call.markRecorded(true);
     try {
       var result = act.on(found);
-      estate.agent().refresh(found.host().name());
+      managed.agent().refresh(found.host().name());
       return Answer.ok(RunView.of(found.host().name(), verb, found.name(), result));
     } catch (StorageFailure failure) {
       throw Problem.exception(failure);

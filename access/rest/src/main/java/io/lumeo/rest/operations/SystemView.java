@@ -12,7 +12,7 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A system at a glance.
+/// A summary of a system.
 ///
 /// @param kind as the configuration has it, for display: `lvm`, `pool`
 /// @param where its folder, or how `ssh` calls it; `this machine` for its own volume groups

@@ -5,8 +5,8 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Arrays;
 
-/// The SSRF filter for outgoing requests: a webhook must not reach the host's internal network or a cloud's metadata
-/// service, unless the configuration allows it.
+/// The SSRF filter for outgoing requests: a webhook must not reach the host's internal network or a
+/// cloud's metadata service, unless the configuration allows it.
 public enum AddressRule {
   /// Only addresses of the public internet.
   PUBLIC_ONLY,

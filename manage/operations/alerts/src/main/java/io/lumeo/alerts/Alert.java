@@ -102,8 +102,8 @@ public record Alert(
     return labels.getOrDefault("host", "");
   }
 
-  /// The subject's display name: `vg0/data` for a volume or pool in a group, else its own name; empty without a
-  /// subject.
+  /// The subject's display name: `vg0/data` for a volume or pool in a group, else its own name;
+  /// empty without a subject.
   public String object() {
     var named = labels.get("object");
     if (named != null) {

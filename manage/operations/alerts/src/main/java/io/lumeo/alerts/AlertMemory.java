@@ -11,9 +11,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.TreeMap;
 
-/// A write-through cache of alerts and pending deliveries. The state file keeps them across restarts; while it is
-/// unwritable, as on a full disk, alerts are still sent from here, and only once. The file catches up when it is
-/// writable again.
+/// A write-through cache of alerts and pending deliveries. The state file keeps them across
+/// restarts; while it is unwritable, as on a full disk, alerts are still sent from here, and only
+/// once. The file catches up when it is writable again.
 ///
 /// Safe for use by several threads.
 final class AlertMemory {
@@ -123,7 +123,8 @@ final class AlertMemory {
     }
   }
 
-  /// Stores whether the last delivery to a receiver failed. Best effort: the next attempt stores it again.
+  /// Stores whether the last delivery to a receiver failed. Best effort: the next attempt stores it
+  /// again.
   synchronized void note(String receiver, boolean isFailing) {
     write(() -> {
       store.note(receiver, isFailing);

@@ -14,9 +14,9 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jdbi.v3.core.Handle;
 
-/// Stores alerts, silences and pending deliveries in the state file. An evaluation's changes and its messages are one
-/// transaction: after a crash either both exist and the messages are delivered, or neither does and the next evaluation
-/// finds the same again.
+/// Stores alerts, silences and pending deliveries in the state file. An evaluation's changes and
+/// its messages are one transaction: after a crash either both exist and the messages are
+/// delivered, or neither does and the next evaluation finds the same again.
 final class AlertStore {
   private static final System.Logger LOG = System.getLogger(AlertStore.class.getName());
 

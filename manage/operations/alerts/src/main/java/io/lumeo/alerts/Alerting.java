@@ -26,11 +26,12 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The alerting service: evaluates observations, stores alerts in the state file and delivers notifications. The caller
-/// supplies the time: it calls [#look] at each poll, and [#deliver] when that says so.
+/// The alerting service: evaluates observations, stores alerts in the state file and delivers
+/// notifications. The caller supplies the time: it calls [#look] at each poll, and [#deliver] when
+/// that says so.
 ///
-/// Delivery is at least once, across crashes, in order per channel, until the retries are used up; every attempt is
-/// reported. Safe for use by several threads.
+/// Delivery is at least once, across crashes, in order per channel, until the retries are used up;
+/// every attempt is reported. Safe for use by several threads.
 public final class Alerting {
   private static final Duration STANDING_EVERY = Duration.ofMinutes(1);
   private static final Duration TOO_OLD = Duration.ofDays(1);
@@ -205,8 +206,8 @@ public final class Alerting {
     }
   }
 
-  /// Delivers all that is due, in order per receiver and in parallel across receivers, and waits for it. One call never
-  /// sends a message twice.
+  /// Delivers all that is due, in order per receiver and in parallel across receivers, and waits
+  /// for it. One call never sends a message twice.
   ///
   /// @return when something will be due next; nothing if all is delivered
   public Optional<Instant> deliver() {

@@ -9,10 +9,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Sends alerts to Prometheus' Alertmanager (API v2), which does its own grouping, repeating, silencing and routing. It
-/// expires alerts that are not resent, so all firing alerts are sent every minute, each with an expiry time.
+/// Sends alerts to Prometheus' Alertmanager (API v2), which does its own grouping, repeating,
+/// silencing and routing. It expires alerts that are not resent, so all firing alerts are sent
+/// every minute, each with an expiry time.
 ///
-/// A change of `severity` is a new alert to Alertmanager; the milder one expires within [#BELIEVED_FOR].
+/// A change of `severity` is a new alert to Alertmanager; the milder one expires within
+/// [#BELIEVED_FOR].
 public final class AlertmanagerChannel implements Channel {
   static final Duration BELIEVED_FOR = Duration.ofMinutes(5);
 

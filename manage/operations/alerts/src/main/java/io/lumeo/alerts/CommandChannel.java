@@ -5,7 +5,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/// A channel that passes messages to a local program, as JSON on standard input and never as arguments.
+/// A channel that passes messages to a local program, as JSON on standard input and never as
+/// arguments.
 public final class CommandChannel implements Channel {
   private static final int COMPLAINT_LIMIT = 200;
 

@@ -23,12 +23,12 @@ import org.jspecify.annotations.Nullable;
 
 /// Evaluates alert rules and decides which notifications to send. A pure function.
 ///
-/// Alerts have hold times and hysteresis. A level is reached once the value has stayed there long enough. Leaving it
-/// takes a margin and its own hold time, which doubles with each return within a day, so a flapping value is announced
-/// only once.
+/// Alerts have hold times and hysteresis. A level is reached once the value has stayed there long
+/// enough. Leaving it takes a margin and its own hold time, which doubles with each return within a
+/// day, so a flapping value is announced only once.
 ///
-/// The alerts of a host that is down or not yet polled stay as they are. When a host answers and a subject is no longer
-/// on it, the subject's alerts end.
+/// The alerts of a host that is down or not yet polled stay as they are. When a host answers and a
+/// subject is no longer on it, the subject's alerts end.
 ///
 /// Of the alerts of one trouble only the gravest is shown and announced: see [Inhibition]. Notes,
 /// of severity `info`, are listed and never announced.
@@ -223,7 +223,8 @@ public final class Evaluator {
         .anyMatch(labels -> alert.labels().entrySet().containsAll(labels.entrySet()));
   }
 
-  /// The labels of hosts that are down and of what was not polled. The state of their unseen subjects is unknown.
+  /// The labels of hosts that are down and of what was not polled. The state of their unseen
+  /// subjects is unknown.
   private static Set<SortedMap<String, String>> unknown(
       Map<String, List<Observation>> observations) {
     return Stream.concat(
@@ -327,8 +328,8 @@ public final class Evaluator {
     return noted == null || noted.isAfter(now) ? now : noted;
   }
 
-  /// The firings of the last day, which count as flapping. Those in the future, after the clock was set back, are
-  /// ignored.
+  /// The firings of the last day, which count as flapping. Those in the future, after the clock was
+  /// set back, are ignored.
   private List<Instant> recent(List<Instant> firings) {
     var begin = now.minus(FLAPPING_WINDOW);
     var recent = firings.stream().filter(at -> at.isAfter(begin) && !at.isAfter(now)).toList();

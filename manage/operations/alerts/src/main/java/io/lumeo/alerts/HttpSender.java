@@ -27,9 +27,10 @@ import org.jspecify.annotations.Nullable;
 
 /// A minimal HTTP client that posts to configured URLs and reads only the status.
 ///
-/// The JDK's client cannot connect to the exact address that was checked. Here a name is resolved once, each address is
-/// checked against the [AddressRule], and the connection goes to one that passed, which defeats DNS rebinding. TLS
-/// still verifies the name. Redirects would bypass the check and are not followed; proxies are not used.
+/// The JDK's client cannot connect to the exact address that was checked. Here a name is resolved
+/// once, each address is checked against the [AddressRule], and the connection goes to one that
+/// passed, which defeats DNS rebinding. TLS still verifies the name. Redirects would bypass the
+/// check and are not followed; proxies are not used.
 ///
 /// Safe for use by several threads.
 public final class HttpSender {

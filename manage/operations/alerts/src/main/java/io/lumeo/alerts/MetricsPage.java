@@ -34,8 +34,8 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// The Prometheus metrics page, from the last poll. A scrape never touches storage; `lumeo_scrape_age_seconds` gives
-/// the age of the data.
+/// The Prometheus metrics page, from the last poll. A scrape never touches storage;
+/// `lumeo_scrape_age_seconds` gives the age of the data.
 ///
 /// What is not in [MetricFamily#all()] is not exposed. Safe for use by several threads.
 public final class MetricsPage {
@@ -70,7 +70,8 @@ public final class MetricsPage {
     return text.toByteArray();
   }
 
-  /// Streams the same metric by metric: with very many volumes the whole page would not fit the heap.
+  /// Streams the same metric by metric: with very many volumes the whole page would not fit the
+  /// heap.
   ///
   /// @param told metrics to leave out: no page may name one twice, and whoever adds this to another
   ///   has them already

@@ -137,16 +137,16 @@ public final class Observations {
             up, Observation.of("lumeo_inventory_age_seconds", labels, seconds(lastSeen, now)));
   }
 
-  /// Marks something as not observed since startup, such as a host not yet polled. It is not exported: Prometheus
-  /// detects missing data by itself.
+  /// Marks something as not observed since startup, such as a host not yet polled. It is not
+  /// exported: Prometheus detects missing data by itself.
   ///
   /// @param label what alerts about it have its name in: `host`
   public static Observation unseen(String label, String name) {
     return Observation.of(UNSEEN, Map.of(label, name), 1);
   }
 
-  /// Says that a person has just changed a host. Its alerts that no longer hold end at once: the wait is only for
-  /// flapping values.
+  /// Says that a person has just changed a host. Its alerts that no longer hold end at once: the
+  /// wait is only for flapping values.
   public static Observation changed(String host) {
     return Observation.of(CHANGED, Map.of("host", host), 1);
   }
@@ -184,7 +184,8 @@ public final class Observations {
     return List.copyOf(seen);
   }
 
-  /// The time up to which a policy's snapshots are all copied to another host, or when copying began.
+  /// The time up to which a policy's snapshots are all copied to another host, or when copying
+  /// began.
   ///
   /// @param labels `host`, `policy` and `target`, the other host
   public static Observation copied(Map<String, String> labels, Instant upTo) {
@@ -286,7 +287,8 @@ public final class Observations {
         .sum();
   }
 
-  /// A thin pool is degraded by the needs-check flag, or by a missing device of its group, which has its own alert.
+  /// A thin pool is degraded by the needs-check flag, or by a missing device of its group, which
+  /// has its own alert.
   private String state(Pool pool, Health health) {
     return switch (health.state()) {
       case OK, UNKNOWN -> "rw";

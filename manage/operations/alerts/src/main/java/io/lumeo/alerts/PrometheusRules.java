@@ -6,8 +6,8 @@ import java.util.Locale;
 
 /// Renders the table of rules as a Prometheus rule file.
 ///
-/// Two things differ in Prometheus: there is no hysteresis, and each step of a rule is its own alert, told apart by
-/// `severity` and `threshold`.
+/// Two things differ in Prometheus: there is no hysteresis, and each step of a rule is its own
+/// alert, told apart by `severity` and `threshold`.
 public final class PrometheusRules {
   private PrometheusRules() {}
 

@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// Finds the remedies of alerts for one evaluation. A host's advisor is fetched once, and only if the host has an
-/// alert.
+/// Finds the remedies of alerts for one evaluation. A host's advisor is fetched once, and only if
+/// the host has an alert.
 final class Remedies {
   private static final System.Logger LOG = System.getLogger(Remedies.class.getName());
 

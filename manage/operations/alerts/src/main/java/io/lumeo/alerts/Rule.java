@@ -176,8 +176,8 @@ public record Rule(
     return exceptions.isEmpty() ? steps : exceptions.getOrDefault(labels, steps);
   }
 
-  /// The index of the gravest step that `value` has reached, or -1. A step up to `level`, already reached, is left only
-  /// by more than the hysteresis. NaN reaches none.
+  /// The index of the gravest step that `value` has reached, or -1. A step up to `level`, already
+  /// reached, is left only by more than the hysteresis. NaN reaches none.
   int reached(SortedMap<String, String> labels, double value, int level) {
     var own = stepsOf(labels);
     for (var i = own.size() - 1; i >= 0; i--) {
@@ -195,7 +195,8 @@ public record Rule(
     return -1;
   }
 
-  /// Whether this rule alerts on the time left and `value` is at least ten times that time: the filling has stopped.
+  /// Whether this rule alerts on the time left and `value` is at least ten times that time: the
+  /// filling has stopped.
   boolean isBurstOver(SortedMap<String, String> labels, double value) {
     var first = stepsOf(labels).getFirst();
     return quantity == Quantity.SECONDS

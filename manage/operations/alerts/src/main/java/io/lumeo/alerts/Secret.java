@@ -4,8 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import org.jspecify.annotations.Nullable;
 
-/// A password, key or other secret. Only [#reveal] returns it, so printing it never leaks it to a message, log or
-/// error.
+/// A password, key or other secret. Only [#reveal] returns it, so printing it never leaks it to a
+/// message, log or error.
 public final class Secret {
   private final String value;
 

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// A period in which matching alerts are not announced. They are still evaluated, and announced afterwards if they
-/// still fire.
+/// A period in which matching alerts are not announced. They are still evaluated, and announced
+/// afterwards if they still fire.
 ///
 /// @param matchers all must match; none at all matches nothing
 /// @param from the first moment of it

@@ -5,8 +5,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Reads the alerts in a state file, which may be open read-only beside the process that writes it. Safe for use by
-/// several threads.
+/// Reads the alerts in a state file, which may be open read-only beside the process that writes it.
+/// Safe for use by several threads.
 public final class StoredAlerts {
   private final AlertStore store;
 

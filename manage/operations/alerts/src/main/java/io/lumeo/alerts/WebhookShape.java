@@ -6,8 +6,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// The payload format of a webhook. Names are escaped: they can neither leave their JSON string nor mention
-/// `@everyone`.
+/// The payload format of a webhook. Names are escaped: they can neither leave their JSON string nor
+/// mention `@everyone`.
 public enum WebhookShape {
   /// All there is, as JSON of our own: see the manual.
   JSON,

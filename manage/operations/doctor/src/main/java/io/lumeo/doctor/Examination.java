@@ -27,8 +27,8 @@ public record Examination(
     return findings.stream().filter(finding -> finding.severity() == severity).count();
   }
 
-  /// The same for a host where Lumeo's growth rules extend some things. LVM's own autoextend would keep Lumeo from
-  /// doing so.
+  /// The same for a host where Lumeo's growth rules extend some things. LVM's own autoextend would
+  /// keep Lumeo from doing so.
   ///
   /// @param extended their names
   /// @param watched whether an agent is seen to run that does it

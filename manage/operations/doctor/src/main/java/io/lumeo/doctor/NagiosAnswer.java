@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/// An examination in the Nagios plugin format: an exit status, one line with performance data after a bar, and more
-/// lines for other findings.
+/// An examination in the Nagios plugin format: an exit status, one line with performance data after
+/// a bar, and more lines for other findings.
 ///
 /// @param exit 0 for OK (notes are), 1 for WARNING, 2 for CRITICAL, 3 for UNKNOWN
 /// @param lines the first is shown in lists; none holds another bar
