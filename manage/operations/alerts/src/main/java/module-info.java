@@ -1,7 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// What is wrong, and whom to tell: rules, their state, silences, channels, and the metrics they
-/// are drawn from.
+/// Alerting: rules, their state, silences, channels, and the metrics they are drawn from.
 @NullMarked
 module io.lumeo.alerts {
   requires transitive io.lumeo.storage;

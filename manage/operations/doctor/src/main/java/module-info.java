@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// What would bite on a host, worst first, and the command that mends it.
+/// The doctor: the problems of a host, worst first, with the commands that fix them.
 @NullMarked
 module io.lumeo.doctor {
   requires transitive io.lumeo.alerts;

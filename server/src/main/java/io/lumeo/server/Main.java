@@ -82,8 +82,8 @@ public final class Main {
                 environment,
                 console,
                 stop,
-                // Named only when an agent begins: it brings the log along, which looks through all
-                // archives for who writes it.
+                // Referenced only when an agent starts: it loads logging, which scans all archives
+                // for a backend.
                 state -> Watch.factory(Version.current()).create(state)))
         .flatMap(List::stream)
         .toList();

@@ -72,7 +72,7 @@ final class Operations implements Closeable {
   /// Opens them for a server, once it has its pool.
   @FunctionalInterface
   interface Opening {
-    /// Opens them; nothing if nobody looks after anything here.
+    /// Opens them; empty if nothing is managed here.
     Optional<Operations> open(Optional<ServedPool> pool) throws IOException;
 
     /// Those of a server that only serves.
@@ -138,7 +138,7 @@ final class Operations implements Closeable {
     }
   }
 
-  /// What looks at what the agent sees, and is asked over HTTP too.
+  /// Monitors the agent's polls, and serves REST too.
   private record Watching(Watch watch, Tasks tasks) {}
 
   private static Monitoring watching(
@@ -196,7 +196,7 @@ final class Operations implements Closeable {
     return this;
   }
 
-  /// Lets them be asked over HTTP: by those who have accounts here, each by his role.
+  /// Exposes them over HTTP to the accounts here, by role.
   ///
   /// @param pool that the server serves
   /// @return the systems of the server
@@ -255,7 +255,7 @@ final class Operations implements Closeable {
         : Optional.empty();
   }
 
-  /// What people are to know if they run on the reserve of a full disk.
+  /// The warning for running on the reserve of a full disk.
   Optional<String> warning() {
     return agent
         .state()

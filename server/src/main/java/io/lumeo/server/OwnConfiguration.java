@@ -24,8 +24,7 @@ final class OwnConfiguration {
     return folder.resolve(NAME);
   }
 
-  /// What it says. It is written first if there is none, and follows its folder when that was moved
-  /// or copied.
+  /// Its contents. It is written if missing, and updated if its folder was moved or copied.
   ///
   /// @throws StorageException.InvalidArgument if it has mistakes, or is not about this folder
   /// @throws StorageException.Denied if another user could have written it, or the state

@@ -39,7 +39,7 @@ public final class PoolExports implements Exports {
   private final Map<ThinId, Integer> open = new HashMap<>(); // guarded by this
   private final Set<ThinId> reserved = new HashSet<>(); // guarded by this
 
-  /// Exports of a pool that stays the caller's, who closes it after the server.
+  /// Exports of a pool that the caller owns and closes after the server.
   public PoolExports(Volumes volumes) {
     this.volumes = volumes;
   }
@@ -140,7 +140,7 @@ public final class PoolExports implements Exports {
     reserved.add(id);
   }
 
-  /// Those who are not known as clients are on their way in or out.
+  /// Connections not listed as clients are opening or closing.
   private static List<String> named(List<String> clients) {
     return clients.isEmpty()
         ? List.of("a client that connects or another change")
@@ -173,7 +173,7 @@ public final class PoolExports implements Exports {
           : null;
     }
 
-    /// Of a snapshot: a volume changes while it is looked at.
+    /// Snapshots only: a volume changes while it is read.
     @Override
     public List<String> contexts() {
       return device.isReadOnly() ? List.of(ChangesSince.NAMESPACE) : List.of();

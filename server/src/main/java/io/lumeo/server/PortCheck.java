@@ -83,7 +83,7 @@ final class PortCheck {
     }
   }
 
-  /// What a server that died has left is nobody's.
+  /// A dead server's leftovers have no owner.
   private static boolean isAnsweredAt(Path socket) {
 
     try (var _ = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {

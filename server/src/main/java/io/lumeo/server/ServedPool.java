@@ -48,8 +48,7 @@ final class ServedPool implements Closeable {
   private final NbdServer nbd;
   private final Optional<InetSocketAddress> nbdAddress;
 
-  /// Gives back what deleted volumes still hold: of terabytes that takes minutes, for which nobody
-  /// has to wait.
+  /// Frees the blocks of deleted volumes in the background: terabytes take minutes.
   private final ExecutorService leftovers = Executors.newVirtualThreadPerTaskExecutor();
 
   private volatile boolean closing;
@@ -189,7 +188,7 @@ final class ServedPool implements Closeable {
     }
   }
 
-  /// What was done to a deleted volume is nobody's business any more.
+  /// A deleted volume's counters are dropped.
   private void forgetIfGone(String volume) throws StorageException {
     try {
       volumes.get(volume);
@@ -207,7 +206,7 @@ final class ServedPool implements Closeable {
                 Collectors.mapping(NbdServer.Client::address, Collectors.toList())));
   }
 
-  /// What clients have done to those that were ever opened, by name.
+  /// The I/O counters of every export ever opened, by name.
   private Map<String, IoView> io() {
     return nbd.statistics().exports().entrySet().stream()
         .collect(Collectors.toMap(Map.Entry::getKey, export -> io(export.getValue().commands())));
@@ -278,7 +277,7 @@ final class ServedPool implements Closeable {
     return service;
   }
 
-  /// Lets no write wait for space any longer: whoever stops would wait for it.
+  /// Stops writes from waiting for space, which would block the shutdown.
   void refuseWaiting() {
     volumes.refuseWaiting();
   }

@@ -87,7 +87,7 @@ public final class Server implements AutoCloseable {
     return start(options, Operations.Opening.none());
   }
 
-  /// The same with what looks after storage. That begins with [#begin].
+  /// The same with operations, which start at [#begin].
   static Server start(ServerOptions options, Operations.Opening opening) throws IOException {
     Thread.ofPlatform().daemon().name("loading").start(RestServer::load);
     var pool = ServedPool.open(options);
@@ -138,7 +138,7 @@ public final class Server implements AutoCloseable {
     }
   }
 
-  /// Closes what was begun and is not gone on with; what goes wrong then is told too.
+  /// Closes what an aborted start has opened; failures of that are reported too.
   private static void close(Closeable begun, Exception why) {
     try {
       begun.close();
@@ -207,7 +207,8 @@ public final class Server implements AutoCloseable {
     return pool.map(ServedPool::files).filter(files -> !files.equals(PoolFiles.in(directory)));
   }
 
-  /// Without the note, who names the pool by its files is told less; it is served all the same.
+  /// Without the note, commands that name the pool by its files get a poorer error; serving goes
+  /// on.
   private void noteElsewhere() {
     var files = filesElsewhere();
     if (files.isEmpty()) {
@@ -227,8 +228,7 @@ public final class Server implements AutoCloseable {
     }
   }
 
-  /// Looks after storage from now on, if that is wanted: whoever waits for the doors does not wait
-  /// for that.
+  /// Starts operations, if configured. Waiting for the listeners does not include this.
   void begin() {
     operations.ifPresent(Operations::begin);
     standby = full.map(disk -> Standby.begin(disk.warning()));
@@ -239,8 +239,7 @@ public final class Server implements AutoCloseable {
     return List.copyOf(warnings);
   }
 
-  /// Where in the console its owner is logged in, once and within ten minutes, if nobody else has
-  /// an account yet.
+  /// The owner's one-time sign-in link, valid for ten minutes, if there is no other account yet.
   Optional<String> firstLink() {
     return operations.flatMap(Operations::firstLink);
   }

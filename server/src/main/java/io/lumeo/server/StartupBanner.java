@@ -77,7 +77,7 @@ final class StartupBanner {
         : "NBD    " + String.join("\n       ", uris) + "\n";
   }
 
-  /// The first who comes has no password yet.
+  /// The first user has no password yet.
   private String console() {
     return server
         .firstLink()
@@ -86,7 +86,7 @@ final class StartupBanner {
         .orElse("");
   }
 
-  /// What surprises those whose disk is nearly full: a new pool is a sparse file.
+  /// A note for nearly full disks: a new pool is a sparse file.
   private String shortage(PoolView pool) {
     long free = server.files().data().toFile().getUsableSpace();
     return server.madePool() && free < pool.dataSizeBytes()
@@ -95,7 +95,7 @@ final class StartupBanner {
         : "";
   }
 
-  /// What surprises those who share the machine.
+  /// A note for shared machines.
   private String openToAll() {
     return server
         .nbdAddress()

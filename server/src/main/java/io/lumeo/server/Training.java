@@ -156,7 +156,7 @@ final class Training {
         "lumeo");
   }
 
-  /// Somebody who comes when a server is ready, and with whom it ends.
+  /// A client that runs once the server is ready; then it stops.
   private interface Visit extends StopSignal {
     void make() throws IOException;
 

@@ -139,7 +139,7 @@ final class UpCommand implements Callable<Integer> {
         ServerOptions.address(rest));
   }
 
-  /// The pool is served whether anything looks after it or not.
+  /// The pool is served with or without an agent.
   private Optional<Operations> openOperations(Optional<ServedPool> pool) throws IOException {
     if (format.isReadOnly()) {
       return Optional.empty();

@@ -159,7 +159,7 @@ public final class Lumeo {
     }
   }
 
-  /// What one begins with stands first in the help, and last what is typed once.
+  /// The help lists first steps first, and one-time commands last.
   private static int place(Entry entry) {
     return switch (entry.name()) {
       case "up" -> 0;
@@ -282,7 +282,7 @@ public final class Lumeo {
     return failure.getCommandLine().getCommandSpec().optionsMap().keySet();
   }
 
-  /// What was cut short or mistyped. Picocli's own guess for 'down' is 'doctor'.
+  /// Abbreviations and typos. Picocli's own guess for 'down' is 'doctor'.
   private static String guess(String word, Set<String> known) {
     return known.stream()
         .filter(each -> each.startsWith(word))

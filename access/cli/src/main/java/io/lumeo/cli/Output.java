@@ -28,7 +28,7 @@ public final class Output {
     return format.isForPeople();
   }
 
-  /// Whether a person watches, who can be shown how far long work is.
+  /// Whether progress can be shown to a person.
   public boolean isWatched(Console console) {
     return format.isForPeople() && console.interactive();
   }

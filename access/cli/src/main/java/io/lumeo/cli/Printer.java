@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// Prints results as tables for people, as JSON, YAML or CSV for programs. The fields of the latter
 /// are those of the REST resources: times are RFC 3339 in UTC, sizes bytes.
 public final class Printer {
-  /// What the documents for programs are: within it fields are added and none is changed.
+  /// The JSON format's version: within it fields are added, never changed.
   static final String API_VERSION = "lumeo/v1";
 
   /// Control characters (8-bit ones too), bidirectional overrides and Unicode line breaks.

@@ -10,7 +10,7 @@ import java.util.Optional;
 public final class ServedElsewhere {
   private ServedElsewhere() {}
 
-  /// Something that needs a pool nobody else has.
+  /// Work that needs exclusive use of a pool.
   @FunctionalInterface
   public interface Work<T> {
     T run() throws IOException;
@@ -33,7 +33,7 @@ public final class ServedElsewhere {
     }
   }
 
-  /// What goes wrong on the way to a better answer leaves the first one.
+  /// If improving the error fails, the original one stands.
   private static Optional<Path> directory(PoolLocation location, StorageException.Busy answer)
       throws StorageException.Busy {
     try {

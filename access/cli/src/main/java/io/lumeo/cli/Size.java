@@ -91,7 +91,7 @@ public record Size(long bytes) {
       }
     }
 
-    /// Who comes from `lvcreate -L 100` means MiB, and would be given a single extent.
+    /// Users of `lvcreate -L 100` mean MiB, and would get a single extent.
     private static void checkUnitIsMeant(String text, long bytes) {
       if (bytes < SMALLEST_BLOCK && bytes % SECTOR != 0 && text.equals(Long.toString(bytes))) {
         throw new IllegalArgumentException(

@@ -12,7 +12,7 @@ final class Yaml {
   /// Starts with a letter or slash and holds nothing that YAML gives a meaning to.
   private static final Pattern PLAIN = Pattern.compile("[A-Za-z/][A-Za-z0-9_./+-]*");
 
-  /// What a reader of YAML 1.1 or 1.2 takes for a truth value or nothing.
+  /// Words that YAML 1.1 or 1.2 reads as a boolean or null.
   private static final Pattern RESERVED = Pattern.compile("(?i)y|n|yes|no|on|off|true|false|null");
 
   private Yaml() {}

@@ -198,7 +198,7 @@ final class AccountResources implements ResourceGroup {
         .with("Set-Cookie", cookie(call).forget());
   }
 
-  /// Who came by the provider would else come back in without a word, whoever sits there then.
+  /// Otherwise the provider would silently log in whoever sits there next.
   private Optional<URI> elsewhere(String secret, Call call) throws StorageException {
     return provider != null && isVouchedFor(call.caller())
         ? provider.end(secret, call)
@@ -239,7 +239,7 @@ final class AccountResources implements ResourceGroup {
         change.disabled() == null ? changed : accounts.disableUser(name, change.disabled()));
   }
 
-  /// Whoever does it shows that it is no passer-by at an unlocked screen. It has to log in anew.
+  /// Proves that this is no passer-by at an unlocked screen. The user has to log in again.
   private Answer changeOwn(Call call) throws IOException {
     var change = call.body(PasswordChange.class);
     var caller = call.caller();

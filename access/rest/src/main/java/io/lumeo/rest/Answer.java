@@ -46,7 +46,7 @@ public record Answer(
     return json(201, value).with("Location", location);
   }
 
-  /// It is being done, and `location` tells how far it is.
+  /// Accepted; `location` shows the progress.
   static Answer accepted(String location, Object task) {
     return json(202, task).with("Location", location).with("Preference-Applied", "respond-async");
   }
@@ -90,7 +90,7 @@ public record Answer(
     return new Answer(status, mediaType, new Flowing(moved), kept, headers);
   }
 
-  /// The same; of what is sent for long, nobody is sent more who may no longer have it.
+  /// The same; a long response ends when the caller loses access.
   Answer guardedBy(GuardedOutput.Guard guard) {
     return content instanceof Flowing(var source)
         ? new Answer(
@@ -114,7 +114,7 @@ public record Answer(
     return new Answer(status, mediaType, content, new Whole(Json.write(value)), headers);
   }
 
-  /// What a failure is to whoever asked.
+  /// The response for a failure.
   static Answer of(Throwable failure) {
     return failure instanceof HttpProblem refused ? refused.answer() : of(Problem.of(failure));
   }

@@ -33,12 +33,12 @@ public interface Auditor {
   /// Takes the outcome of one change.
   @FunctionalInterface
   interface Ending {
-    /// Writes down one deed for each thing that was changed.
+    /// Records one event for each thing that was changed.
     ///
     /// @throws IOException if they cannot be written down
     void saw(List<AuditEvent> deeds) throws IOException;
 
-    /// Tells a witness of each deed on its own.
+    /// Passes each event to an auditor separately.
     static Ending withoutIntent(Auditor auditor) {
       return deeds -> {
         for (var event : deeds) {

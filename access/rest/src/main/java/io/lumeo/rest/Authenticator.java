@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class Authenticator {
   static final String CSRF = "X-CSRF-Token";
 
-  /// Whoever calls us by an address was not led here by a name.
+  /// A request to an IP address cannot be DNS rebinding.
   private static final Pattern ADDRESS =
       Pattern.compile("\\d{1,3}(?:\\.\\d{1,3}){3}|\\[[0-9a-f:.]+]");
 
@@ -35,7 +35,7 @@ final class Authenticator {
     this.accounts = accounts;
   }
 
-  /// Turns away whoever was led here by another name, or by a page from elsewhere.
+  /// Rejects a foreign host name or a cross-site request.
   void checkWay(Request request) throws HttpProblem {
     var host = request.authority().replaceFirst(":\\d+$", "").toLowerCase(Locale.ROOT);
     if (!hosts.contains(host) && !ADDRESS.matcher(host).matches()) {

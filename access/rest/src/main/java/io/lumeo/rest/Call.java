@@ -50,7 +50,7 @@ public record Call(
     Optional<String> find(String name);
   }
 
-  /// The same, of which somebody else hears how far it is.
+  /// The same, with another progress listener.
   Call watchedBy(Progress watcher) {
     return new Call(caller, path, query, headers, body, watcher, isRecorded);
   }

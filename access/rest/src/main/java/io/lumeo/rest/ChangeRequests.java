@@ -82,7 +82,7 @@ final class ChangeRequests {
     var caller = call.caller();
     return replies.once(
         key.get(),
-        // Whoever may do something else by now, or has only the name, is answered anew.
+        // A caller whose rights changed, or who only has the same name, gets no cached answer.
         "%s %s %s %s".formatted(caller.via(), caller.name(), caller.role(), caller.scopes()),
         fingerprint(request),
         () -> soonOrNow(route, call, request, start));

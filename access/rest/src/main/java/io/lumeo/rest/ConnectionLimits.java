@@ -29,7 +29,7 @@ import java.util.function.Predicate;
 /// The web server has no such thing, but asks for the options of each connection that it accepts.
 /// Safe for use by several threads.
 final class ConnectionLimits implements SocketOptions {
-  /// What else there is to choose is left as it is.
+  /// Other socket options stay as they are.
   private static final SocketOptions USUAL = SocketOptions.create();
 
   /// One IPv6 host can use every address of its /64.
@@ -41,7 +41,7 @@ final class ConnectionLimits implements SocketOptions {
   private final Set<InetAddress> proxies;
   private final SequencedMap<Ends, Connection> connections = new LinkedHashMap<>();
 
-  /// What tells one connection from another.
+  /// The identity of a connection.
   record Ends(SocketAddress local, SocketAddress remote) {}
 
   /// An open connection, and the address or account that it counts against.

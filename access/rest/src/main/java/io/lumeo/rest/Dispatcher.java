@@ -61,7 +61,7 @@ final class Dispatcher {
     return console.answer(request.rawPath()).orElseThrow(() -> nothing(request));
   }
 
-  /// Who may not ask learns nothing of what there is.
+  /// An unauthorized caller learns nothing of what exists.
   private Answer resource(Request request, Progress progress) throws IOException {
     var found = router.find(request.method(), request.rawPath());
     var isOpen = found instanceof Router.Found.Resource(var route, _) && route.role() == null;
@@ -94,7 +94,7 @@ final class Dispatcher {
         .guardedBy(() -> route.admit(authenticator.identify(request), request.rawPath()));
   }
 
-  /// What is open to everybody is small and at hand, and events are shared: neither needs a slot.
+  /// Public responses are small and ready, and events are shared: neither needs a slot.
   private Answer read(Request request, Route route, Call call) throws IOException {
     if (route.role() == null || route.gives().equals(Shape.other(EventStream.MEDIA_TYPE))) {
       return tagged(route, call);

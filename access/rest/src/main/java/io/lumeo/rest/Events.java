@@ -60,7 +60,7 @@ public final class Events implements AutoCloseable {
   /// Who is gone, as an event tells it.
   private record Gone(String name, boolean gone) {}
 
-  /// Tells all who watch how `object` is now, as its GET shows it.
+  /// Publishes the state of `object`, as its GET shows it.
   public void publish(Type type, Object object) {
     // JSON on one line needs no more care: it has no line breaks.
     var data = Json.text(object);
@@ -79,7 +79,7 @@ public final class Events implements AutoCloseable {
     }
   }
 
-  /// Tells all who watch that there is no such thing any more.
+  /// Publishes that an object was deleted.
   public void publishGone(Type type, String name) {
     publish(type, new Gone(name, true));
   }

@@ -61,7 +61,7 @@ final class HttpAdapter {
     } catch (CloseConnectionException | SocketWriterException | UncheckedIOException e) {
       throw e; // the client is gone, or is to go
     } catch (RuntimeException e) {
-      // The web server would tell of it too, but also of everybody who hangs up too early.
+      // The web server would log it too, but also every early disconnect.
       LOG.log(Level.ERROR, "a request was not answered", e);
       throw e;
     }
@@ -90,7 +90,7 @@ final class HttpAdapter {
     }
   }
 
-  /// Answers a client that wants to know who this is before it shows the token.
+  /// Answers a client's challenge before it sends the token.
   private void prove(ServerRequest received, ServerResponse response) {
     received
         .headers()
@@ -104,7 +104,7 @@ final class HttpAdapter {
     return request.header("Accept").contains(ProgressLines.MEDIA_TYPE);
   }
 
-  /// Who wants the head of an answer only, as monitors do, asks as with GET.
+  /// HEAD, which monitors use, is handled as GET.
   private static boolean isOnlyHead(ServerRequest received) {
     return received.prologue().method().equals(Method.HEAD);
   }
@@ -148,13 +148,13 @@ final class HttpAdapter {
     return response.outputStream();
   }
 
-  /// What every answer has; some say otherwise afterwards.
+  /// Default headers; some responses override them.
   private static void guard(ServerResponse response) {
     response.header("Cache-Control", "no-store");
     response.header("X-Content-Type-Options", "nosniff");
   }
 
-  /// What flows has no length that could be told beforehand, unless it is a file.
+  /// A stream's length is unknown in advance, unless it is a file.
   private static void sendHead(Answer answer, ServerResponse response) {
     if (answer.content() instanceof Answer.Whole(var bytes)) {
       response.contentLength(bytes.length);
@@ -195,7 +195,7 @@ final class HttpAdapter {
     }
   }
 
-  /// The web server tells of a lost connection in exceptions of its own.
+  /// The web server has its own exceptions for a lost connection.
   private static void flow(Answer.Source source, ServerResponse response, Exchange exchange) {
     try (var out = exchange.body(response.outputStream())) {
       source.writeTo(out);

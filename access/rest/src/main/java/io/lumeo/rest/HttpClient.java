@@ -37,7 +37,7 @@ final class HttpClient {
     this.token = token;
   }
 
-  /// What came back. Never compared with another, so the array does no harm.
+  /// A response. Never compared, so the array does no harm.
   @SuppressWarnings("ArrayRecordComponent")
   record Response(int status, byte[] body) {}
 
@@ -107,7 +107,7 @@ final class HttpClient {
     socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
     var expected =
         secret.proof(challenge, socket.getLocalSocketAddress(), socket.getRemoteSocketAddress());
-    // A challenge is used once, so the time that comparing takes tells nothing of use.
+    // A challenge is used once, so the comparison's timing leaks nothing.
     if (!expected.equals(head(in).header(Token.PROOF.toLowerCase(Locale.ROOT)))) {
       throw new StorageException.Denied(
           "the server at %s does not prove that it knows the token, so it is not shown the token; see who listens there, and if it is your server, restart it"
@@ -135,7 +135,7 @@ final class HttpClient {
     return bytes.toByteArray();
   }
 
-  /// What comes before the body; the names of headers in lower case.
+  /// The response head; header names in lower case.
   private record Head(int status, Map<String, String> headers) {
     String header(String name) {
       return headers.getOrDefault(name, "");

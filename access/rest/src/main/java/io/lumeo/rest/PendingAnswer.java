@@ -33,7 +33,7 @@ final class PendingAnswer implements Progress {
     this.endNanos = System.nanoTime() + route.deadline().toNanos();
   }
 
-  /// What a change is answered that was given up before it began.
+  /// The response to a change abandoned before it began.
   static HttpProblem notBegun(Route route) {
     return new HttpProblem(
         Problem.Kind.DEADLINE_EXCEEDED,

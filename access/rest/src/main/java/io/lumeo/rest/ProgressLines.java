@@ -73,7 +73,7 @@ final class ProgressLines implements Progress {
     void to(OutputStream stream) throws IOException;
   }
 
-  /// The web server tells of a lost connection in exceptions of its own.
+  /// The web server has its own exceptions for a lost connection.
   private void write(Writing writing) {
     if (gone) {
       return;

@@ -128,7 +128,7 @@ final class ProviderLogIn {
         roles.of(person.groups()).orElse(null));
   }
 
-  /// Where somebody who has logged out here goes on to log out there, if that is possible now.
+  /// The provider's log-out URL, if it is available now.
   ///
   /// @param session the secret of the session that has ended
   Optional<URI> end(String session, Call call) {

@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
 final class RemoteSystem implements StorageSystem {
   private static final String PLANS = SYSTEM + "/plans";
 
-  /// How often one looks again at a pool that others change between two pages.
+  /// How often a pool that changes between two pages is read again.
   private static final int LOOKS = 5;
 
   /// How many uuids one request to count takes.
@@ -200,7 +200,7 @@ final class RemoteSystem implements StorageSystem {
     return named(one(server.ask(PLANS, change), Plan.class));
   }
 
-  /// The server plans from its own last look, so it is quick to ask.
+  /// The server plans from its last read, so it is quick to ask.
   @Override
   public Plan preview(Change change) throws StorageFailure {
     return plan(change);

@@ -34,7 +34,7 @@ final class RequestAudit {
     return URLDecoder.decode(local.replace("+", "%2B"), StandardCharsets.UTF_8);
   }
 
-  /// Refuses who may not ask for a change, and a change for whose record there is no room.
+  /// Refuses a change that is unauthorized, or whose record has no room.
   void admit(Route route, Request request, Caller caller) throws IOException {
     try {
       route.admit(caller, request.rawPath());
@@ -74,7 +74,8 @@ final class RequestAudit {
     /// The same of one that was made.
     void doneElsewhere() {
       auditor.count(
-          deed(caller, object(route, request), null, Difference.NONE, AuditEvent.Outcome.DONE, ""));
+          event(
+              caller, object(route, request), null, Difference.NONE, AuditEvent.Outcome.DONE, ""));
     }
 
     /// Records the intent. Sessions have none: strangers must not be able to write one, and nothing
@@ -117,7 +118,8 @@ final class RequestAudit {
       var difference = Difference.of(before, after);
       var object = isCreation() ? madeObject(difference.after()) : object(route, request);
       var uuid = uuidOf(before).or(() -> uuidOf(after)).orElse(null);
-      return deed(maker(difference.after()), object, uuid, difference, AuditEvent.Outcome.DONE, "");
+      return event(
+          maker(difference.after()), object, uuid, difference, AuditEvent.Outcome.DONE, "");
     }
 
     private boolean isCreation() {
@@ -172,7 +174,7 @@ final class RequestAudit {
             problem.status() < 500 ? AuditEvent.Outcome.REFUSED : AuditEvent.Outcome.FAILED;
         tell(
             List.of(
-                deed(
+                event(
                     caller,
                     object(route, request),
                     null,
@@ -182,7 +184,7 @@ final class RequestAudit {
       }
     }
 
-    private AuditEvent deed(
+    private AuditEvent event(
         Caller who,
         String object,
         @Nullable String uuid,

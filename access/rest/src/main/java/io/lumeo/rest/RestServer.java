@@ -41,7 +41,7 @@ public final class RestServer implements AutoCloseable {
   /// As the web server has it.
   private static final int MOST_HEADERS_KIB = 16;
 
-  /// What the web server calls the door for other machines.
+  /// The web server's name for the remote listener.
   private static final String OPEN = "open";
 
   private final InetSocketAddress wanted;
@@ -162,7 +162,7 @@ public final class RestServer implements AutoCloseable {
       this.version = version;
     }
 
-    /// The served pool, of which `/health` and `/metrics` tell.
+    /// The served pool, for `/health` and `/metrics`.
     public Builder pool(VolumeService served) {
       pool = served;
       return this;
@@ -182,7 +182,7 @@ public final class RestServer implements AutoCloseable {
       return this;
     }
 
-    /// Where those who change something tell of it. The server closes it when it stops.
+    /// The event bus for changes. The server closes it when it stops.
     public Builder events(Events told) {
       events = told;
       return this;
@@ -194,8 +194,7 @@ public final class RestServer implements AutoCloseable {
       return this;
     }
 
-    /// Lets in those for whom an OpenID provider vouches. Nothing is asked of it before somebody
-    /// logs in.
+    /// Enables OpenID log-in. The provider is first contacted at a log-in.
     ///
     /// @param called by people
     /// @param roles that its groups have here
@@ -306,7 +305,7 @@ public final class RestServer implements AutoCloseable {
     }
   }
 
-  /// The web server only logs that it could not listen; whoever started it deserves to be told.
+  /// The web server only logs that it could not listen; the caller must know.
   private static void requireFree(InetSocketAddress address) throws StorageException {
     try (var probe = new ServerSocket()) {
       probe.bind(address);

@@ -79,12 +79,12 @@ public record Route(
     return with(null, isChange);
   }
 
-  /// The same for those who have this role.
+  /// The same, requiring this role.
   public Route needs(Role needed) {
     return with(needed, isChange);
   }
 
-  /// The same of something that only computes: who may read may ask for it.
+  /// The same for a pure computation: viewers may ask for it.
   public Route harmless() {
     return with(Role.VIEWER, false).within(USUAL_DEADLINE);
   }
@@ -251,7 +251,7 @@ public record Route(
         : rawPath.substring(0, Math.max(1, rawPath.lastIndexOf('/')));
   }
 
-  /// Refuses whoever has not the role, and a token that is for something else.
+  /// Refuses a caller without the role, and a token for something else.
   ///
   /// @param rawPath that is asked for
   void admit(Caller caller, String rawPath) throws StorageException {

@@ -37,7 +37,7 @@ public final class ServedFrom {
     }
   }
 
-  /// The directory whose running server has the pool, of which it is known that somebody has it.
+  /// The directory whose running server has this pool, which is known to be in use.
   public static Optional<Path> find(PoolFiles files) throws IOException {
     var noted = noted(files);
     if (noted.isPresent()) {

@@ -43,7 +43,7 @@ public final class ServerClient {
   private final HttpClient http;
   private final UserPrincipal owner;
 
-  /// For what only looks: it may have to wait for a change, but not for ever.
+  /// For reads: they may wait for a change, but not forever.
   private final ReadTimeout looking;
 
   /// Deleting and trimming, say, may take as long as the disk takes.
@@ -75,7 +75,7 @@ public final class ServerClient {
                 RunningServer.HEALTH_LIMIT));
   }
 
-  /// Asks whoever listens there who it is, without showing a token.
+  /// Asks the listener for its identity, without sending a token.
   static HealthView health(InetSocketAddress address, Duration limit) throws IOException {
     var response =
         new HttpClient(address, null).send("GET", "/health", null, ReadTimeout.of(limit));
@@ -210,7 +210,7 @@ public final class ServerClient {
     }
   }
 
-  /// The server is at fault, so the advice for who sends a request is left out.
+  /// The server is at fault, so the advice for clients is left out.
   private static StorageFailure senseless(InvalidJson cause) {
     return new StorageFailure.Unreachable(
         "the server's answer makes no sense (%s); see whether it is a lumeo of this version"

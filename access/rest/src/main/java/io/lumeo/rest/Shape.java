@@ -14,7 +14,7 @@ public sealed interface Shape {
   /// Either of the two.
   record OneOrMany(Class<?> type) implements Shape {}
 
-  /// Something else than what a record tells of.
+  /// A body that no record describes.
   record Other(String mediaType) implements Shape {}
 
   static Shape nothing() {

@@ -120,7 +120,7 @@ public final class Tasks implements AutoCloseable {
     events.publish(Events.Type.TASK, ended);
   }
 
-  /// Who carries a task out, and can say by which plan.
+  /// Runs a task and can name its plan.
   interface Errand extends Progress {
     /// From now on it is done by this plan, which outlives the process.
     void isDoneBy(String plan);

@@ -60,7 +60,7 @@ public final class Token {
     }
   }
 
-  /// A token that nobody can show, for a server that has no room to write one into `directory`.
+  /// An unusable token, for a server that has no room to write one into `directory`.
   public static Token unwritten(Path directory) throws IOException {
     return new Token(random(), Files.getOwner(directory));
   }

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 /// @param kind what has become of it
 public record ChangedExtent(long offset, long lengthBytes, Kind kind) {
 
-  /// What has become of a part of a volume.
+  /// The kind of change to an extent.
   public enum Kind {
     /// It has to be read from the snapshot.
     WRITTEN,

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A pool that is open in this process.
 public final class LocalVolumes implements VolumeService {
-  /// More than any screen shows; each costs a look at a block of metadata.
+  /// More than any screen shows; each costs a metadata block read.
   private static final int MOST_PARTS = 4096;
 
   private final Volumes volumes;
@@ -61,7 +61,7 @@ public final class LocalVolumes implements VolumeService {
     }
   }
 
-  /// The same pool for somebody who closes what he is given. It stays open.
+  /// A view of this pool whose close leaves it open.
   public LocalVolumes lend() {
     return new LocalVolumes(volumes, serving, true);
   }
@@ -358,7 +358,7 @@ public final class LocalVolumes implements VolumeService {
     return volumes.open(name);
   }
 
-  /// Guards that nobody holds what is to be deleted, by whichever way in.
+  /// Refuses to delete what is held, on every path.
   ///
   /// @throws StorageException.Busy naming who holds it
   public static void checkNotHeld(String name, Collection<String> tags) throws StorageException {

@@ -121,7 +121,7 @@ final class PoolGuards {
     return bytes == null || bytes == 0 ? null : bytes;
   }
 
-  /// A volume that nobody holds and nobody uses.
+  /// A volume that is neither held nor in use.
   static VolumeView removable(PoolState state, String uuid) throws StorageFailure {
     var volume = volume(state, uuid);
     OwnTags.checkNotHeld(volume.name(), volume.tags());

@@ -133,7 +133,7 @@ public final class PoolInspections {
     return half.plan().change() instanceof Change.Purge;
   }
 
-  /// What was mounted when its process was killed is mounted still.
+  /// A killed process leaves its mounts behind.
   public Outcome removeLeftover(UnfinishedPlan half) throws StorageFailure {
     for (var left : leftovers()) {
       if (left.plan().id().equals(half.plan().id())) {

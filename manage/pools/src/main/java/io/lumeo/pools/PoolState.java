@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// Indexed by uuid and by name: a pool can have 100,000 volumes, and an inventory looks up the
 /// origin and clients of each.
 final class PoolState {
-  /// How often one looks again at a pool that others change meanwhile.
+  /// How often a concurrently changing pool is read again.
   private static final int LOOKS = 5;
 
   private final PoolView pool;
@@ -27,7 +27,7 @@ final class PoolState {
   private final Map<String, VolumeView> byUuid;
   private final Map<String, VolumeView> byName;
 
-  /// Who has what open, by the name of the volume.
+  /// The clients of each volume, by its name.
   private final Map<String, List<String>> clients = new HashMap<>();
 
   PoolState(PoolView pool, List<VolumeView> volumes, List<ExportView> exports, Instant takenAt) {
@@ -56,7 +56,7 @@ final class PoolState {
     for (var export : exports) {
       var all = clients.computeIfAbsent(export.name(), _ -> new ArrayList<>());
       all.addAll(export.clients());
-      // One that connects at this moment has not said yet who it is.
+      // A client still connecting is not identified yet.
       int unknown = export.connectionCount() - export.clients().size();
       all.addAll(Collections.nCopies(Math.max(0, unknown), "a client"));
     }
@@ -129,7 +129,7 @@ final class PoolState {
         .filter(volume -> OwnTags.runIn(volume.tags()).filter(plan::equals).isPresent());
   }
 
-  /// Who has a volume open over the network: one entry for each connection.
+  /// A volume's network clients: one entry per connection.
   List<String> clients(VolumeView volume) {
     return clients.getOrDefault(volume.name(), List.of());
   }

@@ -56,14 +56,14 @@ public final class PoolSystem implements StorageSystem {
   private final InstantSource clock;
   private final RandomGenerator random;
 
-  /// What the last look at the whole pool found.
+  /// The last full read of the pool.
   private volatile @Nullable PoolState lastLook;
 
   private final Connections connections;
   private final Duration clientGrace;
   private final FileSystemInspector host;
 
-  /// A pool whose volumes are not looked into from here.
+  /// A pool whose volumes are not inspected from here.
   ///
   /// @param name unique among the systems of one state folder: letters, digits and `._-`
   /// @param access where the pool is found
@@ -78,7 +78,7 @@ public final class PoolSystem implements StorageSystem {
     this(name, access, FileSystemInspector.NONE, stateFolder, clock, random);
   }
 
-  /// The same, whose volumes `host` looks into.
+  /// The same, whose volumes `host` inspects.
   public PoolSystem(
       String name,
       PoolAccess access,

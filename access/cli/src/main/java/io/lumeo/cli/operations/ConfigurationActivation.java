@@ -21,7 +21,7 @@ import java.util.OptionalLong;
 /// Activates a configuration: through the running agent, or in the history if none runs.
 record ConfigurationActivation(OperationsSession session, ConfigurationFile file) {
 
-  /// What these files say, if they are right.
+  /// The configuration in these files, if valid.
   ///
   /// @throws StorageException.InvalidArgument if they are not
   Configuration valid(List<SourceText> sources) throws StorageException {

@@ -48,7 +48,7 @@ final class ConfigurationCommands {
     this.session = session;
   }
 
-  /// What a configuration that is right holds.
+  /// The contents of a valid configuration.
   public record Checked(
       String file, int hosts, int policies, int growthRules, int channels, int reports) {
     static Checked of(Path file, Configuration configuration) {

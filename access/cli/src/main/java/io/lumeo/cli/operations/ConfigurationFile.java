@@ -89,7 +89,7 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
     };
   }
 
-  /// What it says; empty if it has mistakes.
+  /// Its contents; empty if it has mistakes.
   Optional<Configuration> ifValid() throws IOException {
     return reader().read(sources()) instanceof ReadResult.Valid(var configuration)
         ? Optional.of(configuration)

@@ -41,7 +41,7 @@ public final class ConfiguredHosts {
   private final ProcessEnvironment environment;
   private final Function<Path, Optional<PoolAccess>> pools;
 
-  /// Hosts as these surroundings know them.
+  /// Hosts as this environment knows them.
   public ConfiguredHosts(ProcessEnvironment environment) {
     this(environment, _ -> Optional.empty());
   }
@@ -123,7 +123,7 @@ public final class ConfiguredHosts {
     return new HostSettings(name, new LumeoPool(folder));
   }
 
-  /// Whoever logs in as somebody else changes the same groups, and must wait for the same locks.
+  /// Another login user changes the same groups, and must wait for the same locks.
   private static boolean isSameMachine(HostSettings host, RemoteLvm remote, String wanted) {
     var machine = machine(wanted);
     return machine.equals(host.name()) || machine.equals(machine(remote.destination()));

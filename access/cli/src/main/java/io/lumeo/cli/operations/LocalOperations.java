@@ -105,7 +105,7 @@ final class LocalOperations implements ChangeService.OpenLedger {
     return new AuditPlace(settings.file(), settings.anchor(), settings.rotateAtBytes());
   }
 
-  /// What the agent would not write down is not written down here either.
+  /// Records only what the agent would record.
   private static Redaction redaction(ProcessEnvironment environment, Configuration configuration) {
     var known = new KnownSecrets(new Secrets(environment.environment()));
     known.learn(configuration);

@@ -21,20 +21,20 @@ import java.util.function.Consumer;
 /// Gives the storage commands the systems that a [SystemLocator] finds. Where a configuration
 /// covers a system, changes made by hand obey its limits and go into its audit record.
 
-record LocatedSystems(ProcessEnvironment surroundings) implements StorageSystems {
+record LocatedSystems(ProcessEnvironment environment) implements StorageSystems {
   @Override
   public Target locate(SystemOptions options, String system) throws StorageFailure, IOException {
-    return new Found(surroundings, new SystemLocator(surroundings, options).locate(system));
+    return new Found(environment, new SystemLocator(environment, options).locate(system));
   }
 
   @Override
   public List<Target> all(SystemOptions options, Consumer<String> warnings)
       throws StorageFailure, IOException {
-    return new SystemLocator(surroundings, options)
-        .all(warnings).stream().<Target>map(one -> new Found(surroundings, one)).toList();
+    return new SystemLocator(environment, options)
+        .all(warnings).stream().<Target>map(one -> new Found(environment, one)).toList();
   }
 
-  private record Found(ProcessEnvironment surroundings, LocatedSystem located) implements Target {
+  private record Found(ProcessEnvironment environment, LocatedSystem located) implements Target {
     @Override
     public String prefix() {
       return located.prefix();
@@ -49,21 +49,21 @@ record LocatedSystems(ProcessEnvironment surroundings) implements StorageSystems
     public Writable writable() throws StorageFailure, IOException {
       var configured = located.configured();
       var host = configured.setup();
-      var changes = new ChangeService(surroundings.time());
+      var changes = new ChangeService(environment.time());
       Gate gate = (_, _) -> new Gate.Open();
       if (configured.configuration().isPresent()) {
         var configuration = configured.configuration().get();
-        // What is made by hand names the installation, as what its policies make does.
-        var installation = new ConfiguredHosts(surroundings).installation(configuration);
+        // Volumes made by hand name the installation, like those that policies make.
+        var installation = new ConfiguredHosts(environment).installation(configuration);
         host = installation.isPresent() ? installation.get().own(host) : host;
-        changes = changes.recordedIn(new AuditRecord(surroundings, configuration));
-        gate = (system, change) -> Measurements.judge(surroundings, configuration, system, change);
+        changes = changes.recordedIn(new AuditRecord(environment, configuration));
+        gate = (system, change) -> Measurements.judge(environment, configuration, system, change);
       }
       var folder = host.settings().location().directory();
       return new Writable(
           host.system(),
           changes.guardedBy(folder.isPresent() ? new MountGuard(folder.get(), gate) : gate),
-          Author.byHand(surroundings.actor(), surroundings.author(), "local"));
+          Author.byHand(environment.actor(), environment.author(), "local"));
     }
 
     @Override
@@ -84,11 +84,11 @@ record LocatedSystems(ProcessEnvironment surroundings) implements StorageSystems
     }
   }
 
-  private record AuditRecord(ProcessEnvironment surroundings, Configuration configuration)
+  private record AuditRecord(ProcessEnvironment environment, Configuration configuration)
       implements ChangeService.LedgerSource {
     @Override
     public ChangeService.OpenLedger open() throws IOException {
-      return LocalOperations.open(surroundings, configuration, false);
+      return LocalOperations.open(environment, configuration, false);
     }
 
     @Override

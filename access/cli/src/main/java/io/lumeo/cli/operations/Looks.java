@@ -21,7 +21,7 @@ record Looks(OperationsSession session) {
   /// How many hosts are polled in parallel: a poll mostly waits, but each `ssh` is a local process.
   private static final int AT_ONCE = 16;
 
-  /// The looks at some hosts, in the order of the configuration.
+  /// The polls of some hosts, in configuration order.
   ///
   /// @param failures why looks were missed, by the host's name
   record Survey(List<PollResult> looks, Map<String, StorageFailure> failures) {
@@ -59,7 +59,7 @@ record Looks(OperationsSession session) {
     return survey;
   }
 
-  /// One look at each of the wanted hosts. One that does not answer is a missed look.
+  /// Polls each chosen host once. One that does not answer is a missed poll.
   Survey take(Configuration configuration, @Nullable String wanted, boolean sudo)
       throws StorageFailure, IOException {
     return take(

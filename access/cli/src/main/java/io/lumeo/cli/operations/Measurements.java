@@ -41,7 +41,7 @@ record Measurements(Configuration configuration, Optional<Database> state)
         .orElseGet(ForecastSource::none);
   }
 
-  /// What stands against a change by the owner's limits for new volumes.
+  /// Checks a change against the owner's limits for new volumes.
   static Gate.Verdict judge(
       ProcessEnvironment environment,
       Configuration configuration,

@@ -38,7 +38,7 @@ record OperationsSession(ProcessEnvironment surroundings, Console console) {
     return file(options).read();
   }
 
-  /// The state beside the agent, if somebody has written what a component keeps there.
+  /// The state beside the agent, if the component's part of it exists.
   ///
   /// @param component as the state calls it: `runs`
   Optional<Database> stateOf(Configuration configuration, String component) throws StateException {
@@ -124,8 +124,7 @@ record OperationsSession(ProcessEnvironment surroundings, Console console) {
     List<RunLine> with(HostSetup host) throws StorageFailure, IOException, InterruptedException;
   }
 
-  /// Does it for each of the wanted hosts. A host that cannot be looked at keeps no other from its
-  /// turn.
+  /// Runs it for each chosen host. An unreachable host does not stop the others.
   ///
   /// @return the exit code
   int forEach(HostChoice options, Configuration configuration, PerHost work)
@@ -142,7 +141,7 @@ record OperationsSession(ProcessEnvironment surroundings, Console console) {
     return RunLine.exitCode(lines);
   }
 
-  /// Who gives the command, as the record calls people: `uid:0`.
+  /// The caller, as the audit record names it: `uid:0`.
   String actor() throws IOException {
     return surroundings.actor();
   }

@@ -68,7 +68,7 @@ public record ProcessEnvironment(
     return configuration.statePlace(new Secrets(environment));
   }
 
-  /// The state beside the agent, if somebody has written what a component keeps there.
+  /// The state beside the agent, if the component's part of it exists.
   ///
   /// @param component as the state calls it: `runs`
   Optional<Database> stateOf(Configuration configuration, String component) throws StateException {
@@ -86,7 +86,7 @@ public record ProcessEnvironment(
     return Optional.empty();
   }
 
-  /// Who gives the command, as the record calls people: `uid:0`.
+  /// The caller, as the audit record names it: `uid:0`.
   String actor() throws IOException {
     return "uid:" + Files.getAttribute(Path.of("/proc/self"), "unix:uid");
   }

@@ -53,7 +53,7 @@ public record RunLine(
     };
   }
 
-  /// What would be done that is no plan.
+  /// A dry run of work that has no plan.
   static RunLine would(String host, String object, String what) {
     return new RunLine(
         host, object, "would", "would " + what, List.of(), ExitCode.WOULD_CHANGE.code());
@@ -63,7 +63,7 @@ public record RunLine(
     return new RunLine(host, object, "done", what, List.of(), ExitCode.OK.code());
   }
 
-  /// Of a host that could not even be looked at.
+  /// For a host that could not be read.
   static RunLine of(String host, StorageFailure failure) {
     return not(host, "", "failed", String.valueOf(failure.getMessage()), ExitCode.of(failure));
   }

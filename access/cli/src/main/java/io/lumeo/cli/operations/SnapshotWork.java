@@ -45,7 +45,7 @@ record SnapshotWork(OperationsSession session, SnapshotOptions options) {
       return RunLine.done(system, name(), what);
     }
 
-    /// What a dry run says of something that is no plan.
+    /// The dry-run text of work that has no plan.
     RunLine would(String what) {
       return RunLine.would(system, name(), what);
     }

@@ -31,7 +31,7 @@ public final class WarmUp {
   /// One with the whole inventory, and one that asks only how full things are.
   private static final int POLLS = 2;
 
-  /// What the doctor ends with, as nobody watches the recorded host.
+  /// The doctor's exit code, as the recorded host is not monitored.
   private static final ExitCode BITES = ExitCode.DAMAGED;
 
   private final Path folder;
@@ -83,7 +83,7 @@ public final class WarmUp {
     }
   }
 
-  /// Runs an agent for as long as it takes to look twice.
+  /// Runs an agent for two polls.
   public void agent(Monitoring.Factory monitoring) throws IOException, InterruptedException {
     var file = Files.writeString(folder.resolve("lumeo.yaml"), configuration(folder));
     var parts =

@@ -59,7 +59,7 @@ public record Mount(
         connection.startTicks());
   }
 
-  /// What is left of it after a restart of the machine: files, but no process and no device.
+  /// The record after a reboot: files, but no process and no device.
   Mount afterRestart() {
     return new Mount(volume, mountPoint, readOnly, bootId, fuseDirectory, null, null, null, null);
   }

@@ -119,7 +119,7 @@ final class Mounts {
         : Optional.empty();
   }
 
-  /// What a mount that died half-way left behind is in the way of the next.
+  /// Leftovers of an interrupted mount would block the next.
   private void clearLeftovers(String name) throws IOException {
     var left = records.read(name);
     if (left.isPresent()) {
@@ -422,7 +422,7 @@ final class Mounts {
         && !belongsToOthers(mount, device);
   }
 
-  /// A device that nobody has connected is nobody's: what is still mounted on it is ours.
+  /// A disconnected device has no owner: what is still mounted on it is ours.
   private boolean belongsToOthers(Mount mount, String device) throws IOException {
     if (mount.fuseDirectory() != null) {
       return !isOurLoop(mount, device);

@@ -43,7 +43,7 @@ final class NbdDevices {
     return Files.exists(root.resolve("dev/nbd0"));
   }
 
-  /// The first that nobody has connected.
+  /// The first unconnected device.
   String free() throws StorageException {
     return IntStream.range(0, MOST)
         .mapToObj(i -> "/dev/nbd" + i)

@@ -17,8 +17,7 @@ import picocli.CommandLine.Option;
 
 /// The format options of a new pool.
 public final class PoolFormat {
-  /// What a pool in a directory of its own has at least. The file is sparse: a promise, not a
-  /// price.
+  /// The minimum for a pool in its own directory. The file is sparse, so it costs no space.
   private static final long LEAST_DATA_BYTES = 16L << 30;
 
   private static final long LEAST_BLOCK_BYTES = 64 << 10;

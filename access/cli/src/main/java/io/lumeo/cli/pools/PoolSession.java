@@ -29,7 +29,7 @@ record PoolSession(Chronicle chronicle, Console console) {
     }
   }
 
-  /// Says who serves the pool before the lock says only that somebody does.
+  /// Names the pool's server; the lock's error would only say that there is one.
   static void refuseServed(PoolLocation location, String verb) throws IOException {
     if (!location.isDirectory()) {
       return;

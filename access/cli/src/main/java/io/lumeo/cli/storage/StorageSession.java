@@ -241,12 +241,12 @@ public final class StorageSession {
   /// An attempt that found something in use has done nothing, so it is repeated.
   private <T> T waiting(ChangeOptions options, Attempt<T> attempt)
       throws StorageFailure, IOException {
-    var readTimeout = new RetryWindow(options.patience, BETWEEN_TRIES);
+    var retries = new RetryWindow(options.patience, BETWEEN_TRIES);
     while (true) {
       try {
         return attempt.run();
       } catch (StorageFailure.Busy busy) {
-        if (stop.isAsked() || !readTimeout.goesOn()) {
+        if (stop.isAsked() || !retries.goesOn()) {
           throw busy;
         }
       }

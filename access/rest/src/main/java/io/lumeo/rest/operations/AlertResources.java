@@ -209,7 +209,7 @@ final class AlertResources implements ResourceGroup {
       boolean isActive,
       boolean isConfigured) {}
 
-  /// What is not to be announced: one alert, or all that match.
+  /// A silence: of one alert, or of all that match.
   ///
   /// @param alert the id of one
   /// @param comment why, for whoever wonders

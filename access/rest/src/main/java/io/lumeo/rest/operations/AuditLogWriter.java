@@ -39,7 +39,7 @@ public final class AuditLogWriter implements Auditor {
   /// By actor: all strangers are one, so there are no more than accounts.
   private final Map<String, RefusalRateLimit> refusals = new ConcurrentHashMap<>();
 
-  /// A witness that writes to the record of the agent in the same process.
+  /// An auditor that writes to the record of the agent in the same process.
   public AuditLogWriter(AuditLog audit, InstantSource clock) {
     this.audit = audit;
     this.clock = clock;

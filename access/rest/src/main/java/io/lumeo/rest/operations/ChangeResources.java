@@ -273,7 +273,7 @@ final class ChangeResources implements ResourceGroup {
       return new Change.ExtendSnapshotStore(volume.uuid(), sizeBytes);
     }
     var grow = wanted.growFileSystem();
-    // Who asks for the size that it has wants an extension ended that was cut.
+    // Asking for the current size finishes an interrupted extension.
     if (sizeBytes == volume.sizeBytes() && (grow == null ? volume.path() != null : grow)) {
       return new Change.GrowFileSystem(volume.uuid());
     }

@@ -35,7 +35,7 @@ import java.util.stream.Stream;
 final class DriverResources implements ResourceGroup {
   private static final String PLANS = SystemResources.SYSTEM + "/plans";
 
-  /// Whoever applies an older plan than so many is told to plan again.
+  /// A plan older than this many must be made again.
   private static final int MOST_KEPT = 512;
 
   private final ServedSystems systems;

@@ -49,7 +49,7 @@ public final class EventPublisher implements Monitoring {
   /// The volumes of the last poll, by system and uuid. The polls of one system are in order.
   private final Map<String, Map<String, Version>> volumes = new ConcurrentHashMap<>();
 
-  /// What people change of a volume; how full it is, is no news.
+  /// A volume's settable fields; a change in usage is no event.
   private record Version(String name, long sizeBytes, int tags, @Nullable Long quotaBytes) {}
 
   /// A volume that was deleted or went to the trash.
@@ -229,7 +229,7 @@ public final class EventPublisher implements Monitoring {
       return Outcome.Result.DELAYED.name().equals(line.entry().after().get("result"));
     }
 
-    /// Those of another state, severity or remedy. What their value is now is no news.
+    /// Those whose state, severity or remedy changed. A new value is no event.
     private void alerts() {
       var now = alertsNow();
       now.forEach((id, alert) -> {

@@ -68,7 +68,7 @@ public record ManagedSystems(EmbeddedAgent agent, Watch watch, ConfigurationFold
     return Member.named(name, members());
   }
 
-  /// What all systems hold that were ever seen, or one of them.
+  /// The inventories of all systems ever seen, or of one.
   List<Inventory> inventories(Optional<String> system) throws StorageException {
     var inventories = new ArrayList<Inventory>();
     for (var member : members(system)) {
@@ -81,7 +81,7 @@ public record ManagedSystems(EmbeddedAgent agent, Watch watch, ConfigurationFold
     return Author.byHand(actor(caller), caller.name(), caller.from());
   }
 
-  /// Who wants something, as the record calls people.
+  /// The caller, as the audit record names it.
   static String actor(Caller caller) {
     return switch (caller.via()) {
       case OWNER, NOBODY -> caller.name();

@@ -29,7 +29,7 @@ import java.util.Optional;
 
 /// The REST routes that add, change and remove policies by editing the configuration.
 record PolicyChangeResources(
-    ManagedSystems estate, PolicyResources policies, ConfigurationResources configuration)
+    ManagedSystems managed, PolicyResources policies, ConfigurationResources configuration)
     implements ResourceGroup {
   @Override
   public List<Route> routes() {
@@ -104,7 +104,7 @@ record PolicyChangeResources(
       for (var volume : wanted.volumes()) {
         var address = Address.parse(volume);
         var system = address.system().isEmpty() ? wanted.system() : address.system();
-        var members = estate.members(Optional.ofNullable(system));
+        var members = managed.members(Optional.ofNullable(system));
         if (members.size() != 1) {
           throw new StorageException.InvalidArgument("say in 'system' where the volumes are");
         }

@@ -149,7 +149,7 @@ final class PolicyResources implements ResourceGroup {
     return names;
   }
 
-  /// Those that were not begun yet too: whoever has just asked for them sees that they are wanted.
+  /// Queued ones too, so that the caller sees its request.
   private List<CopyView> copies(PolicyTerms terms) {
     var views = new ArrayList<CopyView>();
     for (var member : managed.members()) {
@@ -294,7 +294,7 @@ final class PolicyResources implements ResourceGroup {
     return lines;
   }
 
-  /// A system that cannot be looked at keeps no other from its turn.
+  /// An unreachable system does not stop the others.
   private static List<RunView> run(Member member, PolicyTerms terms, RunNow now)
       throws IOException {
     try {

@@ -197,7 +197,7 @@ final class RecordResources implements ResourceGroup {
                                 .collect(Collectors.joining(", "))))));
   }
 
-  /// What came of following the chain of hashes.
+  /// The result of verifying the hash chain.
   ///
   /// @param entries how many lines there are, as far as it was followed
   /// @param problem what is wrong, and in which line; null when nothing is

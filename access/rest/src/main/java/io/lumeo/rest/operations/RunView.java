@@ -41,7 +41,7 @@ public record RunView(
     return new RunView(host, verb, object, kind(result), result.words(), commands);
   }
 
-  /// Of a host that could not even be looked at.
+  /// For a host that could not be read.
   static RunView failed(String host, String verb, Exception why) {
     return new RunView(host, verb, "", Result.FAILED, String.valueOf(why.getMessage()), List.of());
   }

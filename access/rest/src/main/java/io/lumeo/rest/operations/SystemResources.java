@@ -30,7 +30,7 @@ final class SystemResources implements ResourceGroup {
   private static final String SNAPSHOT = SYSTEM + "/snapshots/{snapshot}";
   private static final String USAGE = "usage";
 
-  /// What changes of a volume or snapshot by somebody's wish.
+  /// The settable fields of a volume or snapshot.
   private static final String[] VERSION = {"uuid", "name", "sizeBytes", "tags", "quotaBytes"};
 
   private static final String[] NARROWED = {

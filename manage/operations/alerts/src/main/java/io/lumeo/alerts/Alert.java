@@ -60,7 +60,7 @@ public record Alert(
     advice = List.copyOf(advice);
   }
 
-  /// An alert of which nobody knows the reason.
+  /// An alert with an unknown cause.
   public Alert(
       String rule,
       SortedMap<String, String> labels,

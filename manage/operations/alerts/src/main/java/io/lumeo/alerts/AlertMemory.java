@@ -35,7 +35,7 @@ final class AlertMemory {
     this.lastNumber = outbox.isEmpty() ? 0 : outbox.lastKey();
   }
 
-  /// What the last process has left in a state file, which is open for writing.
+  /// Loads the last process's state from a state file that is open for writing.
   static AlertMemory open(Database database) throws StateException {
     return new AlertMemory(AlertStore.open(database));
   }

@@ -94,7 +94,7 @@ final class AlertStore {
     }
   }
 
-  /// What is to be delivered, before it is in the outbox.
+  /// A delivery before it is in the outbox.
   record Post(String receiver, String message, String body) {}
 
   AlertState state() {

@@ -79,7 +79,7 @@ public record AlertText(String title, String meaning, List<String> next) {
     return why.isEmpty() ? "" : " Why: " + why + (why.endsWith(".") ? "" : ".");
   }
 
-  /// What is told of an alert whose rule nobody knows any more.
+  /// The text of an alert whose rule no longer exists.
   static AlertText retired(Alert alert) {
     var labels =
         alert.labels().entrySet().stream()

@@ -111,7 +111,7 @@ public final class Alerting {
     setup = other;
   }
 
-  /// Looks once: finds what is wrong and what is to be told, and keeps both.
+  /// Evaluates once, and stores the alerts and their notifications.
   public Evaluation look(List<Observation> observations) {
     return look(observations, _ -> Optional.empty());
   }

@@ -182,7 +182,7 @@ public final class Evaluator {
     return seen;
   }
 
-  /// What makes an alert the same one at every look.
+  /// An alert's identity across evaluations.
   private record Key(String rule, SortedMap<String, String> labels) {
     static Key of(Alert alert) {
       return new Key(alert.rule(), alert.labels());
@@ -342,7 +342,7 @@ public final class Evaluator {
         || !alert.firings().isEmpty();
   }
 
-  /// What is to be told now, in one message, unless it is to wait for company.
+  /// The notifications due now, in one message, unless grouping delays them.
   private Optional<Message> message(List<Alert> alerts, @Nullable Instant messagedAt) {
     var leading = Set.copyOf(leading(alerts));
     // An announced alert always gets a resolution: its receiver may have a ticket open.
@@ -380,7 +380,7 @@ public final class Evaluator {
     return "%d-%s".formatted(now.toEpochMilli(), Alert.fingerprint(alerts, Map.of()));
   }
 
-  /// What is to be told of one alert now, if anything.
+  /// The notification due for one alert, if any.
   private Optional<Notice> due(Alert alert) {
     var told = alert.announced();
     if (alert.level() < 0) {

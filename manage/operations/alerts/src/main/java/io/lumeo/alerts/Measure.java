@@ -97,7 +97,7 @@ public sealed interface Measure {
     }
   }
 
-  /// The seconds since the moment that a metric tells.
+  /// The seconds since a metric's timestamp.
   record Age(String metric) implements Measure {
     @Override
     public List<Reading> read(Map<String, List<Observation>> observations, Instant now) {
@@ -114,7 +114,7 @@ public sealed interface Measure {
     }
   }
 
-  /// 1 while nobody sees a metric at all, else nothing.
+  /// 1 while a metric is absent, else nothing.
   record Absent(String metric) implements Measure {
     @Override
     public List<Reading> read(Map<String, List<Observation>> observations, Instant now) {

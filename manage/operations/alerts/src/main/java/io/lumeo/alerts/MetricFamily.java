@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /// @param labels the labels that its series carry
 public record MetricFamily(String name, Type type, String help, List<String> labels) {
 
-  /// What Prometheus is told that it is.
+  /// The Prometheus metric type.
   public enum Type {
     GAUGE,
     COUNTER,

@@ -21,7 +21,7 @@ public record Notice(
   /// Why it is told.
   public enum Kind {
     FIRING,
-    /// It was told before, and has become worse.
+    /// Announced before, and now worse.
     WORSE,
     /// It was told before, and still is.
     STILL_FIRING,

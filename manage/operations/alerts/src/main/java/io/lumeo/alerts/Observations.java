@@ -124,7 +124,7 @@ public final class Observations {
         .toList();
   }
 
-  /// What there is to say of a host that does not answer.
+  /// The observations of a host that does not answer.
   ///
   /// @param lastSeen when it last did, or null if it never has
   public static List<Observation> unreachable(

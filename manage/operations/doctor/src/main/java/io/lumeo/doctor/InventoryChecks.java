@@ -26,7 +26,7 @@ record InventoryChecks(Advisor advisor, Symptoms symptoms) {
   /// From this fill of a file system on it will soon want to grow.
   private static final double WANTS_TO_GROW = 0.70;
 
-  /// What a classic snapshot costs each write, it costs as long as it is there.
+  /// A classic snapshot slows every write for as long as it exists.
   private static final Duration CLASSIC_SNAPSHOT_AGE = Duration.ofDays(14);
 
   /// Longer than the twelve months that are kept by default, with a month to spare.
