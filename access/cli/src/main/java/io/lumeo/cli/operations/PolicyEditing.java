@@ -2,6 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.runs.NextRun;
 import io.lumeo.agent.runs.PolicyTerms;
+import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.configuration.Configuration;
@@ -10,6 +11,7 @@ import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.Selector;
 import io.lumeo.configuration.SourceText;
 import io.lumeo.storage.Address;
+import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
@@ -33,15 +35,18 @@ record PolicyEditing(OperationsSession session, ConfigurationChange options) {
       throw new StorageException.InvalidArgument(
           "say when with --hourly, --daily, --weekly or --schedule CRON");
     }
-    var change = settings.change(selectors(volumes));
+    var selection = select(volumes);
+    var change = settings.change(selection.selectors());
     var editor = editor();
-    var id = name == null ? editor.freeId(change) : name;
-    return apply("add", id, editor, editor.add(id, change));
+    var former =
+        RetentionRun.formerPolicies(selection.systems(), editor.configuration().policyIds());
+    var id = name == null ? editor.freeId(change, former) : name;
+    return apply("add", id, editor, editor.add(id, change, former));
   }
 
   int set(String id, List<Address> volumes, PolicyOptions settings)
       throws StorageFailure, IOException {
-    var change = settings.change(selectors(volumes));
+    var change = settings.change(select(volumes).selectors());
     if (change.equals(new PolicyChange(List.of(), null, null, null, null, Map.of(), null))) {
       throw new StorageException.InvalidArgument(
           "say what is to change, such as --daily or --keep 48");
@@ -75,11 +80,14 @@ record PolicyEditing(OperationsSession session, ConfigurationChange options) {
         .formatted(id);
   }
 
+  private record Selection(List<Selector> selectors, List<Inventory> systems) {}
+
   /// Resolves the addresses, and makes their configuration the one that is edited.
-  private List<Selector> selectors(List<Address> volumes) throws StorageFailure, IOException {
+  private Selection select(List<Address> volumes) throws StorageFailure, IOException {
     var around = session.surroundings();
     var given = options.choice;
     var selectors = new ArrayList<Selector>();
+    var systems = new ArrayList<Inventory>();
     Path first = null;
     for (var address : volumes) {
       options.choice = given.forSystem(address.system(), around);
@@ -96,8 +104,9 @@ record PolicyEditing(OperationsSession session, ConfigurationChange options) {
       var system = new ConfiguredHosts(around).setup(host, configuration.state(), false).system();
       var names = new NameResolver(system.outline(), address.system());
       selectors.add(PolicyEditor.selector(names, address.path()));
+      systems.add(names.inventory());
     }
-    return selectors;
+    return new Selection(selectors, systems);
   }
 
   private PolicyEditor editor() throws IOException {

@@ -53,6 +53,16 @@ class PolicyEditingTest {
   }
 
   @Test
+  void aNewPolicyDoesNotTakeOverTheSnapshotsOfARemovedOne() {
+    lumeo.ok("policy add photos --hourly");
+    lumeo.ok("policy run photos");
+    lumeo.ok("policy remove photos --yes");
+
+    lumeo.fails(4, "has left snapshots", "policy add photos --hourly --name photos");
+    assertThat(lumeo.ok("policy add photos --hourly --keep 1")).startsWith("policy 'photos-2' ");
+  }
+
+  @Test
   void anAddressLeadsToTheConfigurationOfItsSystem() throws IOException {
     Files.writeString(
         folder.resolve("lumeo.yaml"),

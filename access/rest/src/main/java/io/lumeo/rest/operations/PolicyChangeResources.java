@@ -6,6 +6,7 @@ import static io.lumeo.rest.operations.PolicyResources.SETTINGS;
 
 import io.lumeo.accounts.Caller;
 import io.lumeo.accounts.Role;
+import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.PolicySettings;
@@ -23,6 +24,7 @@ import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
@@ -49,13 +51,17 @@ record PolicyChangeResources(
     if (wanted.volumes().isEmpty() || wanted.schedule() == null) {
       throw new StorageException.InvalidArgument("a new policy needs 'volumes' and 'schedule'");
     }
-    var change = wanted.change(selectors(wanted));
+    var selection = select(wanted);
+    var change = wanted.change(selection.selectors());
     var added =
         configuration.edit(
             call,
             editor -> {
-              var id = wanted.id() == null ? editor.freeId(change) : wanted.id();
-              return new Edited("add", id, editor.add(id, change));
+              var former =
+                  RetentionRun.formerPolicies(
+                      selection.systems(), editor.configuration().policyIds());
+              var id = wanted.id() == null ? editor.freeId(change, former) : wanted.id();
+              return new Edited("add", id, editor.add(id, change, former));
             });
     return Answer.created(POLICIES + "/" + added, policies.view(added));
   }
@@ -67,7 +73,7 @@ record PolicyChangeResources(
       throw new StorageException.InvalidArgument(
           "a policy keeps its id, by which it knows its snapshots; change its title");
     }
-    var change = wanted.change(selectors(wanted));
+    var change = wanted.change(select(wanted).selectors());
     configuration.edit(
         call,
         editor -> {
@@ -97,7 +103,9 @@ record PolicyChangeResources(
     return Answer.nothing();
   }
 
-  private List<Selector> selectors(PolicyRequest wanted) throws IOException {
+  private record Selection(List<Selector> selectors, Collection<Inventory> systems) {}
+
+  private Selection select(PolicyRequest wanted) throws IOException {
     var selectors = new ArrayList<Selector>();
     var inventories = new HashMap<String, Inventory>();
     try {
@@ -121,6 +129,6 @@ record PolicyChangeResources(
     } catch (StorageFailure failure) {
       throw Problem.exception(failure);
     }
-    return selectors;
+    return new Selection(selectors, inventories.values());
   }
 }

@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,21 +46,32 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
   }
 
   /// The id of a new policy that is given none: its first volume, with the schedule if that is
-  /// taken.
-  public String freeId(PolicyChange wanted) {
+  /// taken, and with a number if a removed policy has left snapshots under it.
+  ///
+  /// @param former as for [#add]
+  public String freeId(PolicyChange wanted, Set<String> former) {
     var name = wanted.volumes().getFirst().name().text().toLowerCase(Locale.ROOT);
     var plain = name.replaceAll("[^a-z0-9._-]", "").replaceAll("^[._-]+|[._-]+$", "");
     var id = plain.isEmpty() ? "all" : plain.substring(0, Math.min(plain.length(), 50));
     var schedule = String.valueOf(wanted.schedule());
-    return find(id).isEmpty() || !USUALLY_KEPT.containsKey(schedule)
-        ? id
-        : id + "-" + schedule.substring(1);
+    var usual =
+        find(id).isEmpty() || !USUALLY_KEPT.containsKey(schedule)
+            ? id
+            : id + "-" + schedule.substring(1);
+    var free = usual;
+    for (int n = 2; former.contains(free) || (n > 2 && find(free).isPresent()); n++) {
+      free = usual + "-" + n;
+    }
+    return free;
   }
 
   /// The files with a new policy, which needs volumes and a schedule.
   ///
+  /// @param former the ids of removed policies whose snapshots remain. A policy knows its snapshots
+  ///   by its id, so a new one with such an id would delete them
   /// @throws StorageFailure.Refused if the id is taken, or a policy does the same already
-  public List<SourceText> add(String id, PolicyChange wanted) throws StorageFailure {
+  public List<SourceText> add(String id, PolicyChange wanted, Set<String> former)
+      throws StorageFailure {
     var schedule = Objects.requireNonNull(wanted.schedule());
     for (var other : configuration.policies()) {
       if (other.volumes().equals(wanted.volumes())
@@ -71,6 +83,11 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
     if (find(id).isPresent()) {
       throw new StorageFailure.Refused(
           "there is a policy '%s' already; change it, or give this one another name".formatted(id));
+    }
+    if (former.contains(id)) {
+      throw new StorageFailure.Refused(
+          "a removed policy '%1$s' has left snapshots, which this one would delete as its own; give it another name, or delete them first with 'lumeo snapshot prune %1$s'"
+              .formatted(id));
     }
     var policy = new LinkedHashMap<String, Object>();
     policy.put("id", id);

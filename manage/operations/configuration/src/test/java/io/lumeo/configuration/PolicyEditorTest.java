@@ -7,6 +7,7 @@ import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class PolicyEditorTest {
@@ -94,7 +95,7 @@ class PolicyEditorTest {
   void newPoliciesHaveAFileOfTheirOwnThatGoesWithTheLast() throws StorageFailure {
     var editor = editor(BY_HAND);
     for (var wanted : List.of(change("@hourly", 24), change("@daily", 7))) {
-      editor = editor(editor.add(editor.freeId(wanted), wanted));
+      editor = editor(editor.add(editor.freeId(wanted, Set.of()), wanted, Set.of()));
     }
     assertThat(editor.configuration().policyIds()).contains("web", "web-daily");
     assertThat(editor(editor.remove("web")).remove("web-daily"))

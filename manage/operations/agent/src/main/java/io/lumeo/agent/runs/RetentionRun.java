@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -24,6 +25,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /// Deletes the snapshots that a policy no longer keeps, following [#plan]. Dry runs and
 /// explanations show the same plan.
@@ -78,6 +80,13 @@ public final class RetentionRun {
       }
     }
     return left;
+  }
+
+  /// The ids of the removed policies that have [left snapshots][#leftBehind] on any of the systems.
+  public static Set<String> formerPolicies(Collection<Inventory> systems, Set<String> known) {
+    return systems.stream()
+        .flatMap(inventory -> leftBehind(inventory, known).keySet().stream())
+        .collect(Collectors.toSet());
   }
 
   /// Deletes the orphaned snapshots of a removed policy, except those in use.
