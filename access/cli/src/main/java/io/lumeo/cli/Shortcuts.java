@@ -20,7 +20,8 @@ final class Shortcuts {
       words.addAll(0, command(words.removeFirst()));
     }
     if (words.size() > 1) {
-      words.set(1, verb(words.getFirst(), words.get(1)));
+      var verb = verb(words.getFirst(), words.remove(1));
+      words.addAll(1, verb);
     }
     return words;
   }
@@ -41,7 +42,7 @@ final class Shortcuts {
     };
   }
 
-  private static String verb(String command, String word) {
+  private static List<String> verb(String command, String word) {
     return switch (command + " " + word) {
       case "volume ls",
           "snapshot ls",
@@ -51,14 +52,14 @@ final class Shortcuts {
           "plan ls",
           "alerts ls",
           "audit ls" ->
-          "list";
-      case "volume rm", "volume remove", "snapshot rm", "snapshot remove" -> "delete";
-      case "volume grow", "volume extend" -> "resize";
-      case "pool grow", "pool resize" -> "extend";
-      case "trash rm", "trash delete" -> "purge";
-      case "policy create" -> "add";
-      case "policy rm", "policy delete" -> "remove";
-      default -> word;
+          List.of("list");
+      case "volume rm", "volume remove", "snapshot rm", "snapshot remove" -> List.of("delete");
+      case "volume grow", "volume extend" -> List.of("resize", "--no-shrink");
+      case "pool grow", "pool resize" -> List.of("extend");
+      case "trash rm", "trash delete" -> List.of("purge");
+      case "policy create" -> List.of("add");
+      case "policy rm", "policy delete" -> List.of("remove");
+      default -> List.of(word);
     };
   }
 

@@ -511,6 +511,24 @@ class CommandsTest {
   }
 
   @Test
+  void growAndExtendNeverShrink() {
+    ok("volume", "create", "v", "2G");
+    for (var verb : List.of("grow", "extend")) {
+      fails(2, "is not made smaller", lumeo.run("volume", verb, "v", "1G", "--yes"));
+    }
+    assertThat(ok("volume", "grow", "v", "+1G").out()).contains("3 GiB");
+  }
+
+  @Test
+  void aSnapshotOfAnotherSystemIsNotTakenForItsNamesake() {
+    ok("volume", "create", "v", "1G");
+    ok("snapshot", "create", "v", "s");
+
+    fails(2, "different systems", lumeo.run("snapshot", "rollback", "v", "--to", "b:v@s", "-y"));
+    fails(2, "different systems", lumeo.run("snapshot", "changes", "s", "--since", "b:s"));
+  }
+
+  @Test
   void volumesAndSnapshotsAreNotTakenForEachOther() {
     ok("volume", "create", "v", "1G");
     ok("snapshot", "create", "v", "s");

@@ -180,6 +180,7 @@ final class SnapshotCommands {
               description = "The snapshot that there is a backup of.")
           @Nullable Address since)
       throws StorageFailure, IOException {
+    requireSameSystem(address, since);
     var delta =
         session.read(
             options,
@@ -195,6 +196,16 @@ final class SnapshotCommands {
             .sorted(Comparator.comparingLong(ChangedRange::offset))
             .toList();
     session.printer(options).list(ranges, CHANGES);
+  }
+
+  /// The second address is looked up on the system of the first, where a namesake may be.
+  private static void requireSameSystem(Address first, @Nullable Address second)
+      throws StorageException {
+    if (second != null && !second.system().isEmpty() && !second.system().equals(first.system())) {
+      throw new StorageException.InvalidArgument(
+          "'%s' and '%s' name different systems; name the system in the first address"
+              .formatted(first, second));
+    }
   }
 
   private static Stream<ChangedRange> ranges(List<Extent> extents, String kind) {
@@ -239,6 +250,7 @@ final class SnapshotCommands {
       @Option(names = "--consume", description = "Use the snapshot up, as LVM's merge does.")
           boolean consume)
       throws StorageFailure, IOException {
+    requireSameSystem(address, to);
     return session.request(
         options,
         address,

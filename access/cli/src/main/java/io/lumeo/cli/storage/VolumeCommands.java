@@ -258,7 +258,7 @@ final class VolumeCommands {
   @Command(
       name = "resize",
       description = {
-        "Gives a volume another size; its data stays. Also called grow and extend.",
+        "Gives a volume another size; its data stays. With --no-shrink also called grow and extend.",
         "An ext4 or XFS that the system can see grows with it. What lies beyond a smaller end is lost, so that is asked about."
       })
   int resize(
@@ -275,7 +275,9 @@ final class VolumeCommands {
               })
           @Nullable SizeChange size,
       @Option(names = "--volume-only", description = "Leave what lies on the volume as it is.")
-          boolean volumeOnly)
+          boolean volumeOnly,
+      @Option(names = "--no-shrink", description = "Refuse a size that is less than it has.")
+          boolean noShrink)
       throws StorageFailure, IOException {
     return session.request(
         options,
@@ -284,15 +286,15 @@ final class VolumeCommands {
           var volume = names.volumeOrSnapshot(address.path());
           return size == null
               ? Request.of(new Change.GrowFileSystem(volume.uuid()))
-              : resizing(volume, size.applyTo(volume.sizeBytes()), volumeOnly);
+              : resizing(volume, size.applyTo(volume.sizeBytes()), volumeOnly, noShrink);
         });
   }
 
-  private static Request resizing(Volume volume, long bytes, boolean volumeOnly) {
+  private static Request resizing(Volume volume, long bytes, boolean volumeOnly, boolean noShrink) {
     var fileSystem = volumeOnly ? Change.WithFileSystem.LEAVE : Change.WithFileSystem.GROW_IF_SEEN;
     var later = volume.open() ? "; who has it open sees that when it is opened anew" : "";
     return Request.of(
-            bytes < volume.sizeBytes()
+            bytes < volume.sizeBytes() && !noShrink
                 ? new Change.ShrinkVolume(volume.uuid(), bytes)
                 : new Change.ExtendVolume(volume.uuid(), bytes, fileSystem))
         .saying("volume '%s' has %s now%s".formatted(volume.name(), Size.human(bytes), later));
