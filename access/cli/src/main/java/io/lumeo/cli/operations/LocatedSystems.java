@@ -59,10 +59,9 @@ record LocatedSystems(ProcessEnvironment environment) implements StorageSystems 
         changes = changes.recordedIn(new AuditRecord(environment, configuration));
         gate = (system, change) -> Measurements.judge(environment, configuration, system, change);
       }
-      var folder = host.settings().location().directory();
       return new Writable(
           host.system(),
-          changes.guardedBy(folder.isPresent() ? new MountGuard(folder.get(), gate) : gate),
+          changes.guardedBy(MountGuard.of(host.settings(), gate)),
           Author.byHand(environment.actor(), environment.author(), "local"));
     }
 

@@ -5,6 +5,7 @@ import io.lumeo.agent.Gate;
 import io.lumeo.agent.runs.Restores;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.operations.SnapshotWork.Found;
+import io.lumeo.cli.pools.MountGuard;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.storage.Inspection;
@@ -79,10 +80,12 @@ final class SnapshotRestore implements Callable<Integer> {
           .console()
           .requireConsent(
               yes,
-              "restoring %s in place replaces what its volume holds now".formatted(found.name()));
+              "restoring %s in place replaces what its volume holds now%s"
+                  .formatted(found.name(), keep ? "" : ", and uses the snapshot up"));
     }
     try (var place = work.open(found)) {
-      var restores = new Restores(place.changes(), place.ledger(), session.actor(), "local");
+      var changes = place.changes().guardedBy(MountGuard.of(found.host().settings(), gate(found)));
+      var restores = new Restores(changes, place.ledger(), session.actor(), "local");
       return work.print(
           found, files.isEmpty() ? found.line(volume(restores, found)) : files(restores, found));
     }
@@ -102,7 +105,7 @@ final class SnapshotRestore implements Callable<Integer> {
 
   private ActionResult volume(Restores restores, Found found) throws StorageFailure, IOException {
     if (to != null) {
-      return restores.toNewVolume(found.host(), found.snapshot(), to, gate(found), Progress.none());
+      return restores.toNewVolume(found.host(), found.snapshot(), to, Progress.none());
     }
     return restores.inPlace(
         found.host(),

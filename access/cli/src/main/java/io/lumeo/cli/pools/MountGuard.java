@@ -1,11 +1,13 @@
 package io.lumeo.cli.pools;
 
 import io.lumeo.agent.Gate;
+import io.lumeo.configuration.HostSettings;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /// Refuses to delete, shrink, roll back or rename what `volume mount` has mounted. The pool knows
@@ -16,21 +18,28 @@ import java.util.Optional;
 /// @param next judges what this lets through
 
 public record MountGuard(Path directory, Gate next) implements Gate {
+  /// The rules `next`, behind this guard if the host is a pool in a folder.
+  public static Gate of(HostSettings host, Gate next) {
+    return host.location().directory().<Gate>map(pool -> new MountGuard(pool, next)).orElse(next);
+  }
+
   @Override
   public Verdict judge(StorageSystem system, Change change) throws StorageFailure {
-    var uuid =
+    List<String> uuids =
         switch (change) {
-          case Change.Trash c -> c.volume();
-          case Change.Delete c -> c.volume();
-          case Change.ShrinkVolume c -> c.volume();
-          case Change.RollBack c -> c.volume();
-          case Change.Rename c -> c.volume();
-          default -> null;
+          case Change.Trash c -> List.of(c.volume());
+          case Change.Delete c -> List.of(c.volume());
+          case Change.ShrinkVolume c -> List.of(c.volume());
+          case Change.RollBack c ->
+              c.keepSnapshot() ? List.of(c.volume()) : List.of(c.volume(), c.snapshot());
+          case Change.Rename c -> List.of(c.volume());
+          default -> List.of();
         };
-    if (uuid != null && MountRecords.mayExist(directory)) {
-      var volume = system.outline().volume(uuid);
-      if (volume.isPresent()) {
-        requireUnmounted(volume.get().name());
+    if (!uuids.isEmpty() && MountRecords.mayExist(directory)) {
+      for (var volume : system.outline().volumes()) {
+        if (uuids.contains(volume.uuid())) {
+          requireUnmounted(volume.name());
+        }
       }
     }
     return next.judge(system, change);

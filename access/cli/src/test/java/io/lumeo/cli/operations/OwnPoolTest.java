@@ -255,6 +255,20 @@ class OwnPoolTest {
   }
 
   @Test
+  void whatMayBeMountedIsNeitherRestoredInPlaceNorUsedUp() throws IOException {
+    lumeo.ok("snapshot create images:web@old");
+    var record = Files.createDirectory(pool.resolve("mounts")).resolve("web.json");
+    Files.writeString(record, "unreadable");
+
+    lumeo.fails(2, "uses the snapshot up", "snapshot restore images:web@old --in-place");
+    assertThat(lumeo.run("snapshot", "restore", "images:web@old", "--in-place", "-y").out())
+        .contains("whether 'web' is mounted");
+    Files.move(record, record.resolveSibling("old.json"));
+    assertThat(lumeo.run("snapshot", "rollback", "images:web@old", "--consume", "-y").err())
+        .contains("whether 'old' is mounted");
+  }
+
+  @Test
   void itsLocksAreWhereTheAgentHasThem() {
     lumeo.ok("volume rename pool/scratch spare --host images");
     assertThat(folder.resolve("state/locks/images")).isDirectory();

@@ -2,7 +2,6 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.ChangeService;
-import io.lumeo.agent.Gate;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
 import io.lumeo.agent.Ledger;
@@ -79,15 +78,13 @@ public final class Restores {
 
   /// Makes a new volume of a snapshot.
   ///
-  /// @param gate the owner's rules for new volumes
   /// @throws IOException if it cannot be recorded
-  public ActionResult toNewVolume(
-      HostSetup host, Volume snapshot, String name, Gate gate, Progress progress)
+  public ActionResult toNewVolume(HostSetup host, Volume snapshot, String name, Progress progress)
       throws IOException {
     var change = new Change.CreateClone(snapshot.uuid(), name, true, new TreeSet<>());
     var reason = "%s as a new volume %s".formatted(snapshot.name(), name);
     var intent = intent(host, "snapshot.clone", List.of(snapshot.uuid()));
-    return changes.guardedBy(gate).attempt(host.system(), intent, change, reason, progress);
+    return changes.attempt(host.system(), intent, change, reason, progress);
   }
 
   /// Copies files and folders out of a snapshot.

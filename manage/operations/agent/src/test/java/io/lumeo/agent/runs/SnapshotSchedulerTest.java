@@ -1219,15 +1219,11 @@ class SnapshotSchedulerTest {
     var volume = inventory.volume(home).orElseThrow();
     var snapshot = snapshots().getFirst();
     var restores = new Restores(place.changes(), place.ledger(), "uid:0", "local");
+    var warning = place.changes().guardedBy((_, _) -> new Gate.Warned("the pool is small"));
 
     assertThat(
-            restores
-                .toNewVolume(
-                    host(),
-                    snapshot,
-                    "home-as-it-was",
-                    (_, _) -> new Gate.Warned("the pool is small"),
-                    Progress.none())
+            new Restores(warning, place.ledger(), "uid:0", "local")
+                .toNewVolume(host(), snapshot, "home-as-it-was", Progress.none())
                 .isGood())
         .isTrue();
     assertThat(
