@@ -65,6 +65,22 @@ class WhoMayAskTest {
   }
 
   @Test
+  void aTokenForOneVolumeReachesNoSnapshotOfAnother() throws Exception {
+    var local = "/api/v1/systems/local";
+    server.own("POST", local + "/volumes", "{\"name\": \"mine\", \"origin\": \"vol0\"}");
+    server.own("POST", local + "/snapshots", "{\"name\": \"own\", \"origin\": \"mine\"}");
+    server.own("POST", local + "/snapshots", "{\"name\": \"other\", \"origin\": \"vol0\"}");
+    var scope = ", \"scopes\": [\"systems/local/volumes/mine\"]";
+    var token = bearer(server.token("operator", scope).field("secret"));
+    var path = local + "/volumes/mine/rollback";
+    var body = "{\"snapshot\": \"%s\", \"keepSnapshot\": false}";
+
+    assertThat(server.ask("POST", path, body.formatted("other"), token).status()).isEqualTo(403);
+    assertThat(server.ask("POST", path + "?dryRun=true", body.formatted("own"), token).status())
+        .isEqualTo(200);
+  }
+
+  @Test
   void anOperatorChangesPoliciesAndCannotAddOrRedirectHooks() throws Exception {
     var operator = server.join("otto", "operator").whole();
     var hourly = "{\"volumes\": [\"vol0\"], \"schedule\": \"@hourly\"%s}";

@@ -7,7 +7,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// A token's scope: a resource path and everything below it. `snapshots` covers all snapshots,
+/// A token's scope: a resource path and everything below it. `metrics` covers the metrics,
 /// `systems/db1/volumes` the volumes of one host.
 ///
 /// @param path without a slash at its ends; what has one in its name is written `vg0%2Fhome`
@@ -22,7 +22,7 @@ public record Scope(String path) {
   public static Scope of(String text) throws StorageException {
     if (text.length() > LONGEST || !PATH.matcher(text).matches()) {
       throw new StorageException.InvalidArgument(
-          "'%s' is nothing that a token can be for; write a path such as snapshots or systems/db1/volumes"
+          "'%s' is nothing that a token can be for; write a path such as metrics or systems/db1/volumes"
               .formatted(text));
     }
     return new Scope(text);

@@ -318,6 +318,9 @@ final class ChangeResources implements ResourceGroup {
     var wanted = call.body(RestoreRequest.class);
     var volume = named.volume(call.segment("volume"));
     var snapshot = named.snapshot(wanted.snapshot());
+    if (!volume.uuid().equals(snapshot.origin())) {
+      requireReach(call, wanted.snapshot());
+    }
     return new Change.RollBack(
         volume.uuid(),
         snapshot.uuid(),
@@ -327,6 +330,16 @@ final class ChangeResources implements ResourceGroup {
         Boolean.FALSE.equals(wanted.keepContent())
             ? null
             : Restores.safetyName(named.inventory(), volume, systems.now()));
+  }
+
+  /// A rollback reads the snapshot and may delete it, and the path names only the volume.
+  private static void requireReach(Call call, String snapshot) throws StorageException {
+    var caller = call.caller();
+    if (!caller.reaches(List.of("systems", call.segment("system"), "snapshots", snapshot))) {
+      throw new StorageException.Denied(
+          "%s is a snapshot of another volume, and the token of %s is not for it; ask an administrator for one that is"
+              .formatted(Words.printable(snapshot), caller.name()));
+    }
   }
 
   private static String pool(NameResolver named, Call call) throws StorageFailure {
