@@ -100,6 +100,9 @@ class FullStateDiskTest {
           assertThat(api.send("DELETE", LOCAL + "/volumes/none", "").statusCode()).isEqualTo(404);
         }
         assertThat(Files.size(reserve)).isGreaterThan(6 << 20);
+        assertThat(api.send("POST", "/alerts/none/remedies/extend", "").statusCode())
+            .as("a remedy is admitted, as it may delete or extend")
+            .isEqualTo(404);
 
         awaitDone(
             disk,

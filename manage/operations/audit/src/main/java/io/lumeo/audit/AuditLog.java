@@ -30,11 +30,11 @@ public final class AuditLog implements AutoCloseable {
   private static final int ADOPTED_AT_ONCE = 100;
 
   /// The changes that may use the reserve: those that delete, trim or extend, or end such a plan.
-  /// Over HTTP an extension is a `change`.
+  /// Over HTTP an extension is a `change`, and a remedy may be any of them.
   private static final Pattern MAKES_ROOM =
       Pattern.compile(
           "(.*\\.)?(delete|purge|trim|release|extend|add-devices)|(pool|volume|snapshot)\\.change"
-              + "|pool\\.check|(grow|plan)\\..*");
+              + "|pool\\.check|(grow|plan|remedy)\\..*");
 
   private final AuditPlace place;
   private final Reserve reserve;
