@@ -34,17 +34,9 @@ record SegmentRow(Row row) {
     return row.numberOrZero("stripes");
   }
 
-  long stripeBytes() {
-    return row.numberOrZero("stripe_size");
-  }
-
   /// Of a thin pool or a classic snapshot; 0 for others.
   long chunkBytes() {
     return row.numberOrZero("chunk_size");
-  }
-
-  long thinCount() {
-    return row.numberOrZero("thin_count");
   }
 
   /// `ignore`, `nopassdown` or `passdown`; empty but for thin pools.

@@ -197,14 +197,6 @@ record VolumeRow(Row row, List<SegmentRow> segments) {
     return row.percent("metadata_percent");
   }
 
-  OptionalDouble snapshotPercent() {
-    return row.percent("snap_percent");
-  }
-
-  OptionalDouble syncPercent() {
-    return row.percent("sync_percent");
-  }
-
   OptionalLong mismatches() {
     return row.number("raid_mismatch_count");
   }

@@ -73,11 +73,4 @@ public record RunReport(List<Line> lines) {
       default -> "%d done".formatted(lines.size());
     };
   }
-
-  /// Whether something may have changed although it failed.
-  public boolean isUncertain() {
-    return lines.stream()
-        .anyMatch(
-            line -> line.result() instanceof ActionResult.Failed failed && failed.uncertain());
-  }
 }
