@@ -19,7 +19,7 @@ groups:
         annotations:
           summary: "Pool {{ $labels.vg }}/{{ $labels.pool }} on {{ $labels.host }} is read-only"
           description: "Writes to every volume of the pool fail; most often its metadata is full or could not be written."
-          next_steps: "dmesg | grep -i thin # only looks\nlvs -o+lv_health_status,metadata_percent {{ $labels.vg }}/{{ $labels.pool }} # only looks\nlumeo doctor --host {{ $labels.host }} # only looks"
+          next_steps: "dmesg | grep -i thin # only looks\nlumeo doctor --host {{ $labels.host }} # only looks"
       - alert: PoolOutOfSpace
         expr: "lumeo_thin_pool_state{state=\"out_of_data\"} >= 1"
         labels:
@@ -254,7 +254,7 @@ groups:
           threshold: "0.1"
         annotations:
           summary: "File system {{ $labels.mountpoint }} on {{ $labels.host }} has only {{ $value | humanizePercentage }} left"
-          description: "Programs that write there will fail, even if the volume group below has room."
+          description: "Programs that write there will fail, even if the pool below has room."
           next_steps: "df -h {{ $labels.mountpoint }} # only looks\nlumeo doctor --host {{ $labels.host }} # only looks"
       - alert: FileSystemFull
         expr: "lumeo_filesystem_avail_bytes / lumeo_filesystem_size_bytes < 0.05"
@@ -263,7 +263,7 @@ groups:
           threshold: "0.05"
         annotations:
           summary: "File system {{ $labels.mountpoint }} on {{ $labels.host }} has only {{ $value | humanizePercentage }} left"
-          description: "Programs that write there will fail, even if the volume group below has room."
+          description: "Programs that write there will fail, even if the pool below has room."
           next_steps: "df -h {{ $labels.mountpoint }} # only looks\nlumeo doctor --host {{ $labels.host }} # only looks"
       - alert: VolumeSuspended
         expr: "lumeo_trouble{code=\"volume-suspended\"} >= 1"
@@ -780,7 +780,7 @@ groups:
         annotations:
           summary: "Policy {{ $labels.policy }} could not remove its expired snapshots on {{ $labels.host }}"
           description: "Old snapshots go on holding space, and the pool fills sooner than foreseen."
-          next_steps: "lvs -o+lv_active,lv_device_open,lv_tags # only looks\nA snapshot that is mounted or exported cannot be removed: unmount it, and the next run removes it."
+          next_steps: "lumeo audit list --actor policy:{{ $labels.policy }} # only looks\nA snapshot that is mounted or exported cannot be removed: unmount it, and the next run removes it."
       - alert: ExtensionFailed
         expr: "lumeo_extension_failed >= 1"
         labels:
@@ -789,7 +789,7 @@ groups:
         annotations:
           summary: "{{ $labels.target }} on {{ $labels.host }} could not be extended"
           description: "It was to grow and did not, so that it goes on filling towards its end."
-          next_steps: "vgs -o+vg_free # only looks\nlvs -a -o+lv_health_status,devices # only looks\nGive the group another device or extend by hand; the next attempt is made after the cool-down."
+          next_steps: "lumeo grow explain --host {{ $labels.host }} # only looks\nlumeo doctor --host {{ $labels.host }} # only looks\nAdd space or extend by hand; the next attempt is made after the cool-down."
       - alert: SelfExtensionBeyondLimit
         expr: "lumeo_thin_pool_extension_over_limit >= 1"
         labels:
@@ -846,7 +846,7 @@ groups:
         annotations:
           summary: "Policy {{ $labels.policy }} selects no volume of any host"
           description: "It protects nothing: a name in it is wrong, or what it was for is gone or is called otherwise now."
-          next_steps: "lumeo policy show {{ $labels.policy }} # only looks\nlvs -o+lv_tags # only looks\nCorrect the policy's volumes, or turn it off with 'enabled: false'."
+          next_steps: "lumeo policy show {{ $labels.policy }} # only looks\nlumeo volume list # only looks\nCorrect the policy's volumes, or turn it off with 'enabled: false'."
       - alert: GrowthRuleMatchesNothing
         expr: "lumeo_growth_rule_objects < 1"
         for: 900s
@@ -884,7 +884,7 @@ groups:
         annotations:
           summary: "Policy {{ $labels.policy }} on {{ $labels.host }} has not succeeded for more than one and a half of its periods"
           description: "The newest snapshot is older than was promised: a mishap now loses more work than it should."
-          next_steps: "lvs -o+lv_time,lv_tags # only looks\nLook into the audit record for the reason of the last run."
+          next_steps: "lumeo policy show {{ $labels.policy }} # only looks\nLook into the audit record for the reason of the last run."
       - alert: VerificationFailed
         expr: "lumeo_verification_failed >= 1"
         labels:

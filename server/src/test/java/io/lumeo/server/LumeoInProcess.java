@@ -16,12 +16,16 @@ final class LumeoInProcess {
 
   /// Runs a command in which `DIR` stands for `folder`. A server stops as soon as it serves.
   static LumeoProcess.Outcome run(String command, Path folder) {
+    return run(command, folder, ProcessEnvironment.real());
+  }
+
+  /// The same in another environment.
+  static LumeoProcess.Outcome run(String command, Path folder, ProcessEnvironment around) {
     var words = command.replace("DIR", folder.toString()).split(" ", -1);
     var text = new StringWriter();
     var out = new PrintWriter(text);
     var console =
         new Console(new BufferedReader(Reader.nullReader()), out, out, () -> false, "lumeo");
-    var around = ProcessEnvironment.real();
     int exitCode =
         Lumeo.commandLine(console, Main.entries(around, console, new AtOnce()), words)
             .execute(words);

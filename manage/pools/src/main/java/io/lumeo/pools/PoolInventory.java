@@ -36,7 +36,7 @@ final class PoolInventory {
           false,
           SnapshotNames.PLAIN,
           new PoolRemedies(
-              Map.of(),
+              Map.of("activate", "lumeo up"),
               "Stop who has the pool open; its check says how to go on.",
               "lumeo pool check",
               "Make room on the file system that holds the files of {name}."));

@@ -264,7 +264,7 @@ public final class Advisor {
       planning.plan(to.apply(fits * unit));
     } catch (StorageFailure refusal) {
       var advice = new ArrayList<>(List.of(refused(refusal)));
-      if (isGroup && refusal instanceof StorageFailure.OutOfSpace) {
+      if (refusal instanceof StorageFailure.OutOfSpace) {
         advice.addAll(addDevice(group));
       }
       return List.copyOf(advice);
@@ -313,6 +313,9 @@ public final class Advisor {
   }
 
   private static String withOptions(String command, List<String> options) {
+    if (!command.startsWith("lumeo ")) {
+      return command; // a driver's own tool does not know Lumeo's options
+    }
     return Stream.concat(Stream.of(command), options.stream().map(Words::quoted))
         .collect(Collectors.joining(" "));
   }

@@ -1,6 +1,7 @@
 package io.lumeo.storage;
 
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.Map;
 
 /// A service provider for a further kind of [StorageSystem], found by [java.util.ServiceLoader].
@@ -22,5 +23,6 @@ public interface StorageDriver {
   /// @param options the values of those [#options] that are given
   /// @param state the folder of journals and locks
   /// @throws StorageFailure if the options are wrong
-  StorageSystem open(String name, Map<String, String> options, Path state) throws StorageFailure;
+  StorageSystem open(String name, Map<String, String> options, Path state, InstantSource clock)
+      throws StorageFailure;
 }

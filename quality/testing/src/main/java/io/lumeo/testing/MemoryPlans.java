@@ -1,5 +1,6 @@
 package io.lumeo.testing;
 
+import io.lumeo.storage.Capability;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
@@ -55,10 +56,13 @@ final class MemoryPlans {
   }
 
   Draft draft(Change change) throws StorageFailure {
+    if (store.lacking.contains(needed(change))) {
+      throw unsupported(change);
+    }
     return switch (change) {
       case Change.CreateSnapshot c -> snapshot(c);
       case Change.CreateClone c -> copy(c);
-      case Change.CreateVolume c -> throw unsupported(c);
+      case Change.CreateVolume c -> create(c);
       case Change.BeginCopy c -> beginCopy(c);
       case Change.CompleteCopy c -> completeCopy(c);
       case Change.CreateThinPool c -> throw unsupported(c);
@@ -93,8 +97,19 @@ final class MemoryPlans {
     };
   }
 
-  private static Unsupported unsupported(Change change) {
-    return new Unsupported("no memory system can do " + change.getClass().getSimpleName());
+  private static @Nullable Capability needed(Change change) {
+    return switch (change) {
+      case Change.CreateSnapshot c when c.store() != null -> Capability.CLASSIC_SNAPSHOT;
+      case Change.ExtendPoolMetadata _ -> Capability.EXTEND_METADATA;
+      case Change.SetSelfExtension _ -> Capability.EXTENDS_ITSELF;
+      case Change.RollBack _ -> Capability.ROLL_BACK;
+      case Change.Trim _ -> Capability.TRIM;
+      default -> null;
+    };
+  }
+
+  private Unsupported unsupported(Change change) {
+    return new Unsupported("%s does not support %s".formatted(store.system, change.kind()));
   }
 
   // --- what is named
@@ -116,9 +131,15 @@ final class MemoryPlans {
   }
 
   private void checkName(MemoryStore.Group group, String name) throws Refused {
+    var traits = group.standalone;
+    if (traits != null && name.length() > traits.snapshotNames().longest()) {
+      throw new StorageFailure.InvalidArgument(
+          "a name in a %s has at most %d characters; shorten %s"
+              .formatted(traits.term(), traits.snapshotNames().longest(), name));
+    }
     for (var volume : store.volumes.values()) {
       if (volume.group == group && volume.name.equals(name)) {
-        throw new Refused("%s/%s already exists".formatted(group.name, name));
+        throw new StorageFailure.AlreadyExists("%s/%s already exists".formatted(group.name, name));
       }
     }
   }
@@ -135,7 +156,9 @@ final class MemoryPlans {
     var free = store.freeBytes(group);
     if (bytes > free) {
       throw new OutOfSpace(
-          "group %s has %d bytes free and %d are needed".formatted(group.name, free, bytes),
+          "%s %s has %d bytes free and %d are needed"
+              .formatted(
+                  group.standalone == null ? "group" : "the space around", group.name, free, bytes),
           bytes - free);
     }
   }
@@ -145,7 +168,37 @@ final class MemoryPlans {
     return (bytes + unit - 1) / unit * unit;
   }
 
-  // --- snapshots
+  // --- volumes and snapshots
+
+  private Draft create(Change.CreateVolume change) throws StorageFailure {
+    if (change.keyFile() != null
+        || change.quotaBytes() != null
+        || change.externalOrigin() != null) {
+      throw unsupported(change);
+    }
+    var pool = pool(change.pool());
+    checkTags(change.tags());
+    checkName(pool.group, change.name());
+    return Draft.of(
+        pool.group,
+        "create " + change.name(),
+        () -> {
+          var made =
+              new MemoryStore.Content(
+                  store.nextUuid("vol"),
+                  change.name(),
+                  Volume.Kind.THIN,
+                  pool.group,
+                  pool,
+                  null,
+                  now);
+          made.sizeBytes = extents(change.sizeBytes());
+          made.mounted = false;
+          made.tags = new TreeSet<>(change.tags());
+          made.tags.add(MemoryStore.MANAGED);
+          store.volumes.put(made.uuid, made);
+        });
+  }
 
   private Draft snapshot(Change.CreateSnapshot change) throws StorageFailure {
     var origin = volume(change.volume());

@@ -4,7 +4,9 @@ import io.lumeo.storage.Capability;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Layout;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import java.time.Instant;
@@ -32,7 +34,13 @@ final class MemoryStore {
   /// Devices of no group that hold something, by their paths.
   final Set<String> devicesInUse = new HashSet<>();
 
-  private final String system;
+  /// What no pool or volume of this system can do.
+  final Set<Capability> lacking = EnumSet.noneOf(Capability.class);
+
+  /// What precedes a volume's uuid in its network address; null if volumes are local devices.
+  @Nullable String addressPrefix;
+
+  final String system;
   private int lastUuid;
 
   /// @param system whose store it is: no two systems have the same uuid
@@ -45,6 +53,9 @@ final class MemoryStore {
     final String name;
     final List<Inventory.Device> devices = new ArrayList<>();
     long sequence = 1;
+
+    /// Set if the group is hidden, and only holds one stand-alone pool with these traits.
+    @Nullable PoolTraits standalone;
 
     Group(String uuid, String name) {
       this.uuid = uuid;
@@ -164,8 +175,10 @@ final class MemoryStore {
     var shownPools = new ArrayList<Pool>();
     var devices = new ArrayList<Inventory.Device>();
     for (var group : groups.values()) {
-      shownPools.add(shown(group));
-      devices.addAll(group.devices);
+      if (group.standalone == null) {
+        shownPools.add(shown(group));
+        devices.addAll(group.devices);
+      }
     }
     pools.values().forEach(pool -> shownPools.add(shown(pool)));
     return new Inventory(
@@ -194,34 +207,44 @@ final class MemoryStore {
   }
 
   Pool shown(ThinPool pool) {
+    var standalone = pool.group.standalone;
     return new Pool(
         pool.uuid,
         pool.name,
-        SampleTraits.THIN_POOL,
-        pool.group.uuid,
+        standalone == null ? SampleTraits.THIN_POOL : standalone,
+        standalone == null ? pool.group.uuid : null,
         new Usage(pool.dataBytes, pool.dataUsed),
-        new Usage(pool.metadataBytes, pool.metadataUsed),
+        standalone != null ? null : new Usage(pool.metadataBytes, pool.metadataUsed),
         64 << 10,
         pool.group.sequence,
         pool.selfExtension,
         new TreeSet<>(),
         pool.health,
-        EnumSet.of(
-            Capability.THIN_SNAPSHOT,
-            Capability.EXTEND_DATA,
-            Capability.EXTEND_METADATA,
-            Capability.EXTENDS_ITSELF,
-            Capability.TRIM));
+        offered(
+            EnumSet.of(
+                Capability.THIN_SNAPSHOT,
+                Capability.EXTEND_DATA,
+                Capability.EXTEND_METADATA,
+                Capability.EXTENDS_ITSELF,
+                Capability.TRIM)));
+  }
+
+  private Set<Capability> offered(EnumSet<Capability> possible) {
+    possible.removeAll(lacking);
+    return possible;
   }
 
   Volume shown(Content volume) {
+    var path =
+        addressPrefix == null ? "/dev/%s/%s".formatted(volume.group.name, volume.name) : null;
+    var address = addressPrefix == null ? path : addressPrefix + volume.uuid + "/0";
     return new Volume(
         volume.uuid,
         volume.name,
         volume.pool == null ? volume.group.uuid : volume.pool.uuid,
         volume.kind,
         volume.sizeBytes,
-        "/dev/%s/%s".formatted(volume.group.name, volume.name),
+        path,
         data(volume),
         volume.origin,
         volume.createdAt,
@@ -233,7 +256,9 @@ final class MemoryStore {
         volume.isInvalid()
             ? new Health(Health.State.INVALID, volume.name + " has overflowed")
             : Health.ok(),
-        capabilities(volume));
+        offered(capabilities(volume)),
+        Layout.PLAIN,
+        new Volume.Attributes(volume.active ? address : null, null, null));
   }
 
   private static @Nullable Usage data(Content volume) {

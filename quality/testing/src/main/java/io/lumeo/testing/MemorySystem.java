@@ -1,5 +1,6 @@
 package io.lumeo.testing;
 
+import io.lumeo.storage.Capability;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Delta;
 import io.lumeo.storage.Extent;
@@ -10,6 +11,7 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
@@ -111,6 +113,31 @@ public final class MemorySystem implements StorageSystem {
     made.dataBytes = dataBytes;
     made.metadataBytes = metadataBytes;
     store.pools.put(made.uuid, made);
+    return this;
+  }
+
+  /// With a thin pool that has neither a group nor metadata, and can grow to `limitBytes`.
+  public synchronized MemorySystem standalonePool(
+      String pool, PoolTraits traits, long dataBytes, long limitBytes) {
+    var hidden = new MemoryStore.Group(store.nextUuid("pool"), pool);
+    hidden.standalone = traits;
+    store.groups.put(hidden.uuid, hidden);
+    plans().addDevice(hidden, "", limitBytes);
+    var made = new MemoryStore.ThinPool(hidden.uuid, pool, hidden);
+    made.dataBytes = dataBytes;
+    store.pools.put(made.uuid, made);
+    return this;
+  }
+
+  /// Without these capabilities: they are not shown, and the changes that need them are refused.
+  public synchronized MemorySystem without(Capability... capabilities) {
+    store.lacking.addAll(List.of(capabilities));
+    return this;
+  }
+
+  /// With volumes that are reached over the network, at `prefix` + `UUID/0`, and have no device.
+  public synchronized MemorySystem servedAt(String prefix) {
+    store.addressPrefix = prefix;
     return this;
   }
 

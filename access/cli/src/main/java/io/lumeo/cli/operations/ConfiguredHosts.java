@@ -173,7 +173,7 @@ public final class ConfiguredHosts {
       case HostSettings.Provided(var driver, var options) ->
           new HostSetup(
               settings,
-              driver.open(settings.name(), options, folder),
+              driver.open(settings.name(), options, folder, environment.time()),
               new CommandRecorder(environment.connections().local(sudo), environment.time()));
     };
   }

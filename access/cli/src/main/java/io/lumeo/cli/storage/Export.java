@@ -11,7 +11,7 @@ import java.util.Objects;
 
 /// A volume's export: its URI and the forms that qemu and libvirt take.
 ///
-/// @param address an NBD URI or the path of a block device
+/// @param address a URI or the path of a block device
 /// @param qemu the value of `-drive`
 /// @param libvirt a `disk` element
 
@@ -46,9 +46,9 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
             .inventory()
             .pool(volume.pool())
             .map(pool -> pool.traits().remedies().commands().get("activate"))
-            .map(command -> "activate it: " + command.replace("{name}", name))
-            .orElse("serve its pool with 'lumeo up'");
-    return new StorageFailure.Unreachable("no client can reach %s now; %s".formatted(name, remedy));
+            .map(command -> "; run: " + command.replace("{name}", name))
+            .orElse("");
+    return new StorageFailure.Unreachable("no client can reach %s now%s".formatted(name, remedy));
   }
 
   private static String disk(String address, boolean readOnly) {
@@ -71,12 +71,13 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
     var host =
         query.startsWith(SOCKET)
             ? "transport='unix' socket='%s'".formatted(xml(query.substring(SOCKET.length())))
-            : "name='%s' port='%d'"
+            : "name='%s'%s"
                 .formatted(
                     xml(uri.getHost().replaceAll("[\\[\\]]", "")),
-                    uri.getPort() < 0 ? 10_809 : uri.getPort());
-    return "<source protocol='nbd' name='%s'%s>\n  <host %s/>\n</source>"
+                    uri.getPort() < 0 ? "" : " port='%d'".formatted(uri.getPort()));
+    return "<source protocol='%s' name='%s'%s>\n  <host %s/>\n</source>"
         .formatted(
+            uri.getScheme().startsWith("nbd") ? "nbd" : xml(uri.getScheme()),
             xml(uri.getPath().substring(1)),
             uri.getScheme().startsWith("nbds") ? " tls='yes'" : "",
             host);

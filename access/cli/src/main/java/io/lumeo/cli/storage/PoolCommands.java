@@ -151,10 +151,10 @@ final class PoolCommands {
       metadataBytes = metadata.applyTo(metadataBytes);
       changes.add(new Change.ExtendPoolMetadata(pool.uuid(), metadataBytes));
     }
+    var andMetadata =
+        metadataBytes == 0 ? "" : " and %s of metadata".formatted(Size.human(metadataBytes));
     return Request.of(changes)
-        .saying(
-            "the pool has %s of data and %s of metadata now"
-                .formatted(Size.human(dataBytes), Size.human(metadataBytes)));
+        .saying("the pool has %s of data%s now".formatted(Size.human(dataBytes), andMetadata));
   }
 
   @Command(

@@ -87,7 +87,7 @@ class EverydayListsTest {
         .startsWith("/dev/vg/home\n")
         .contains(
             "file=/dev/vg/home,format=raw", "<disk type='block'", "<source dev='/dev/vg/home'/>");
-    lumeo.fails(15, "serve its pool with 'lumeo up'", "volume export photos");
+    lumeo.fails(15, "run: lumeo up", "volume export photos");
     lumeo.ok("lvm volume deactivate vg/home");
     lumeo.fails(15, "lumeo lvm volume activate local:vg/home", "volume export local:vg/home");
   }

@@ -32,9 +32,9 @@ class ProvidedDriverTest {
     }
 
     @Override
-    public StorageSystem open(String name, Map<String, String> options, Path state) {
-      return new MemorySystem(name, InstantSource.fixed(HostFixture.NOW))
-          .group(options.getOrDefault("group", "vg0"), 1L << 30);
+    public StorageSystem open(
+        String name, Map<String, String> options, Path state, InstantSource clock) {
+      return new MemorySystem(name, clock).group(options.getOrDefault("group", "vg0"), 1L << 30);
     }
   }
 

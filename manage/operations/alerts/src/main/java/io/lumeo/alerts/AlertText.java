@@ -31,20 +31,18 @@ public record AlertText(String title, String meaning, List<String> next) {
             .toList());
   }
 
-  /// A pool of Lumeo's own is in no volume group, and the only one of its host; LVM can do nothing
-  /// for it.
-  private static boolean isOfOwnPool(Alert alert) {
-    return !alert.labels().getOrDefault("pool", "").isEmpty()
-        && alert.labels().getOrDefault("vg", "").isEmpty();
+  /// Leaves the group out of `{vg}/{pool}` if the pool has none.
+  private static String withoutMissingGroup(String template, Alert alert) {
+    return "".equals(alert.labels().get("vg"))
+        ? template.replace("{vg}/{pool}", "{pool}").replace("{vg}/{lv}", "{pool}/{lv}")
+        : template;
   }
 
   private static String title(Rule rule, Alert alert) {
-    var title =
-        isOfOwnPool(alert)
-            ? rule.title()
-                .replace("Pool {vg}/{pool}", "The pool")
-                .replace("pool {vg}/{pool}", "the pool")
-            : rule.title();
+    var title = withoutMissingGroup(rule.title(), alert);
+    if ("pool".equals(alert.labels().get("pool"))) { // not "pool pool"
+      title = title.replace("Pool {pool}", "The pool").replace("pool {pool}", "the pool");
+    }
     return hasStopped(rule, alert) ? TO_COME.matcher(title).replaceFirst(STOPPED) : title;
   }
 
@@ -54,11 +52,9 @@ public record AlertText(String title, String meaning, List<String> next) {
         && (!Double.isFinite(alert.value()) || rule.isBurstOver(alert.labels(), alert.value()));
   }
 
-  /// A pool of Lumeo's own may be in no configuration, and then the doctor does not find it.
   private static Stream<String> steps(Rule rule, Alert alert) {
     return rule.next().stream()
-        .filter(
-            step -> !isOfOwnPool(alert) || !(step.contains("{vg}") || step.equals(Rules.DOCTOR)))
+        .map(step -> withoutMissingGroup(step, alert))
         .map(step -> Words.fill(step, name -> quoted(alert.labels().getOrDefault(name, ""))));
   }
 

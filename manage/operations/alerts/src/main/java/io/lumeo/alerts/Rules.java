@@ -39,7 +39,7 @@ public final class Rules {
       List.of(new Step(Severity.INFO, 1), new Step(WARNING, 2));
 
   /// For alerts that come through Prometheus, which cannot plan a change, or are read late.
-  static final String DOCTOR = look("lumeo doctor --host {host}");
+  private static final String DOCTOR = look("lumeo doctor --host {host}");
 
   private static final Map<Trouble, Rule> ROWS =
       Stream.of(Trouble.values())
@@ -78,10 +78,7 @@ public final class Rules {
               "is read-only",
               "Writes to every volume of the pool fail; most often its metadata is full or could not"
                   + " be written.",
-              List.of(
-                  look("dmesg | grep -i thin"),
-                  look("lvs -o+lv_health_status,metadata_percent {vg}/{pool}"),
-                  DOCTOR));
+              List.of(look("dmesg | grep -i thin"), DOCTOR));
       case POOL_OUT_OF_SPACE ->
           poolState(
               "PoolOutOfSpace",
@@ -506,7 +503,7 @@ public final class Rules {
         "Policy {policy} could not remove its expired snapshots on {host}",
         "Old snapshots go on holding space, and the pool fills sooner than foreseen.",
         List.of(
-            look("lvs -o+lv_active,lv_device_open,lv_tags"),
+            look("lumeo audit list --actor policy:{policy}"),
             "A snapshot that is mounted or exported cannot be removed: unmount it, and the next run"
                 + " removes it."));
   }
@@ -573,10 +570,9 @@ public final class Rules {
         "{target} on {host} could not be extended",
         "It was to grow and did not, so that it goes on filling towards its end.",
         List.of(
-            look("vgs -o+vg_free"),
-            look("lvs -a -o+lv_health_status,devices"),
-            "Give the group another device or extend by hand; the next attempt is"
-                + " made after the cool-down."));
+            look("lumeo grow explain --host {host}"),
+            DOCTOR,
+            "Add space or extend by hand; the next attempt is" + " made after the cool-down."));
   }
 
   private static Rule groupCannotExtend() {
@@ -694,7 +690,7 @@ public final class Rules {
         AT_ONCE,
         FIVE_MINUTES,
         "File system {mountpoint} on {host} has only {value} left",
-        "Programs that write there will fail, even if the volume group below has room.",
+        "Programs that write there will fail, even if the pool below has room.",
         List.of(look("df -h {mountpoint}"), DOCTOR));
   }
 
@@ -733,7 +729,7 @@ public final class Rules {
             + " otherwise now.",
         List.of(
             look("lumeo policy show {policy}"),
-            look("lvs -o+lv_tags"),
+            look("lumeo volume list"),
             "Correct the policy's volumes, or turn it off with 'enabled: false'."));
   }
 
@@ -796,7 +792,7 @@ public final class Rules {
         "The newest snapshot is older than was promised: a mishap now loses more work than it"
             + " should.",
         List.of(
-            look("lvs -o+lv_time,lv_tags"),
+            look("lumeo policy show {policy}"),
             "Look into the audit record for the reason of the last run."));
   }
 

@@ -101,14 +101,16 @@ class RulesTest {
   }
 
   @Test
-  void ofAPoolOfLumeosOwnLvmIsNotAsked() {
+  void aPoolWithoutAGroupIsNamedWithoutOne() {
     var labels = new TreeMap<>(Map.of("host", "local", "vg", "", "pool", "pool"));
     var alert = new Alert("PoolDataFull", labels, 0.914, 2, null, null, NOW, List.of(NOW), null);
     var text = AlertText.of(rule("PoolDataFull"), alert, NOW);
     assertThat(text.title()).isEqualTo("Data of the pool on local is 91.4 % full");
     assertThat(AlertText.of(rule("PoolReadOnly"), alert, NOW).next())
         .isNotEmpty()
-        .noneMatch(step -> step.contains("lvs") || step.contains("doctor"));
+        .noneMatch(step -> step.contains("lvs"));
+    assertThat(AlertText.of(rule("PoolFullSoon"), alert, NOW).next())
+        .contains("lumeo forecast pool --host local # only looks");
   }
 
   /// A rule knows no host, so a command of its own would go around the planner.

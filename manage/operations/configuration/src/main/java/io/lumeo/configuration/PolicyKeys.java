@@ -11,9 +11,6 @@ import java.util.stream.Stream;
 
 /// The keys of `policies:`.
 final class PolicyKeys {
-  /// LVM's limit, checked here so that the mistake is found before a policy first runs.
-  private static final int LONGEST_GROUP = 89;
-
   private static final Key<String> ID =
       Key.required(
           "id",
@@ -277,8 +274,7 @@ final class PolicyKeys {
                       PING_FILE)),
               PolicyKeys::policy)
           .atMostOneOf(PING, PING_FILE)
-          .checked(PolicyKeys::copiesAreElsewhere)
-          .checked(PolicyKeys::groupsLeaveRoomForNames);
+          .checked(PolicyKeys::copiesAreElsewhere);
 
   private PolicyKeys() {}
 
@@ -315,20 +311,6 @@ final class PolicyKeys {
     var copies = values.find(COPIES).orElse(List.of());
     values.find(ID).ifPresent(id -> CopyClaim.check(id, copies, reading));
     values.find(VOLUMES).ifPresent(volumes -> reading.copy(volumes, copies));
-  }
-
-  private static void groupsLeaveRoomForNames(Values values, Reading reading) {
-    for (var selector : values.find(VOLUMES).orElse(List.of())) {
-      var shortestGroup = selector.pool().text().replaceFirst("/.*", "").replace("*", "");
-      int length = shortestGroup.replace("-", "--").length();
-      if (length > LONGEST_GROUP) {
-        reading.mistake(
-            values.place(VOLUMES),
-            Section.join(values.path(), VOLUMES.name()),
-            "the group's name leaves no room for the names of snapshots, as it takes %d characters (dashes count twice) of at most %d; give the group a shorter name, or name a thin pool as GROUP/POOL"
-                .formatted(length, LONGEST_GROUP));
-      }
-    }
   }
 
   private static RetentionSettings retention(Values values) {

@@ -800,18 +800,4 @@ class ConfigurationReaderTest {
       assertThat(mistake).doesNotContain("\n");
     }
   }
-
-  @Test
-  void aGroupWhoseNameLeavesNoRoomForSnapshotsIsAMistake() {
-    var policy = "policies: [{id: p, volumes: [{pool: '%s'}], schedule: '@daily'}]";
-    for (var pool : List.of("g".repeat(90), "g".repeat(90) + "*/thin", "g-".repeat(30))) {
-      assertThat(Sample.mistakes(policy.formatted(pool)))
-          .singleElement()
-          .asString()
-          .contains("no room");
-    }
-    for (var pool : List.of("g".repeat(89), "vg/" + "t".repeat(90))) {
-      assertThat(Sample.mistakes(policy.formatted(pool))).isEmpty();
-    }
-  }
 }

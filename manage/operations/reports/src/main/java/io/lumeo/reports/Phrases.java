@@ -69,14 +69,14 @@ final class Phrases {
   }
 
   static final String PLANS =
-      "How large each group must be to suffice in nine of ten cases, with a fifth of its pools and"
-          + " file systems free.";
+      "How large each pool must be to suffice in nine of ten cases, with a fifth of all that fills"
+          + " in it free.";
 
   static final String MEASURED = "What lumeo tune found, on scratch volumes of the same disks.";
 
   /// The titles of the table of plans.
   static List<String> planTitles(List<CapacityPlan> plans) {
-    var titles = new ArrayList<>(List.of("Host", "Group", "Has"));
+    var titles = new ArrayList<>(List.of("Host", "Pool", "Has"));
     plans.getFirst().needs().forEach(need -> titles.add("In %d months".formatted(need.months())));
     return titles;
   }

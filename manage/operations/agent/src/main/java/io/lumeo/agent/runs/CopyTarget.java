@@ -33,9 +33,7 @@ public record CopyTarget(HostSetup host, Inventory inventory, Pool pool) {
                 .formatted(
                     host.name(),
                     pool.map(name -> " " + name).orElse(""),
-                    all.isEmpty()
-                        ? "make one with 'lumeo lvm pool create'"
-                        : "it has " + names(inventory, all)))
+                    all.isEmpty() ? "make one there first" : "it has " + names(inventory, all)))
         : new Refused(
             "%s has several pools that could hold copies; say which: %s"
                 .formatted(host.name(), names(inventory, meant)));

@@ -105,7 +105,7 @@ sealed interface SnapshotChoice {
       }
       var noRoom = question.inventory().snapshotNames(volume.pool()).whyNoRoom();
       if (noRoom.isPresent()) {
-        return new Refused(noRoom.get() + "; give the group a shorter name");
+        return new Refused(noRoom.get() + "; give it a shorter name");
       }
       var thin = volume.can(Capability.THIN_SNAPSHOT);
       return switch (settings.kind()) {

@@ -1,0 +1,90 @@
+package io.lumeo.testing;
+
+import io.lumeo.storage.Capability;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.ForwardingSystem;
+import io.lumeo.storage.Plan;
+import io.lumeo.storage.PoolRemedies;
+import io.lumeo.storage.PoolTraits;
+import io.lumeo.storage.SnapshotNames;
+import io.lumeo.storage.StorageDriver;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// The driver of `kind: fake`, a storage system unlike LVM and Lumeo's own pools.
+///
+/// Its pools are shelves: `upper` and `lower`, thin, without a parent or metadata, of 1 GiB and
+/// able to grow to 2. It has no rollback, trim or classic snapshots. Volumes are reached by iSCSI,
+/// and names are short. It starts with the volume `upper/books`.
+///
+/// A test registers it in its own `META-INF/services`. This module does not, as the kind would then
+/// be in the published schema of the configuration.
+public final class FakeDriver implements StorageDriver {
+  private static final long GIB = 1L << 30;
+
+  private static final PoolTraits SHELF =
+      new PoolTraits(
+          "shelf",
+          true,
+          false,
+          null,
+          false,
+          new SnapshotNames(40, false, List.of("sys"), List.of(), null),
+          new PoolRemedies(
+              Map.of(),
+              "Ask the carpenter to look at {name}.",
+              "shelfctl check",
+              "Screw another board to {name}."));
+
+  /// By state folder and name, so that the commands and the server of one JVM see the same.
+  private static final Map<Path, MemorySystem> SYSTEMS = new ConcurrentHashMap<>();
+
+  /// A system that was opened before, for a test to write to.
+  public static MemorySystem opened(String name, Path state) {
+    return Objects.requireNonNull(SYSTEMS.get(state.resolve(name)), name + " was never opened");
+  }
+
+  @Override
+  public String kind() {
+    return "fake";
+  }
+
+  @Override
+  public StorageSystem open(
+      String name, Map<String, String> options, Path state, InstantSource clock) {
+    return new ForwardingSystem(
+        SYSTEMS.computeIfAbsent(state.resolve(name), _ -> rack(name, clock))) {
+      @Override
+      public boolean isInventoryCheap() {
+        return true;
+      }
+
+      @Override
+      public Plan preview(Change change) throws StorageFailure {
+        return plan(change);
+      }
+    };
+  }
+
+  private static MemorySystem rack(String name, InstantSource clock) {
+    var rack =
+        new MemorySystem(name, clock)
+            .standalonePool("upper", SHELF, GIB, 2 * GIB)
+            .standalonePool("lower", SHELF, GIB, 2 * GIB)
+            .servedAt("iscsi://%s.example/".formatted(name))
+            .without(
+                Capability.ROLL_BACK,
+                Capability.TRIM,
+                Capability.CLASSIC_SNAPSHOT,
+                Capability.EXTEND_METADATA,
+                Capability.EXTENDS_ITSELF);
+    rack.setMounted(rack.thinVolume("upper", "books", GIB / 2), false);
+    return rack;
+  }
+}

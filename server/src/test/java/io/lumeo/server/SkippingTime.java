@@ -1,0 +1,42 @@
+package io.lumeo.server;
+
+import io.lumeo.agent.TimeSource;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// A clock that runs like the machine's, and that a test can move forward. Thread-safe.
+final class SkippingTime implements TimeSource {
+  private final Instant start;
+  private final AtomicLong offsetNanos = new AtomicLong(-System.nanoTime());
+  private final List<Bell> bells = new CopyOnWriteArrayList<>();
+
+  SkippingTime(Instant start) {
+    this.start = start;
+  }
+
+  /// Moves the clock forward and wakes all who wait.
+  void skip(Duration time) {
+    offsetNanos.addAndGet(time.toNanos());
+    bells.forEach(Bell::ring);
+  }
+
+  @Override
+  public Instant instant() {
+    return start.plusNanos(nanos());
+  }
+
+  @Override
+  public long nanos() {
+    return System.nanoTime() + offsetNanos.get();
+  }
+
+  @Override
+  public Bell newBell() {
+    var bell = TimeSource.system().newBell();
+    bells.add(bell);
+    return bell;
+  }
+}

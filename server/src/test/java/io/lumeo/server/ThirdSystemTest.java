@@ -1,0 +1,380 @@
+package io.lumeo.server;
+
+import static io.lumeo.server.ApiClient.object;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.LIST;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.operations.ConfigurationFile;
+import io.lumeo.cli.operations.Connections;
+import io.lumeo.cli.operations.ProcessEnvironment;
+import io.lumeo.commands.Commands;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Extent;
+import io.lumeo.storage.Volume;
+import io.lumeo.testing.FakeDriver;
+import io.lumeo.testing.MemorySystem;
+import io.lumeo.testing.ScriptedCommands;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A kind of system that production code has never heard of, [FakeDriver], works with commands,
+/// REST, policies, growth, alerts and reports. It is configured by its `kind` alone.
+class ThirdSystemTest {
+  private static final long MIB = 1 << 20;
+  private static final String RACK = "/systems/rack";
+
+  /// Words of the other two drivers, which must not show in what is said of this one.
+  private static final String FOREIGN =
+      "(?i:lvm|\\b(lvs|vgs|nbd)\\b|volume group|thin pool)|Lumeo pool";
+
+  @TempDir Path folder;
+
+  private final SkippingTime time = new SkippingTime(Instant.parse("2026-03-02T10:20:00Z"));
+  private @Nullable Server server;
+  private ApiClient api;
+
+  @BeforeEach
+  void configure() throws IOException {
+    Files.writeString(
+        folder.resolve("lumeo.yaml"),
+        """
+        state: %1$s/state
+        audit: {file: %1$s/audit.jsonl}
+        metrics: {port: 0}
+        hosts:
+          - {name: rack, kind: fake}
+        """
+            .formatted(folder));
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    if (server != null) {
+      api.close();
+      server.close();
+    }
+  }
+
+  @Test
+  void theSharedCommandsWorkWithTheAddressesThatListsPrint() {
+    assertThat(lumeo("pool list --output wide")).containsPattern("rack:lower +ok +1 GiB .* shelf");
+    lumeo("volume create rack:lower/maps 8M");
+    var maps = listed("volume list", "maps");
+    lumeo("volume resize %s +8M".formatted(maps));
+    assertThat(lumeo("volume show " + maps)).contains("16 MiB");
+    assertThat(lumeo("volume export " + maps))
+        .startsWith("iscsi://rack.example/")
+        .contains("protocol='iscsi'", "<host name='rack.example'/>");
+    lumeo("snapshot create %s@monday".formatted(maps));
+    lumeo("volume clone %s atlas".formatted(listed("snapshot list", "monday")));
+
+    lumeo("snapshot delete " + listed("snapshot list", "monday"));
+    assertThat(lumeo("snapshot list")).doesNotContain("monday");
+    lumeo("trash restore " + listed("trash list", "monday"));
+    lumeo("snapshot delete %s --now --yes".formatted(listed("snapshot list", "monday")));
+    lumeo("volume delete " + maps);
+    lumeo("trash purge %s --yes".formatted(listed("trash list", "maps")));
+
+    assertThat(rack().contents().volumes())
+        .extracting(Volume::name)
+        .containsExactly("books", "atlas");
+    assertThat(lumeo("pool extend rack:lower --data +512M"))
+        .contains("1.5 GiB")
+        .doesNotContain("metadata");
+    assertThat(lumeo("audit list")).contains("volume.create", "snapshot.create", "snapshot.delete");
+  }
+
+  @Test
+  void whatItCannotDoIsRefusedInOneLine() {
+    lumeo("snapshot create rack:books@monday");
+    var before = rack().applied();
+
+    assertThat(refused("snapshot rollback rack:books@monday --yes"))
+        .contains("rack does not support roll-back");
+    assertThat(refused("volume trim rack:books")).contains("rack does not support trim");
+    assertThat(refused("snapshot create rack:books@classic --store 8M"))
+        .contains("does not support");
+    assertThat(refused("pool extend rack:upper --metadata +8M")).contains("does not support");
+    assertThat(refused("volume create rack:maps 8M")).contains("rack:upper", "rack:lower");
+    assertThat(refused("volume create rack:upper/%s 8M".formatted("x".repeat(41))))
+        .contains("in a shelf has at most 40");
+    assertThat(rack().applied()).isEqualTo(before);
+  }
+
+  @Test
+  void theDoctorsCommandMendsWhatItFinds() {
+    lumeo("doctor rack");
+    fill(950);
+    assertThat(run("forecast").output())
+        .contains("upper", "lumeo pool extend rack:upper")
+        .doesNotContainPattern(FOREIGN);
+
+    var found = run("doctor rack").output();
+    assertThat(found).contains("Data of pool upper on rack").doesNotContainPattern(FOREIGN);
+    lumeo(match("lumeo (pool extend .*)", found));
+
+    assertThat(run("doctor rack").output()).doesNotContain("CRITICAL", "Data of pool");
+  }
+
+  @Test
+  void aSnapshotIsCopiedToAnOwnPoolAndBack() {
+    lumeo("volume create rack:upper/maps 8M");
+    var maps = rack().contents().volume("upper/maps").orElseThrow().uuid();
+    rack().overwrite(maps, new Extent(0, MIB));
+    lumeo("snapshot create rack:maps@monday");
+
+    lumeo("snapshot copy rack:maps@monday DIR/backup");
+    lumeo("snapshot copy %s rack:lower".formatted(listed("snapshot list DIR/backup:", "monday")));
+
+    var copy = rack().contents().volumes().getLast();
+    assertThat(rack().contents().nameOf(copy)).startsWith("lower/");
+    assertThat(rack().holdsSame(copy.uuid(), rack(), maps)).isTrue();
+  }
+
+  @Test
+  void aPolicyNamesSnapshotsByItsRulesAndKeepsAsManyAsItSays() throws Exception {
+    lumeo("volume create rack:lower/system-of-the-old-library 8M");
+    lumeo("policy add rack:system-of-the-old-library --name often --hourly --keep 2");
+    serve("");
+
+    for (int hour = 1; hour <= 4; hour++) {
+      int runs = hour;
+      time.skip(Duration.ofHours(1));
+      eventually(() -> snapshotsTaken() >= runs);
+    }
+    eventually(() -> api.list(RACK + "/snapshots").size() == 2);
+
+    assertThat(api.list(RACK + "/snapshots"))
+        .extracting(snapshot -> (String) snapshot.get("name"))
+        .allSatisfy(name -> assertThat(name).startsWith("lum").hasSizeLessThanOrEqualTo(40));
+    assertThat(lumeo("snapshot list")).contains("lumeo.policy=often");
+  }
+
+  private long snapshotsTaken() {
+    return rack().applied().stream()
+        .filter(plan -> plan.change() instanceof Change.CreateSnapshot)
+        .count();
+  }
+
+  @Test
+  void restShowsItsWordsAndAnswersAsForAnOwnPool() throws Exception {
+    serve("  - {name: own, kind: pool, folder: %s/pool}\n".formatted(folder));
+
+    assertThat(api.ask("GET", RACK, "")).containsEntry("kind", "fake");
+    assertThat(api.list(RACK + "/pools"))
+        .hasSize(2)
+        .allSatisfy(pool ->
+            assertThat(pool)
+                .containsEntry("kind", "shelf")
+                .containsEntry("capabilities", List.of("thin-snapshot", "extend-data")));
+    assertThat(statuses(RACK, "lower"))
+        .isEqualTo(statuses("/systems/own", "pool"))
+        .filteredOn(status -> status >= 400)
+        .containsExactly(409, 404);
+
+    var snapshot = api.ask("GET", RACK + "/snapshots/monday", "");
+    assertThat(snapshot.get("capabilities"))
+        .asInstanceOf(LIST)
+        .contains("clone")
+        .doesNotContain("roll-back");
+    assertThat((String) api.ask("GET", RACK + "/volumes/maps", "").get("address"))
+        .startsWith("iscsi://rack.example/");
+    int unsupported = api.send("POST", "/systems/own/volumes/maps/lock", "").statusCode();
+    api.refused(unsupported, "rack does not support", "POST", RACK + "/volumes/maps/trim", "");
+    api.refused(
+        unsupported,
+        "rack does not support",
+        "POST",
+        RACK + "/volumes/maps/rollback",
+        "{\"snapshot\": \"monday\"}");
+  }
+
+  private List<Integer> statuses(String system, String pool) throws Exception {
+    var volume =
+        "{\"name\": \"maps\", \"pool\": \"%s\", \"sizeBytes\": %d}".formatted(pool, 8 * MIB);
+    return List.of(
+        api.send("POST", system + "/volumes", volume).statusCode(),
+        api.send("POST", system + "/volumes", volume).statusCode(),
+        api.send("GET", system + "/volumes/none", "").statusCode(),
+        api.send("PATCH", system + "/volumes/maps", "{\"sizeBytes\": %d}".formatted(16 * MIB))
+            .statusCode(),
+        api.send("POST", system + "/snapshots", "{\"name\": \"monday\", \"origin\": \"maps\"}")
+            .statusCode(),
+        api.send("DELETE", system + "/snapshots/monday", "").statusCode(),
+        api.send("POST", system + "/trash/monday/restore", "").statusCode(),
+        api.send("GET", system + "/snapshots/monday/changes", "").statusCode());
+  }
+
+  @Test
+  void aGrowthRuleExtendsOnlyTheShelfThatFills() throws Exception {
+    serve("growth: [{name: shelves, pool: '*', threshold: 70%, step: 256MiB, maximum: 1280MiB}]\n");
+    fill(750);
+
+    eventually(() -> sizeOf("upper") == 1280 * MIB);
+
+    assertThat(sizeOf("lower")).isEqualTo(1024 * MIB);
+  }
+
+  @Test
+  void anAlertIsReportedAndGoesAwayByItsRemedy() throws Exception {
+    serve("");
+    fill(850);
+    var alert = awaitAlert();
+    assertThat((String) alert.get("summary")).isEqualTo("Data of pool upper on rack is 83 % full");
+    assertThat(alert.toString()).doesNotContainPattern(FOREIGN);
+
+    var report = api.ask("POST", "/reports", "{}").get("id");
+    assertThat(api.send("GET", "/reports/" + report, "").body())
+        .contains("shelf", "upper", "lower", "books", "Data of pool upper on rack")
+        .doesNotContainPattern(FOREIGN);
+
+    var remedy = object(((List<?>) alert.get("remedies")).getFirst());
+    assertThat(remedy).containsEntry("change", "extend-pool-data");
+    api.ask("POST", "/alerts/%s/remedies/%s".formatted(alert.get("id"), remedy.get("id")), "");
+
+    eventually(() -> alert().isEmpty());
+    assertThat(sizeOf("upper")).isGreaterThan(1024 * MIB);
+  }
+
+  @Test
+  void aShelfThatCannotGrowGetsItsDriversAdvice() throws Exception {
+    serve("");
+    api.ask("PATCH", RACK + "/pools/upper", "{\"dataSizeBytes\": %d}".formatted(2048 * MIB));
+    fill(1900);
+
+    assertThat(awaitAlert().get("next"))
+        .asInstanceOf(LIST)
+        .contains("Screw another board to upper.");
+  }
+
+  // --- commands
+
+  private LumeoProcess.Outcome run(String command) {
+    return LumeoInProcess.run(command, folder, environment());
+  }
+
+  /// The output of a command that must succeed.
+  private String lumeo(String command) {
+    var outcome = run(command);
+    assertThat(outcome.exitCode()).as("%s: %s", command, outcome.output()).isZero();
+    assertThat(outcome.output()).as(command).doesNotContainPattern(FOREIGN);
+    return outcome.output();
+  }
+
+  private String refused(String command) {
+    var outcome = run(command);
+    assertThat(outcome.exitCode())
+        .as(command)
+        .isNotIn(ExitCode.OK.code(), ExitCode.UNEXPECTED.code());
+    assertThat(outcome.output()).hasLineCount(1).doesNotContainPattern(FOREIGN);
+    return outcome.output();
+  }
+
+  /// The address that a list prints for a name.
+  private String listed(String list, String name) {
+    return match("(?m)^(\\S*%s) ".formatted(name), lumeo(list));
+  }
+
+  private static String match(String pattern, String text) {
+    var matcher = Pattern.compile(pattern).matcher(text);
+    assertThat(matcher.find()).as("%s in %s", pattern, text).isTrue();
+    return matcher.group(1);
+  }
+
+  // --- the system
+
+  private MemorySystem rack() {
+    return FakeDriver.opened("rack", folder.resolve("state"));
+  }
+
+  private String books() {
+    return rack().contents().volume("upper/books").orElseThrow().uuid();
+  }
+
+  private void fill(long mebibytes) {
+    rack().write(books(), mebibytes * MIB);
+  }
+
+  private long sizeOf(String shelf) {
+    return rack().contents().pool(shelf).orElseThrow().data().sizeBytes();
+  }
+
+  // --- the server
+
+  /// @param more is appended to the configuration
+  private void serve(String more) throws Exception {
+    var file = folder.resolve("lumeo.yaml");
+    Files.writeString(file, Files.readString(file) + more);
+    var configuration = new ConfigurationFile(file).read();
+    var pool = Files.createDirectory(folder.resolve("pool"));
+    server =
+        Server.start(
+            ServerOptions.onFreePorts(pool),
+            served -> Optional.of(Operations.open(file, configuration, environment(), served)));
+    server.begin();
+    api = new ApiClient("http://127.0.0.1:" + server.restAddress().getPort(), pool);
+    await()
+        .until(() -> api.list("/systems").stream().allMatch(one -> "ok".equals(one.get("state"))));
+  }
+
+  private Optional<Map<String, Object>> alert() throws Exception {
+    return api.list("/alerts?state=firing").stream()
+        .filter(alert -> "PoolDataFull".equals(alert.get("rule")))
+        .findFirst();
+  }
+
+  private Map<String, Object> awaitAlert() throws Exception {
+    eventually(() -> alert().isPresent());
+    return alert().orElseThrow();
+  }
+
+  /// Lets the agent's time pass quickly until the condition holds.
+  private void eventually(Callable<Boolean> condition) {
+    await()
+        .until(() -> {
+          time.skip(Duration.ofMinutes(2));
+          return condition.call();
+        });
+  }
+
+  private ProcessEnvironment environment() {
+    return new ProcessEnvironment(
+        _ -> Optional.empty(),
+        folder.resolve("lumeo.yaml"),
+        folder.resolve("state"),
+        new Connections() {
+          @Override
+          public boolean hasLocalLvm() {
+            return false;
+          }
+
+          @Override
+          public Commands local(boolean sudo) {
+            return ScriptedCommands.answering(_ -> ScriptedCommands.success(""));
+          }
+
+          @Override
+          public Commands ssh(String destination, boolean sudo) {
+            throw new AssertionError("there is no host " + destination);
+          }
+        },
+        time,
+        new Random(42));
+  }
+}
