@@ -3,7 +3,7 @@ import type { TestSpecification } from 'vitest/node';
 import { BaseSequencer } from 'vitest/node';
 
 /** The pictures are taken before anything is changed, and the alerts are mended when nobody needs them any more. */
-const ORDER = ['pages', 'hostile', 'jobs', 'storage', 'remedies'];
+const ORDER = ['pages', 'hostile', 'jobs', 'storage', 'remedies', 'third'];
 
 class InOrder extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {

@@ -8,10 +8,13 @@ import io.lumeo.forecasts.Samples;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.server.WholeCommand;
 import io.lumeo.state.Database;
+import io.lumeo.storage.StorageDriver;
+import io.lumeo.testing.FakeDriver;
 import io.lumeo.testing.OpenIdProvider;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -40,13 +43,13 @@ class ConsoleInChromiumIT {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
 
   @Test
-  void everyPageCanBeReadAndEveryJobBeDone(@TempDir Path folder, @TempDir Path archive)
-      throws IOException {
+  void everyPageCanBeReadAndEveryJobBeDone(
+      @TempDir Path folder, @TempDir Path archive, @TempDir Path drivers) throws IOException {
     makePool(folder, "760M");
     makePool(archive, "1G"); // which nobody serves
     rememberTheLastMonth(folder);
     try (var provider = OpenIdProvider.start();
-        var _ = LumeoUp.in(vouchedBy(provider, folder))) {
+        var _ = LumeoUp.in(vouchedBy(provider, folder), withFakeDriver(drivers))) {
       var browser =
           Tool.of(List.of(ROOT.resolve("access/console/build").toString()))
               .with("LUMEO_DIR", folder.toString())
@@ -58,6 +61,15 @@ class ConsoleInChromiumIT {
       }
       browser.run("browse").expectSuccess();
     }
+  }
+
+  /// `lumeo` with [FakeDriver] registered in `folder`.
+  private static Tool withFakeDriver(Path folder) throws IOException {
+    var services = Files.createDirectories(folder.resolve("META-INF/services"));
+    Files.writeString(services.resolve(StorageDriver.class.getName()), FakeDriver.class.getName());
+    var classes = FakeDriver.class.getProtectionDomain().getCodeSource().getLocation();
+    return LumeoUp.brief()
+        .with("LUMEO_DRIVERS", folder + ":" + Path.of(URI.create(classes.toString())));
   }
 
   private static void makePool(Path folder, String size) {

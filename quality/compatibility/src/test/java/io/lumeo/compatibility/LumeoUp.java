@@ -23,7 +23,12 @@ final class LumeoUp implements AutoCloseable {
 
   /// Starts it and returns when it serves. NBD is on the Unix socket only.
   static LumeoUp in(Path directory) {
-    var server = brief().start("up", directory, "--nbd", "unix", "--rest", "0", "--verbose");
+    return in(directory, brief());
+  }
+
+  /// The same, started by this variant of [#brief].
+  static LumeoUp in(Path directory, Tool lumeo) {
+    var server = lumeo.start("up", directory, "--nbd", "unix", "--rest", "0", "--verbose");
     try {
       return new LumeoUp(
           directory, server.await(() -> Files.exists(directory.resolve("server.json"))));
