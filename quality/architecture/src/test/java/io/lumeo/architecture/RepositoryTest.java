@@ -79,12 +79,12 @@ class RepositoryTest {
             "Diagnosis.java: lvchange -ay --config",
             "Diagnosis.java: lvconvert --repair", // of a RAID
             "Diagnosis.java: vgimport %s",
-            "LvmNames.java: lvchange -ky",
             "Guards.java: lvchange --alloc",
             "Guards.java: lvconvert --uncache",
             "Guards.java: vgcfgrestore --list",
             "Guards.java: vgchange -p",
             "Guards.java: vgrename %s",
+            "Planner.java: lvreduce --resizefs", // LVM's volumes are not shrunk from here
             "PoolPlans.java: lvconvert --repair"); // without a spare
   }
 

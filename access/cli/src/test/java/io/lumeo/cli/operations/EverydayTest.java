@@ -61,11 +61,11 @@ class EverydayTest {
       copiedOut.add(line.substring(line.indexOf("cp -a")));
       return ScriptedCommands.success("");
     }
-    if (line.matches("test -e .*/note|test -O /root/restored-wednesday .*")) {
+    if (line.matches("test -e .*/note|test -O /var/admin/restored-wednesday .*")) {
       return ScriptedCommands.failure(1, "");
     }
-    return line.matches("pwd|test -d /(root|srv)/.*|test -O .*")
-        ? ScriptedCommands.success("/root\n")
+    return line.matches("pwd|test -d /(var|srv)/.*|test -O .*")
+        ? ScriptedCommands.success("/var/admin\n")
         : host.run(command);
   }
 
@@ -105,11 +105,12 @@ class EverydayTest {
 
     assertThat(lumeo.ok("snapshot restore photos@yesterday --file note"))
         .startsWith("photos@yesterday is vg/photos@tuesday, taken at 2026-03-03T12:00:00Z.")
-        .contains("copied to /root/restored-tuesday/note");
+        .contains("copied to /var/admin/restored-tuesday/note");
     lumeo.fails(4, "is a link or another user's", "snapshot restore photos@wednesday --file note");
     lumeo.ok("snapshot restore photos@monday --file note --to /srv/back");
     assertThat(copiedOut)
-        .containsExactly("cp -a -- ./note /root/restored-tuesday", "cp -a -- ./note /srv/back");
+        .containsExactly(
+            "cp -a -- ./note /var/admin/restored-tuesday", "cp -a -- ./note /srv/back");
 
     var monday = LocalDate.ofInstant(lumeo.now, ZoneId.systemDefault()).minusDays(2);
     assertThat(lumeo.ok("snapshot hold photos@" + monday)).contains("is vg/photos@monday");
