@@ -176,7 +176,8 @@ class NoMemoryTest {
       client.write(0, 1, MIB, new byte[4096]);
       assertThat(client.simpleReply().error()).isZero();
       assertThat(memory.grants).contains(BufferPool.sizeBytes(Resources.LARGE_STREAM_BYTES));
-      assertThat(fixture.exports.openCount()).isEqualTo(1);
+      // The server hangs up first and closes the export afterwards.
+      fixture.await(_ -> fixture.exports.openCount() == 1);
     }
   }
 
