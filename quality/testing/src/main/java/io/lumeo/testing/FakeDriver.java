@@ -45,6 +45,9 @@ public final class FakeDriver implements StorageDriver {
   /// By state folder and name, so that the commands and the server of one JVM see the same.
   private static final Map<Path, MemorySystem> SYSTEMS = new ConcurrentHashMap<>();
 
+  /// For the [java.util.ServiceLoader].
+  public FakeDriver() {}
+
   /// A system that was opened before, for a test to write to.
   public static MemorySystem opened(String name, Path state) {
     return Objects.requireNonNull(SYSTEMS.get(state.resolve(name)), name + " was never opened");
