@@ -44,7 +44,7 @@ class InventoryTest {
     assertThat(INVENTORY.volume("web")).isEmpty();
   }
 
-  private static NameResolver names(Volume... volumes) {
+  static NameResolver names(Volume... volumes) {
     var pools = List.of(GROUP, THIN_POOL);
     return new NameResolver(
         new Inventory("here", Instant.EPOCH, pools, List.of(volumes), List.of(), List.of()), "db1");
@@ -94,6 +94,24 @@ class InventoryTest {
   @Test
   void snapshotsAreThoseWhoseOriginTheSystemStillKnows() {
     assertThat(INVENTORY.snapshotsOf("v-1")).containsExactly(SNAPSHOT);
+  }
+
+  @Test
+  void aLaterPollReplacesOnlyWhatItMeasured() {
+    var full = new Health(Health.State.OUT_OF_SPACE, "it is full");
+    var polled =
+        INVENTORY.withUsage(
+            List.of(
+                new UsageSample("p-1", new Usage(100, 100), null, full),
+                new UsageSample("v-1", new Usage(80, 70), null, Health.ok())));
+
+    var pool = polled.pool("p-1").orElseThrow();
+    assertThat(pool.data()).isEqualTo(new Usage(100, 100));
+    assertThat(pool.metadata()).isEqualTo(THIN_POOL.metadata());
+    assertThat(pool.health()).isEqualTo(full);
+    assertThat(polled.volume("v-1").orElseThrow().data()).isEqualTo(new Usage(80, 70));
+    assertThat(polled.pools()).contains(GROUP);
+    assertThat(polled.volumes()).contains(SNAPSHOT, ORPHAN);
   }
 
   @Test
