@@ -81,7 +81,8 @@ final class Shortcuts {
                   + " by a schedule, 'lumeo state backup' saves Lumeo's own records";
           case "restore", "recover", "undo" ->
               "'lumeo snapshot restore' gets files or a volume back from a snapshot, 'lumeo snapshot"
-                  + " rollback' puts a volume back in place";
+                  + " rollback' puts a volume back in place, 'lumeo trash restore' brings back what was"
+                  + " deleted";
           case "extend", "expand" ->
               "'lumeo volume resize' grows a volume, 'lumeo pool extend' a pool";
           case "schedule", "cron" -> "'lumeo policy add' takes snapshots by a schedule";

@@ -584,6 +584,7 @@ class CommandsTest {
           backup                    | 2 | 'lumeo snapshot copy' copies a snapshot elsewhere
           rm nothing --yes          | 3 | no volume nothing
           pool lst                      | 2 | there is no command 'lst' (did you mean 'list'?)
+          restore v                     | 2 | 'lumeo trash restore' brings back what was deleted
           pond                          | 2 | there is no command 'pond'; see 'lumeo --help'
           --dir here volume list        | 2 | '--dir' is no option here; those of a command come after it; see 'lumeo --help'
           pool delete                   | 2 | there is no command 'delete'; see

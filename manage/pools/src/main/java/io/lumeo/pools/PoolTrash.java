@@ -41,7 +41,7 @@ final class PoolTrash {
         .step(
             PoolPlanner.relabelling(
                 "move '%s' to the trash".formatted(volume.name()), volume, name, tags))
-        .expect("'%s' is called '%s' until %s", volume.name(), name, until)
+        .expect("'%s' is in the trash until %s", volume.name(), until)
         .expect("no space is freed before it is purged")
         .finished();
   }
@@ -87,7 +87,7 @@ final class PoolTrash {
         .step(
             PoolPlanner.relabelling(
                 "restore '%s' from the trash".formatted(name), volume, name, tags))
-        .expect("'%s' is called '%s' again", volume.name(), name)
+        .expect("'%s' is back", name)
         .finished();
   }
 

@@ -20,7 +20,10 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -29,32 +32,10 @@ import picocli.CommandLine.Option;
 /// `lumeo audit …`
 @Command(name = "audit", synopsisSubcommandLabel = "COMMAND")
 final class AuditCommands {
-  private static final List<Column<Line>> COLUMNS =
-      List.of(
-          Column.number("RECORD", Line::sequence),
-          Column.text("TIME", line -> line.time().truncatedTo(ChronoUnit.SECONDS)),
-          Column.text("ACTOR", Line::actor),
-          Column.text("SOURCE", Line::source).ifWide(),
-          Column.text("VERB", Line::verb),
-          Column.text("OBJECT", line -> object(line.targets())),
-          Column.text("RESULT", Line::result),
-          Column.text("REASON", Line::reason));
-
   private final OperationsSession session;
 
   AuditCommands(OperationsSession session) {
     this.session = session;
-  }
-
-  /// The first target, and how many more there are. A uuid beside a path is the same object.
-  private static @Nullable String object(List<String> targets) {
-    var paths = targets.stream().filter(target -> target.contains("/")).toList();
-    var objects = paths.isEmpty() ? targets : paths;
-    return switch (objects.size()) {
-      case 0 -> null;
-      case 1 -> objects.getFirst();
-      default -> "%s (+%d)".formatted(objects.getFirst(), objects.size() - 1);
-    };
   }
 
   /// A record as programs read it.
@@ -123,7 +104,10 @@ final class AuditCommands {
               paramLabel = "VERB",
               description = "Only this, or all that begin so when it ends with a dot: snapshot.")
           @Nullable String verb,
-      @Option(names = "--target", paramLabel = "UUID", description = "Only about this.")
+      @Option(
+              names = "--target",
+              paramLabel = "NAME",
+              description = "Only about this name or uuid.")
           @Nullable String target,
       @Option(
               names = "--result",
@@ -138,26 +122,64 @@ final class AuditCommands {
               description = "At most so many (default: 50).")
           int limit)
       throws IOException {
-    var query =
-        new AuditQuery(
-            Optional.ofNullable(since).map(session.surroundings().time().instant()::minus),
-            Optional.empty(),
-            Optional.ofNullable(actor),
-            Optional.ofNullable(verb),
-            Optional.ofNullable(target),
-            Optional.ofNullable(result),
-            limit);
-    session.printer(options).list(find(session.configuration(options), query), COLUMNS);
+    if (limit < 0) {
+      throw new StorageException.InvalidArgument(
+          "--limit %d is negative; write how many records to show".formatted(limit));
+    }
+    var from = Optional.ofNullable(since).map(session.surroundings().time().instant()::minus);
+    Function<Optional<String>, AuditQuery> about =
+        object ->
+            new AuditQuery(
+                from,
+                Optional.empty(),
+                Optional.ofNullable(actor),
+                Optional.ofNullable(verb),
+                object,
+                Optional.ofNullable(result),
+                limit);
+    var configuration = session.configuration(options);
+    var naming = List.<Line>of();
+    var queries = List.of(about.apply(Optional.empty()));
+    if (target != null) {
+      naming = find(configuration, List.of(AuditNames.mentioning(target)));
+      queries =
+          Stream.concat(Stream.of(target), AuditNames.uuids(target, naming))
+              .map(Optional::of)
+              .map(about)
+              .toList();
+    }
+    var lines = find(configuration, queries).stream().limit(limit).toList();
+    var names = new AuditNames(Stream.concat(lines.stream(), naming.stream()).toList());
+    session.printer(options).list(lines, columns(names));
   }
 
-  private List<Line> find(Configuration configuration, AuditQuery query) throws IOException {
+  /// The records that match one of the queries, the latest first.
+  private List<Line> find(Configuration configuration, List<AuditQuery> queries)
+      throws IOException {
     var state = session.stateOf(configuration, "audit");
     if (state.isEmpty() || Files.notExists(configuration.audit().file())) {
       return List.of();
     }
+    var found = new TreeMap<Long, Line>();
     try (var database = state.get()) {
-      return AuditLog.search(place(configuration), database, query).stream().map(Line::of).toList();
+      for (var query : queries) {
+        AuditLog.search(place(configuration), database, query)
+            .forEach(item -> found.put(item.sequence(), Line.of(item)));
+      }
     }
+    return List.copyOf(found.descendingMap().values());
+  }
+
+  private static List<Column<Line>> columns(AuditNames names) {
+    return List.of(
+        Column.number("RECORD", Line::sequence),
+        Column.text("TIME", line -> line.time().truncatedTo(ChronoUnit.SECONDS)),
+        Column.text("ACTOR", Line::actor),
+        Column.text("SOURCE", Line::source).ifWide(),
+        Column.text("VERB", Line::verb),
+        Column.text("OBJECT", names::object),
+        Column.text("RESULT", Line::result),
+        Column.text("REASON", Line::reason));
   }
 
   /// What came of a check.

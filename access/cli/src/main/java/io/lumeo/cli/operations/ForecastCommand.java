@@ -57,6 +57,9 @@ final class ForecastCommand implements Callable<Integer> {
   /// From this share on, remedies are given even without a date.
   private static final double NEARLY_FULL = 0.8;
 
+  /// The same for the first line. Below it, the advice would be to grow what is nearly empty.
+  private static final double HALF_FULL = 0.5;
+
   private final OperationsSession session;
 
   /// The state databases that are open, by their folders.
@@ -268,15 +271,16 @@ final class ForecastCommand implements Callable<Integer> {
   private ForecastLine line(Filling filling, boolean isFirst) {
     var host = filling.host();
     var usage = filling.usage();
+    double enough = isFirst ? HALF_FULL : NEARLY_FULL;
     boolean isPressing =
-        !usage.averted() && (filling.when().isForeseen() || filling.share() >= NEARLY_FULL);
+        !usage.averted() && (filling.when().isForeseen() || filling.share() >= enough);
     return ForecastLine.of(
         host.host(),
         host.name(usage.uuid()),
         usage,
         help(host, usage),
         promised(host, usage),
-        object != null || isFirst || isPressing ? usage.remedies(host.advisor()) : List.of());
+        object != null || isPressing ? usage.remedies(host.advisor()) : List.of());
   }
 
   private static @Nullable String help(SystemForecast host, UsageForecast filling) {

@@ -82,6 +82,7 @@ class AuditCommandsTest {
     assertThat(numbers("audit list --result dry-run")).containsExactly(3L);
     assertThat(numbers("audit list --target uuid-1")).containsExactly(1L);
     lumeo.fails(2, "'good' is not one of done, partial", "audit list --result good");
+    lumeo.fails(2, "is negative", "audit list --limit=-1");
     assertThat(lumeo.ok("audit list --target uuid-1 --output yaml"))
         .contains("backup: b.vg")
         .contains("- lvcreate");

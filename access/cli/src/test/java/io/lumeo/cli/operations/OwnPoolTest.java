@@ -159,6 +159,39 @@ class OwnPoolTest {
   }
 
   @Test
+  void theRecordIsReadAndSearchedByNames() throws IOException {
+    lumeo.ok("volume create photos 1M --dir " + pool);
+    lumeo.ok("snapshot create photos monday --dir " + pool);
+    lumeo.ok("volume delete scratch --yes --dir " + pool);
+    lumeo.ok("trash restore scratch --dir " + pool);
+    lumeo.ok("volume rename web www --dir " + pool);
+
+    assertThat(lumeo.ok("audit list"))
+        .containsPattern(" volume.create +photos +done")
+        .containsPattern(" snapshot.create +photos \\(\\+1\\) +done")
+        .containsPattern(" begin.volume.delete +scratch +done")
+        .contains("'scratch' is in the trash until", "'scratch' is back")
+        .doesNotContain("lumeo-trash-")
+        .doesNotContainPattern("[0-9a-f-]{36}");
+    assertThat(lumeo.ok("audit list --target photos"))
+        .containsSubsequence(" snapshot.create", " begin.snapshot.create", " volume.create")
+        .doesNotContain("scratch");
+    assertThat(lumeo.ok("audit list --target monday")).contains(" snapshot.create");
+    assertThat(lumeo.ok("audit list --target www")).contains(" volume.rename");
+    assertThat((List<?>) lumeo.json("audit list --target scratch --limit 3")).hasSize(3);
+    assertThat(lumeo.json("audit list --target photo")).isEqualTo(List.of());
+  }
+
+  @Test
+  void theForecastDoesNotAdviseGrowingWhatIsNearlyEmpty() throws IOException {
+    assertThat(lumeo.ok("forecast --host images"))
+        .contains("metadata")
+        .doesNotContain("To make room");
+    write(0, 20, 1);
+    assertThat(lumeo.ok("forecast --host images")).contains("To make room for the data");
+  }
+
+  @Test
   void whatCannotBeRecordedIsNotDone() throws IOException {
     Files.deleteIfExists(folder.resolve("audit.jsonl"));
     Files.createDirectory(folder.resolve("audit.jsonl"));
