@@ -280,15 +280,11 @@ class PoolSystemTest {
             "--tag",
             "b",
             "--tag",
-            OwnTags.MANAGED,
-            "--tag",
             "lumeo.policy=p",
-            "--tag",
-            OwnTags.run(new PlanId(plan.id())),
             "--dir",
             "/srv/pool");
     assertThat(undo(plan, 0))
-        .containsExactly("lumeo", "volume", "delete", "v", "--yes", "--dir", "/srv/pool");
+        .containsExactly("lumeo", "volume", "delete", "v", "--now", "--yes", "--dir", "/srv/pool");
     var outcome = pool.apply(plan);
     var made = pool.volume("v");
     assertThat(outcome.volumes()).containsExactly(made.uuid());
@@ -304,7 +300,7 @@ class PoolSystemTest {
     // What policies put on their snapshots says in advance that Lumeo made them.
     var plan = pool.system.plan(snapshot(origin, "s", OwnTags.MANAGED, "lumeo.policy=daily"));
     assertThat(command(plan, 0)).startsWith("lumeo", "snapshot", "create", "v", "s", "--tag");
-    assertThat(undo(plan, 0)).startsWith("lumeo", "snapshot", "delete", "s", "--yes");
+    assertThat(undo(plan, 0)).startsWith("lumeo", "snapshot", "delete", "s", "--now", "--yes");
     pool.apply(plan);
     pool.write("v", 2);
     assertThat(pool.read("s")).isEqualTo(1);
@@ -332,7 +328,7 @@ class PoolSystemTest {
     var snapshot = pool.snapshot("v", "s");
     var plan = pool.system.plan(new Change.CreateClone(snapshot, "c", false, tags("x")));
     assertThat(command(plan, 0)).startsWith("lumeo", "clone", "s", "c");
-    assertThat(undo(plan, 0)).startsWith("lumeo", "volume", "delete", "c", "--yes");
+    assertThat(undo(plan, 0)).startsWith("lumeo", "volume", "delete", "c", "--now", "--yes");
     pool.apply(plan);
     pool.write("c", 3);
     assertThat(pool.read("s")).isEqualTo(1);
@@ -696,7 +692,7 @@ class PoolSystemTest {
     pool.apply(new Change.Trash(made, Duration.ofMinutes(1)));
     pool.now = NOW.plus(Duration.ofMinutes(1));
     var plan = pool.system.plan(new Change.Purge(made));
-    assertThat(command(plan, 0)).startsWith("lumeo", "volume", "delete").contains("--yes");
+    assertThat(command(plan, 0)).startsWith("lumeo", "trash", "purge").contains("--yes");
     assertThat(plan.notes()).contains("nothing brings it back");
     pool.apply(plan);
     assertThat(pool.volumes.list()).isEmpty();

@@ -78,6 +78,7 @@ public final class ManyVolumes implements Commands {
           case "cat" -> counters;
           case "blkid" -> blkid(arguments);
           case "find" -> spans(arguments);
+          case "lsblk" -> "{\"blockdevices\": []}";
           default -> "";
         });
   }
