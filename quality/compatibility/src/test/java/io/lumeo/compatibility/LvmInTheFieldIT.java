@@ -93,7 +93,7 @@ class LvmInTheFieldIT {
     type(
         """
         lumeo snapshot verify %1$s
-        lumeo volume delete %1$s --yes
+        lumeo snapshot delete %1$s --yes
         lumeo trash restore %1$s
         """
             .formatted(snapshot));

@@ -173,7 +173,12 @@ abstract class OperationsSuite {
 
   private void remove(String uuid) throws StorageFailure {
     apply(new Change.Trash(uuid, Duration.ZERO));
-    assertThat(apply(new Change.Purge(uuid)).result()).isEqualTo(Result.DONE);
+    try {
+      assertThat(apply(new Change.Purge(uuid)).result()).isEqualTo(Result.DONE);
+    } catch (StorageFailure.NotFound _) {
+      // The agent of a served pool hears of the change, and may purge first.
+    }
+    assertThat(inventory().volume(uuid)).isEmpty();
   }
 
   // --- the suite
