@@ -85,7 +85,11 @@ class AlertmanagerTakesOurAlertsIT {
 
   /// An end is believed at once: nobody waits here.
   private static AlertSettings settings() {
-    var rule = Rules.defaults().getFirst();
+    var rule =
+        Rules.defaults().stream()
+            .filter(one -> one.name().equals("SnapshotFull"))
+            .findFirst()
+            .orElseThrow();
     var quick =
         new Rule(
             rule.name(),
