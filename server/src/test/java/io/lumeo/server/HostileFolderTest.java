@@ -8,9 +8,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Console;
+import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.operations.PoolChronicle;
 import io.lumeo.cli.operations.ProcessEnvironment;
+import io.lumeo.cli.operations.SystemLocator;
 import io.lumeo.rest.DirectoryPool;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageSystem;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -146,6 +151,30 @@ class HostileFolderTest {
           .isInstanceOf(StorageException.Denied.class)
           .hasMessageContaining("external origin %s is not opened", secret);
     }
+  }
+
+  @Test
+  void rootChangesAnotherUsersPoolOnlyWhileItIsServed() throws Exception {
+    ok(UP);
+    var record = Files.readString(pool.resolve("state/audit.jsonl"));
+    var options = new SystemOptions(pool, null, false, null);
+    StorageSystem system;
+    try (var _ = Server.start(ServerOptions.onFreePorts(pool))) {
+      Files.writeString(pool.resolve("lumeo.yaml"), "not read: [");
+      giveAway();
+      ok("volume create data 1M --dir DIR");
+      ok("snapshot create data monday --dir DIR");
+      ok("snapshot hold data@monday --dir DIR");
+      assertThat(run("snapshot restore data@monday --file f --dry-run --dir DIR").output())
+          .contains("copy f to");
+      var located = new SystemLocator(ProcessEnvironment.real(), options).locate("");
+      system = located.configured().setup().system();
+    }
+    var data = system.inventory().volume("pool/data").orElseThrow();
+    var plan = system.plan(new Change.Rename(data.uuid(), "late"));
+    assertThatThrownBy(() -> system.apply(plan, Progress.none()))
+        .hasMessageContaining("its server has stopped");
+    assertThat(pool.resolve("state/audit.jsonl")).hasContent(record);
   }
 
   /// The folder is the stranger's, and the socket that it names is served by root.

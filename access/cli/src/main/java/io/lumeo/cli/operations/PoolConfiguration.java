@@ -41,6 +41,13 @@ public final class PoolConfiguration {
     return file.isPresent() ? Optional.of(file.get().read()) : Optional.empty();
   }
 
+  /// The same without the pool's own file, for a folder of another user.
+  static Optional<Configuration> readCallers(
+      Path folder, @Nullable Path named, ProcessEnvironment environment) throws IOException {
+    var file = ConfigurationFile.of(named, environment);
+    return covers(file, folder) ? Optional.of(file.read()) : Optional.empty();
+  }
+
   /// The file that has a pool among its hosts: the one that was named, else the pool's own, else
   /// the usual one. The pool's own is also chosen when it has mistakes, so that they are reported.
   ///

@@ -1,10 +1,12 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedFolder;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.operations.LocatedSystem.Configured;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
+import io.lumeo.rest.RunningServer;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
@@ -202,7 +204,11 @@ public final class SystemLocator {
 
   private Configured configured(Path folder, ConfiguredHosts systems)
       throws StorageFailure, IOException {
-    var configuration = PoolConfiguration.read(folder, options.configuration(), environment);
+    boolean isForeign = isServedByAnotherUser(folder);
+    var configuration =
+        isForeign
+            ? PoolConfiguration.readCallers(folder, options.configuration(), environment)
+            : PoolConfiguration.read(folder, options.configuration(), environment);
     if (configuration.isPresent()) {
       var settings = PoolConfiguration.hostOf(configuration.get(), folder).orElseThrow();
       var state = systems.state(options.state(), configuration);
@@ -212,8 +218,19 @@ public final class SystemLocator {
     // A state folder that serves several pools needs a name for each.
     var name = own.isPresent() ? LOCAL : sharedName(folder);
     var state = own.orElseGet(() -> systems.state(options.state(), configuration));
-    var settings = ConfiguredHosts.inFolder(name, folder);
-    return new Configured(systems.setup(settings, state, options.sudo()), configuration);
+    var setup = systems.setup(ConfiguredHosts.inFolder(name, folder), state, options.sudo());
+    return new Configured(
+        isForeign ? setup.with(new ServedOnly(setup.system(), folder)) : setup, configuration);
+  }
+
+  /// Such a pool is changed without its owner's configuration, since its server keeps the record.
+  private static boolean isServedByAnotherUser(Path folder) throws IOException {
+    if (!Files.isDirectory(folder)) {
+      return false;
+    }
+    try (var opened = TrustedFolder.open(folder)) {
+      return opened.foreignOwner().isPresent() && RunningServer.find(folder).isPresent();
+    }
   }
 
   private static String sharedName(Path place) throws IOException {
