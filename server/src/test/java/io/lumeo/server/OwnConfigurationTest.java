@@ -65,6 +65,30 @@ class OwnConfigurationTest {
   }
 
   @Test
+  void aCommandOnAServedPoolIsRecordedOnceWithItsVerbAndReason(@TempDir Path pool)
+      throws Exception {
+    try (var _ = new SmallServer(pool)) {
+      lumeo("snapshot create vol0 monday --dir DIR", pool);
+      lumeo("snapshot hold vol0@monday --by anna --dir DIR", pool);
+      lumeo("policy run nightly --dir DIR", pool);
+    }
+
+    var record = Files.readAllLines(pool.resolve("state/audit.jsonl"));
+    assertThat(record)
+        .filteredOn(line -> line.contains("\"snapshot.hold\""))
+        .singleElement()
+        .asString()
+        .contains("\"owner\"", "on behalf of uid:", "monday by anna");
+    assertThat(record).noneMatch(line -> line.contains("\"snapshot.tag\""));
+    assertThat(record)
+        .filteredOn(line -> line.contains("\"snapshot.create\""))
+        .hasSize(2)
+        .last()
+        .asString()
+        .contains("on behalf of policy:nightly");
+  }
+
+  @Test
   void aCopyDoesNotShareTheAnchorOfItsOriginal(@TempDir Path parent) throws Exception {
     var first = Files.createDirectory(parent.resolve("first"));
     var own = new OwnConfiguration(first);

@@ -23,6 +23,7 @@ import io.lumeo.storage.Outcome;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Progress;
+import io.lumeo.storage.Purpose;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
@@ -55,6 +56,9 @@ final class RemoteSystem implements StorageSystem {
 
   /// How many uuids one request to count takes.
   private static final int MOST_COUNTED = 2000;
+
+  /// So many characters fit a request line however they are encoded.
+  private static final int LONGEST_REASON = 600;
 
   private final String name;
   private final ServerClient server;
@@ -221,7 +225,15 @@ final class RemoteSystem implements StorageSystem {
 
   @Override
   public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
-    return run(plan, "apply", progress);
+    return run(plan, "apply" + Purpose.current().map(RemoteSystem::query).orElse(""), progress);
+  }
+
+  private static String query(Purpose purpose) {
+    var reason = purpose.reason();
+    return "?verb=%s&reason=%s"
+        .formatted(
+            encode(purpose.verb()),
+            encode(reason.substring(0, Math.min(reason.length(), LONGEST_REASON))));
   }
 
   /// Only the plan's id is sent: the server does what it has planned itself, and nothing else.

@@ -15,6 +15,7 @@ import io.lumeo.audit.Redaction;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.Secrets;
 import io.lumeo.state.Database;
+import io.lumeo.storage.StorageSystem;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -55,7 +56,10 @@ final class LocalOperations implements ChangeService.OpenLedger {
     this.ledger = Ledger.open(audit, database).askedBy(environment.actor());
     this.runs = RunHistory.open(database);
     this.troubles = Troubles.open(scratch.database().orElse(database));
-    this.changes = new ChangeService(environment.time()).recordedIn(ledger).dryRun(dryRun);
+    this.changes =
+        new ChangeService(environment.time())
+            .recordedIn(ledger, StorageSystem::recordsChanges)
+            .dryRun(dryRun);
   }
 
   /// Opens it, beside the agent that has the state if there is one.

@@ -1,6 +1,8 @@
 package io.lumeo.rest.operations;
 
+import io.lumeo.accounts.Caller;
 import io.lumeo.accounts.Role;
+import io.lumeo.agent.Author;
 import io.lumeo.agent.ChangeRequest;
 import io.lumeo.agent.Installation;
 import io.lumeo.rest.Answer;
@@ -25,6 +27,7 @@ import java.io.IOException;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /// The served pool's [StorageSystem] over HTTP, for commands and agents in other processes.
@@ -73,7 +76,9 @@ final class DriverResources implements ResourceGroup {
                 .harmless()
                 .taking(Shape.one(Change.class))
                 .giving(Shape.one(Plan.class)),
-            change("apply", "applies a plan", this::apply),
+            change("apply", "applies a plan", this::apply)
+                .asking("verb", "string")
+                .asking("reason", "string"),
             change(
                 "finish",
                 "finishes a plan that was cut",
@@ -153,14 +158,28 @@ final class DriverResources implements ResourceGroup {
           }
         };
     var request =
-        new ChangeRequest(planned, ManagedSystems.author(call.caller()), _ -> plan.change())
+        new ChangeRequest(planned, author(call), _ -> plan.change())
             .reportingTo(new CallProgress(call))
             .confirmedBy(_ -> {
               call.isDoneBy(plan.id());
               call.markRecorded(true);
               return true;
             });
+    claim(call, "verb").ifPresent(request::recordedAs);
     return systems.changes().change(request).outcome().orElseThrow();
+  }
+
+  /// The actor is always the authenticated caller; whom it acts for stands in the reason.
+  private static Author author(Call call) {
+    var caller = ManagedSystems.author(call.caller());
+    return claim(call, "reason")
+        .map(reason -> new Author(caller.actor(), caller.source(), "on behalf of " + reason))
+        .orElse(caller);
+  }
+
+  /// Only the owner is believed, who can write the record anyway. Others could disguise a change.
+  private static Optional<String> claim(Call call, String name) {
+    return call.query(name).filter(_ -> call.caller().via() == Caller.Via.OWNER);
   }
 
   private Plan kept(String id) throws StorageFailure {

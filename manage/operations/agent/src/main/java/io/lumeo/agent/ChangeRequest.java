@@ -18,6 +18,7 @@ public final class ChangeRequest {
   final @Nullable Wish wish;
   Progress progress = Progress.none();
   @Nullable Long sequence;
+  @Nullable String verb;
   @Nullable Confirmation confirmation;
 
   /// Builds the change from the system's [outline][StorageSystem#outline], e.g. by resolving names.
@@ -62,6 +63,12 @@ public final class ChangeRequest {
   /// Fails with [StorageFailure.Moved] unless the pool is at the sequence that a dry run showed.
   public ChangeRequest atSequence(long expected) {
     sequence = expected;
+    return this;
+  }
+
+  /// Records it under this verb instead of the one that is derived from the change.
+  public ChangeRequest recordedAs(String auditVerb) {
+    verb = auditVerb;
     return this;
   }
 

@@ -6,6 +6,7 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.Progress;
+import io.lumeo.storage.Purpose;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UnfinishedPlan;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -95,11 +97,21 @@ public final class ChangeService {
 
   /// The same, recording in a ledger that stays open.
   public ChangeService recordedIn(Ledger ledger) {
+    return recordedIn(ledger, _ -> false);
+  }
+
+  /// The same, except for the systems that it [skips][LedgerSource#skips].
+  public ChangeService recordedIn(Ledger ledger, Predicate<StorageSystem> skipped) {
     return recordedIn(
         new LedgerSource() {
           @Override
           public OpenLedger open() {
             return () -> ledger;
+          }
+
+          @Override
+          public boolean skips(StorageSystem system) {
+            return skipped.test(system);
           }
 
           @Override
@@ -272,8 +284,7 @@ public final class ChangeService {
         var wish = request.wish;
         seen = wish == null ? Optional.empty() : Optional.of(system.outline());
         var change = wish == null ? Objects.requireNonNull(request.change) : wish.of(seen.get());
-        var intent =
-            ofRun != null ? ofRun : ChangeVerbs.intent(request.author, system.name(), change, seen);
+        var intent = ofRun != null ? ofRun : derivedIntent(change);
         var plan = plan(change, intent, seen.isPresent() || attempt == 1);
         var planned = new ChangeResult(plan, seen, Optional.empty());
         if (isDry) {
@@ -281,10 +292,7 @@ public final class ChangeService {
         }
         var isPlanSeen = confirm(planned);
         try {
-          var outcome =
-              plan.isEmpty()
-                  ? unchanged(plan)
-                  : apply(plan, intent, () -> system.apply(plan, request.progress));
+          var outcome = plan.isEmpty() ? unchanged(plan) : apply(plan, intent, () -> send(plan));
           return new ChangeResult(plan, seen, Optional.of(outcome));
         } catch (StorageFailure.Moved moved) {
           if (isPlanSeen || attempt == ATTEMPTS) {
@@ -292,6 +300,19 @@ public final class ChangeService {
           }
         }
       }
+    }
+
+    private Intent derivedIntent(Change change) {
+      var intent = ChangeVerbs.intent(request.author, system.name(), change, seen);
+      var verb = Objects.requireNonNullElse(request.verb, intent.verb());
+      return new Intent(intent.actor(), intent.source(), verb, intent.system(), intent.targets());
+    }
+
+    private Outcome send(Plan plan) throws StorageFailure {
+      return ofRun == null
+          ? system.apply(plan, request.progress)
+          : new Purpose(ofRun.verb(), "%s: %s".formatted(ofRun.actor(), reason(plan)))
+              .apply(system, plan, request.progress);
     }
 
     /// A run records why there was nothing to do; a caller has the plan's notes.
@@ -364,7 +385,7 @@ public final class ChangeService {
         throws StorageFailure, IOException {
       var transcript = CommandRecorder.Transcript.of(plan);
       var gain =
-          entry != null && plan.change() instanceof Change.Trim(var volume)
+          (entry != null || ofRun != null) && plan.change() instanceof Change.Trim(var volume)
               ? new TrimGain(system, volume)
               : null;
       var began = time.nanos();
