@@ -96,7 +96,12 @@ record PoolPlanner(String system, List<String> options) {
   /// Whether the plan of a change depends on who is connected to the pool.
   static boolean dependsOnClients(Change change) {
     return switch (change) {
-      case RollBack _, Change.ShrinkVolume _, Change.Trash _, Change.Purge _, Change.Delete _ ->
+      case RollBack _,
+          Change.ShrinkVolume _,
+          Change.Trash _,
+          Change.Purge _,
+          Change.Delete _,
+          Change.SendPoolMessage _ ->
           true;
       default -> false;
     };
@@ -555,6 +560,11 @@ record PoolPlanner(String system, List<String> options) {
   private static Draft<PoolStep> sendMessage(
       PoolState state, PoolDrafting draft, Change.SendPoolMessage change) throws StorageFailure {
     PoolGuards.isThisPool(state, change.pool());
+    for (var volume : state.volumes()) {
+      if (change.deletes(volume.id())) {
+        draft.touching(PoolGuards.removable(state, volume.uuid()));
+      }
+    }
     var text = Words.printable(change.message());
     return draft
         .step(

@@ -218,7 +218,17 @@ public sealed interface Change {
       implements Change {}
 
   /// Sends a pool one of the messages of the kernel's thin-pool target: `create_thin 7`.
-  record SendPoolMessage(String pool, String message) implements Change {}
+  record SendPoolMessage(String pool, String message) implements Change {
+    /// Whether it deletes the thin device with this number.
+    public boolean deletes(long device) {
+      var words = message.strip().split("\\s+", -1);
+      try {
+        return words.length == 2 && words[0].equals("delete") && Long.parseLong(words[1]) == device;
+      } catch (NumberFormatException _) {
+        return false; // the pool refuses the message and says why
+      }
+    }
+  }
 
   record Activate(String volume, boolean active) implements Change {}
 

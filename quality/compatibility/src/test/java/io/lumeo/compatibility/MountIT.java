@@ -150,8 +150,16 @@ class MountIT {
     lumeo.mount("v", mountPoint, "--fs", "ext4");
     lumeo.run("snapshot", "create", "v", "s").expectSuccess();
 
+    var shown = lumeo.run("volume", "show", "v", "--output", "json").expectSuccess().stdout();
+    var id = shown.replaceFirst("(?s).*\"id\" ?: ?(\\d+).*", "$1");
+
     for (var command :
-        new String[] {"snapshot rollback v --to s", "volume resize v 512M", "volume delete v"}) {
+        new String[] {
+          "snapshot rollback v --to s",
+          "volume resize v 512M",
+          "volume delete v",
+          "pool message delete " + id
+        }) {
       var words = (command + " --yes").split(" ", -1);
       assertThat(lumeo.run((Object[]) words).expectExit(7).stderr())
           .as(command)

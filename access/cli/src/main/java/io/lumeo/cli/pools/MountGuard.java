@@ -42,21 +42,34 @@ public record MountGuard(Path directory, Gate next) implements Gate {
         }
       }
     }
+    if (change instanceof Change.SendPoolMessage message && MountRecords.mayExist(directory)) {
+      for (var volume : system.outline().volumes()) {
+        // A message names the device by its number, which only the details have.
+        if (mountPoint(volume.name()).isPresent()
+            && system.details(volume.uuid()).get("id") instanceof Number id
+            && message.deletes(id.longValue())) {
+          requireUnmounted(volume.name());
+        }
+      }
+    }
     return next.judge(system, change);
   }
 
   private void requireUnmounted(String name) throws StorageFailure {
-    Optional<String> mountPoint;
-    try {
-      mountPoint = new Mounts(directory, new Tools()).mountPoint(name);
-    } catch (IOException e) {
-      throw new StorageFailure.Denied(
-          "it is not known whether '%s' is mounted: %s".formatted(name, e.getMessage()));
-    }
+    var mountPoint = mountPoint(name);
     if (mountPoint.isPresent()) {
       throw new StorageFailure.Busy(
           "'%s' is mounted at %s; unmount it first with 'lumeo volume umount %s'"
               .formatted(name, mountPoint.get(), name));
+    }
+  }
+
+  private Optional<String> mountPoint(String name) throws StorageFailure {
+    try {
+      return new Mounts(directory, new Tools()).mountPoint(name);
+    } catch (IOException e) {
+      throw new StorageFailure.Denied(
+          "it is not known whether '%s' is mounted: %s".formatted(name, e.getMessage()));
     }
   }
 }

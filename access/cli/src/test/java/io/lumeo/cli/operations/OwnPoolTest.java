@@ -225,6 +225,7 @@ class OwnPoolTest {
     for (var how : List.of("--yes", "--dry-run")) {
       lumeo.fails(4, "monday is held by anna", "snapshot delete monday --dir " + pool + " " + how);
     }
+    lumeo.fails(4, "monday is held by anna", "pool message delete 2 --yes --dir " + pool);
     assertThat(lumeo.ok("snapshot release images:monday --by anna"))
         .contains("'monday' has no tags");
     lumeo.ok("snapshot delete monday --yes --dir " + pool);
