@@ -132,14 +132,13 @@ final class VolumeListing {
         all.forEach(one -> counts.put(one.uuid(), new Count(taken(one), inventory.takenAt())));
         continue;
       }
-      var known = new HashMap<>(target.counts(pool.uuid()).byUuid());
+      var known = target.counts(pool.uuid());
       var wanted = volumes.stream().filter(one -> one.pool().equals(pool.uuid())).toList();
       if (exact && !wanted.isEmpty()) {
-        known.keySet().retainAll(all.stream().map(Volume::uuid).collect(Collectors.toSet()));
-        known.putAll(count(target, inventory, wanted));
-        keep(target, pool, new SpaceCounts(known));
+        known = known.with(count(target, inventory, wanted), inventory, pool.uuid());
+        keep(target, pool, known);
       }
-      counts.putAll(known);
+      counts.putAll(known.byUuid());
     }
     return counts;
   }
@@ -164,7 +163,7 @@ final class VolumeListing {
       throws StorageFailure, IOException {
     var uuids = volumes.stream().map(Volume::uuid).collect(Collectors.toSet());
     var bytes = session.watched(options, bar -> target.reader().exclusiveBytes(uuids, bar));
-    return SpaceCounts.of(bytes, inventory.takenAt()).byUuid();
+    return SpaceCounts.at(bytes, inventory.takenAt());
   }
 
   private void keep(Target target, Pool pool, SpaceCounts counts) {

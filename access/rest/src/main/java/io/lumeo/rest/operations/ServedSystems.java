@@ -148,7 +148,7 @@ public final class ServedSystems {
       throws IOException {
     try {
       var bytes = member.setup().system().exclusiveBytes(volumes, new CallProgress(call));
-      var counts = SpaceCounts.of(bytes, now()).byUuid();
+      var counts = SpaceCounts.at(bytes, now());
       keep(member, seen, counts);
       return counts;
     } catch (StorageFailure failure) {
@@ -157,18 +157,11 @@ public final class ServedSystems {
   }
 
   private synchronized void keep(Member member, Inventory seen, Map<String, Count> fresh) {
-    var all = counts(member, seen);
-    all.putAll(fresh);
-    var byPool =
-        seen.volumes().stream()
-            .filter(volume -> all.containsKey(volume.uuid()))
-            .collect(
-                Collectors.groupingBy(
-                    Volume::pool,
-                    Collectors.toMap(Volume::uuid, volume -> all.get(volume.uuid()))));
+    var state = state(member);
+    var counted = seen.volumes().stream().filter(volume -> fresh.containsKey(volume.uuid()));
     try {
-      for (var counts : byPool.entrySet()) {
-        new SpaceCounts(counts.getValue()).write(state(member), counts.getKey());
+      for (var uuid : counted.map(Volume::pool).collect(Collectors.toSet())) {
+        SpaceCounts.read(state, uuid).with(fresh, seen, uuid).write(state, uuid);
       }
     } catch (IOException e) {
       // The caller has its answer, as it must on a full disk; only lists go on with the older

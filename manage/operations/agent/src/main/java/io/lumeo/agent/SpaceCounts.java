@@ -1,7 +1,9 @@
 package io.lumeo.agent;
 
+import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
+import io.lumeo.storage.SnapshotSpace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -14,18 +16,19 @@ import java.util.Map;
 /// The last count of what deleting each volume of a pool would free. Counting can take minutes, so
 /// lists show this. It is a file per pool in the state folder: a list must be quick, and so opens
 /// no database.
-
-public record SpaceCounts(Map<String, Count> byUuid) {
+///
+/// @param endingBytes see [SnapshotSpace#endingBytes]; only the agent counts them, for forecasts
+public record SpaceCounts(Map<String, Count> byUuid, Map<String, Long> endingBytes) {
   private static final long MOST_BYTES = 64 << 20;
 
   /// What one volume held alone, and when.
   public record Count(long exclusiveBytes, Instant countedAt) {}
 
   /// The counts of one moment.
-  public static SpaceCounts of(Map<String, Long> bytesByUuid, Instant at) {
+  public static Map<String, Count> at(Map<String, Long> bytesByUuid, Instant moment) {
     var counts = new HashMap<String, Count>();
-    bytesByUuid.forEach((uuid, bytes) -> counts.put(uuid, new Count(bytes, at)));
-    return new SpaceCounts(counts);
+    bytesByUuid.forEach((uuid, bytes) -> counts.put(uuid, new Count(bytes, moment)));
+    return counts;
   }
 
   /// The stored counts of a pool; none if it was never counted.
@@ -38,7 +41,35 @@ public record SpaceCounts(Map<String, Count> byUuid) {
     } catch (IOException _) {
       // It is a cache: what cannot be read is shown as not counted, and the next count replaces it.
     }
-    return new SpaceCounts(Map.of());
+    return new SpaceCounts(Map.of(), Map.of());
+  }
+
+  /// What the snapshots of a system hold, by uuid, as far as the agent has counted it.
+  public static Map<String, SnapshotSpace> snapshots(Path state, Inventory inventory) {
+    var spaces = new HashMap<String, SnapshotSpace>();
+    for (var pool : inventory.pools()) {
+      var stored = read(state, pool.uuid());
+      stored.byUuid.forEach((uuid, count) -> {
+        var ending = stored.endingBytes.get(uuid);
+        if (ending != null) {
+          long alone = count.exclusiveBytes();
+          spaces.put(uuid, new SnapshotSpace(uuid, alone, Math.max(alone, ending)));
+        }
+      });
+    }
+    return spaces;
+  }
+
+  /// These counts with newer ones, and without the volumes that are no longer in the pool.
+  public SpaceCounts with(Map<String, Count> newer, Inventory inventory, String pool) {
+    var counts = new HashMap<String, Count>();
+    for (var volume : inventory.volumes()) {
+      var count = newer.getOrDefault(volume.uuid(), byUuid.get(volume.uuid()));
+      if (count != null && volume.pool().equals(pool)) {
+        counts.put(volume.uuid(), count);
+      }
+    }
+    return new SpaceCounts(counts, endingBytes);
   }
 
   /// Replaces the stored counts of a pool.

@@ -1,6 +1,7 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.agent.PeriodicJob;
+import io.lumeo.agent.SpaceCounts;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.configuration.Configuration;
@@ -36,7 +37,6 @@ final class ForecastRound implements PeriodicJob {
   private final Function<AuditQuery, List<AuditRecord>> audit;
   private final ChangeRates changes;
   private final RuleChanges rules;
-  private final SnapshotSpaces spaces;
   private final Supplier<Configuration> configuration;
   private final Map<String, HostOutlook> outlooks = new ConcurrentHashMap<>();
   private @Nullable Instant began;
@@ -47,14 +47,12 @@ final class ForecastRound implements PeriodicJob {
       Function<AuditQuery, List<AuditRecord>> audit,
       ChangeRates changes,
       RuleChanges rules,
-      SnapshotSpaces spaces,
       Supplier<Configuration> configuration) {
     this.monitors = monitors;
     this.samples = samples;
     this.audit = audit;
     this.changes = changes;
     this.rules = rules;
-    this.spaces = spaces;
     this.configuration = configuration;
   }
 
@@ -71,7 +69,7 @@ final class ForecastRound implements PeriodicJob {
     for (var host : hosts) {
       var inventory = host.inventory();
       if (inventory != null && host.isReachable() && isDue(host.host(), growth, now)) {
-        outlooks.put(host.host(), look(inventory, samples, audit, rules, spaces, growth, now));
+        outlooks.put(host.host(), look(inventory, samples, audit, rules, configuration.get(), now));
         changes.note(inventory, now);
       }
     }
@@ -80,8 +78,8 @@ final class ForecastRound implements PeriodicJob {
 
   /// Forecasts out of turn, after sizes have changed.
   void renew(Inventory inventory, Instant now) {
-    var growth = configuration.get().growth();
-    outlooks.put(inventory.system(), look(inventory, samples, audit, rules, spaces, growth, now));
+    outlooks.put(
+        inventory.system(), look(inventory, samples, audit, rules, configuration.get(), now));
   }
 
   /// The first poll takes a moment, and whoever just started the agent is waiting for it.
@@ -107,8 +105,7 @@ final class ForecastRound implements PeriodicJob {
       Samples samples,
       Function<AuditQuery, List<AuditRecord>> audit,
       RuleChanges rules,
-      SnapshotSpaces spaces,
-      List<GrowthSettings> growth,
+      Configuration configuration,
       Instant now) {
     var from = now.minus(HISTORY);
     var events = AuditEvents.of(audit.apply(since(from)), inventory);
@@ -120,8 +117,8 @@ final class ForecastRound implements PeriodicJob {
         inventory,
         histories(samples, HostOutlook.series(inventory), from, now),
         events,
-        spaces.of(inventory.system()),
-        growth,
+        SpaceCounts.snapshots(configuration.state(), inventory),
+        configuration.growth(),
         now);
   }
 

@@ -63,8 +63,7 @@ public record OnDemand(Configuration configuration, Database database, List<Poll
                 Samples.openToRead(database),
                 AuditIndex.view(database)::find,
                 new RuleChanges(database),
-                SnapshotSpaces.view(database),
-                configuration.growth(),
+                configuration,
                 now));
   }
 

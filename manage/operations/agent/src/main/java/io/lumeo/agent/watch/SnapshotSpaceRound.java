@@ -3,7 +3,6 @@ package io.lumeo.agent.watch;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.SpaceCounts;
-import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
@@ -22,20 +21,19 @@ import java.util.stream.Collectors;
 /// Measures the exclusive space of snapshots and volumes four times a day. That can take minutes,
 /// so it runs on its own thread, one pool at a time.
 final class SnapshotSpaceRound implements PeriodicJob, AutoCloseable {
+  private static final System.Logger LOG = System.getLogger(SnapshotSpaceRound.class.getName());
   private static final Duration EVERY = Duration.ofHours(6);
   private static final Duration SOON = Duration.ofMinutes(10);
 
   private final Monitors monitors;
-  private final SnapshotSpaces spaces;
   private final Supplier<Path> state;
   private final ExecutorService thread =
       Executors.newSingleThreadExecutor(Thread.ofVirtual().name("snapshot-space").factory());
   private final Map<String, Instant> begunAt = new HashMap<>();
 
-  SnapshotSpaceRound(Monitors monitors, SnapshotSpaces spaces, Supplier<Path> state) {
+  SnapshotSpaceRound(Monitors monitors, Supplier<Path> state) {
     this.state = state;
     this.monitors = monitors;
-    this.spaces = spaces;
   }
 
   @Override
@@ -48,7 +46,7 @@ final class SnapshotSpaceRound implements PeriodicJob, AutoCloseable {
     for (var host : monitors.watched()) {
       if (host.look() instanceof PollResult.Seen seen) {
         for (var pool : seen.inventory().pools()) {
-          if (hasThinSnapshots(seen.inventory(), pool) && isDue(pool, now)) {
+          if (pool.isThin() && pool.data().usedBytes() > 0 && isDue(pool, now)) {
             begunAt.put(pool.uuid(), now);
             thread.execute(() -> read(seen, pool, now));
           }
@@ -58,12 +56,6 @@ final class SnapshotSpaceRound implements PeriodicJob, AutoCloseable {
     return now.plus(SOON);
   }
 
-  private static boolean hasThinSnapshots(Inventory inventory, Pool pool) {
-    return inventory.volumes().stream()
-        .anyMatch(volume ->
-            volume.kind() == Volume.Kind.THIN_SNAPSHOT && volume.pool().equals(pool.uuid()));
-  }
-
   private boolean isDue(Pool pool, Instant now) {
     var last = begunAt.get(pool.uuid());
     return last == null || last.isAfter(now) || !last.plus(EVERY).isAfter(now);
@@ -71,13 +63,17 @@ final class SnapshotSpaceRound implements PeriodicJob, AutoCloseable {
 
   private void read(PollResult.Seen host, Pool pool, Instant now) {
     try {
-      var read = host.host().system().snapshotSpace(pool.uuid());
-      spaces.keep(host.inventory().system(), pool.uuid(), read);
+      var snapshots = host.host().system().snapshotSpace(pool.uuid());
       var bytes = new HashMap<>(countVolumes(host, pool));
-      read.forEach(space -> bytes.put(space.snapshot(), space.uniqueBytes()));
-      SpaceCounts.of(bytes, now).write(state.get(), pool.uuid());
+      var ending = new HashMap<String, Long>();
+      for (var space : snapshots) {
+        bytes.put(space.snapshot(), space.uniqueBytes());
+        ending.put(space.snapshot(), space.endingBytes());
+      }
+      new SpaceCounts(SpaceCounts.at(bytes, now), ending).write(state.get(), pool.uuid());
     } catch (StorageFailure | IOException e) {
-      spaces.failed(host.inventory().system(), pool.uuid(), String.valueOf(e.getMessage()));
+      // Lists and forecasts go on with the older count, and lists show its age.
+      LOG.log(System.Logger.Level.DEBUG, "{0} is not counted: {1}", pool.name(), e.getMessage());
     }
   }
 

@@ -84,8 +84,7 @@ public final class Watch implements Monitoring {
     samples = Samples.open(database);
     monitors = new Monitors(samples, environment.disks());
     var changes = ChangeRates.open(database);
-    var spaces = SnapshotSpaces.open(database);
-    snapshots = new SnapshotSpaceRound(monitors, spaces, () -> state.configuration().get().state());
+    snapshots = new SnapshotSpaceRound(monitors, () -> state.configuration().get().state());
     forecasts =
         new ForecastRound(
             monitors,
@@ -93,7 +92,6 @@ public final class Watch implements Monitoring {
             state.audit()::find,
             changes,
             new RuleChanges(database),
-            spaces,
             configuration);
     foresight = new GrowthForecasts(monitors::watched, forecasts::outlook, changes, state.time());
     var baselines = new Baselines(monitors, samples, environment.zone());

@@ -54,13 +54,7 @@ class ForecastsTest {
     monitors = new Monitors(samples, (host, inventoryAt) -> Map.of());
     round =
         new ForecastRound(
-            monitors,
-            samples,
-            this::find,
-            changes,
-            new RuleChanges(database),
-            SnapshotSpaces.open(database),
-            () -> configuration);
+            monitors, samples, this::find, changes, new RuleChanges(database), () -> configuration);
     foreseen = new GrowthForecasts(monitors::watched, round::outlook, changes, () -> NOW);
   }
 

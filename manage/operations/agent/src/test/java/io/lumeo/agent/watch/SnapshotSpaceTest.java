@@ -103,29 +103,29 @@ class SnapshotSpaceTest {
     var host = Fleet.host("db1").with(Fleet.thinSnapshot("a-1", "a-uuid", NOW));
     host.spaces = List.of(new SnapshotSpace("a-1-uuid", 3, 4));
     try (var database = Database.open(folder.resolve("state.db"))) {
-      var kept = SnapshotSpaces.open(database);
       var monitors = new Monitors(Samples.open(database), (settings, at) -> Map.of());
-      read(monitors, kept, host, folder);
-      assertThat(kept.of("db1")).containsOnlyKeys("a-1-uuid").containsValue(host.spaces.getFirst());
-      assertThat(kept.problems("db1")).isEmpty();
-      assertThat(SpaceCounts.read(folder, Fleet.POOL).byUuid())
-          .containsEntry("a-1-uuid", new SpaceCounts.Count(3, NOW));
+      monitors.look(host.seen(NOW));
+      try (var round = new SnapshotSpaceRound(monitors, () -> folder)) {
+        assertThat(round.perform(NOW)).isAfter(NOW);
+        await().until(() -> !SpaceCounts.read(folder, Fleet.POOL).byUuid().isEmpty());
+      }
+      var seen = host.inventory(NOW);
+      var kept = SpaceCounts.read(folder, Fleet.POOL);
+      assertThat(kept.byUuid()).containsEntry("a-1-uuid", new SpaceCounts.Count(3, NOW));
+      assertThat(SpaceCounts.snapshots(folder, seen).values())
+          .containsExactlyElementsOf(host.spaces);
 
+      kept.with(SpaceCounts.at(Map.of("a-1-uuid", 2L, "gone", 9L), NOW), seen, Fleet.POOL)
+          .write(folder, Fleet.POOL);
       host.spaces = null;
-      read(monitors, kept, host, folder);
-      assertThat(kept.of("db1")).as("what was known stays").hasSize(1);
-      assertThat(kept.problems("db1")).containsEntry(Fleet.POOL, "thin_ls on db1 is not there");
-    }
-  }
-
-  private static void read(Monitors monitors, SnapshotSpaces kept, Fleet host, Path state) {
-    monitors.look(host.seen(NOW));
-    try (var round = new SnapshotSpaceRound(monitors, kept, () -> state)) {
-      assertThat(round.perform(NOW)).isAfter(NOW);
-      await()
-          .until(() ->
-              kept.problems("db1").isEmpty() == (host.spaces != null)
-                  && !SpaceCounts.read(state, Fleet.POOL).byUuid().isEmpty());
+      monitors.look(host.seen(NOW));
+      try (var failing = new SnapshotSpaceRound(monitors, () -> folder)) {
+        failing.perform(NOW);
+      }
+      assertThat(SpaceCounts.read(folder, Fleet.POOL).byUuid()).containsOnlyKeys("a-1-uuid");
+      assertThat(SpaceCounts.snapshots(folder, seen).values())
+          .as("a list's count reaches forecasts, and a failed count leaves it")
+          .containsExactly(new SnapshotSpace("a-1-uuid", 2, 4));
     }
   }
 }
