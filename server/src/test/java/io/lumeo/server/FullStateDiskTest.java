@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.accounts.Caller;
 import io.lumeo.accounts.Role;
+import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
-import io.lumeo.audit.AuditPlace;
 import io.lumeo.audit.Redaction;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.nbd.NbdClient;
@@ -248,7 +248,7 @@ class FullStateDiskTest {
   @Test
   void refusalsBeyondARateAreOnlyCounted() throws IOException {
     var now = new AtomicReference<>(Instant.EPOCH);
-    var place = new AuditPlace(folder.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
+    var place = new AuditLocation(folder.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
     try (var state = Database.open(folder.resolve("state.db"));
         var audit = AuditLog.open(place, state, now::get, new Random(1), Redaction.none())) {
       var witness = new AuditLogWriter(audit, now::get);

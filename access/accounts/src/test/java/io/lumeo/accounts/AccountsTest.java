@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.StorageException;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
-import io.lumeo.state.StatePlace;
-import io.lumeo.state.StatePlace.SqliteFile;
+import io.lumeo.state.StateLocation;
+import io.lumeo.state.StateLocation.SqliteFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +38,7 @@ class AccountsTest {
   private Accounts accounts;
 
   /// Where it is remembered.
-  StatePlace place() {
+  StateLocation place() {
     return new SqliteFile(folder.resolve("state.db"));
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.watch.OnDemand;
+import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.alerts.Delivery;
 import io.lumeo.alerts.Notice;
 import io.lumeo.block.StorageException;
@@ -84,7 +84,7 @@ final class AlertCommands {
     }
     try (var database = state.get()) {
       var standing =
-          new OnDemand(configuration, database, List.of())
+          new OnDemandMonitoring(configuration, database, List.of())
               .standing(session.surroundings().time().instant());
       session.printer(options).list(standing.stream().map(Line::of).toList(), COLUMNS);
     }
@@ -208,7 +208,7 @@ final class AlertCommands {
     for (var name : names) {
       tested.add(
           Tested.of(
-              OnDemand.test(
+              OnDemandMonitoring.test(
                   configuration,
                   name,
                   new Secrets(around.environment()),

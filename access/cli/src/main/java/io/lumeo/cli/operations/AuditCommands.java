@@ -1,7 +1,7 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
-import io.lumeo.audit.AuditPlace;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
@@ -225,9 +225,9 @@ final class AuditCommands {
     }
   }
 
-  private static AuditPlace place(Configuration configuration) {
+  private static AuditLocation place(Configuration configuration) {
     var settings = configuration.audit();
-    return new AuditPlace(settings.file(), settings.anchor(), settings.rotateAtBytes());
+    return new AuditLocation(settings.file(), settings.anchor(), settings.rotateAtBytes());
   }
 
   private static String sentence(Verification.Intact intact) {

@@ -2,7 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.runs.GrowthItem;
-import io.lumeo.agent.watch.OnDemand;
+import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.alerts.Rules;
 import io.lumeo.alerts.Severity;
 import io.lumeo.cli.ExitCode;
@@ -85,7 +85,7 @@ final class DoctorCommand implements Callable<Integer> {
     var words = options.hostWords(name);
     var diagnosis = host.system().diagnose(inventory -> host.advisor(inventory, words));
     var inventory = diagnosis.inventory();
-    var rules = configuration.map(OnDemand::rules).orElse(Rules.defaults());
+    var rules = configuration.map(OnDemandMonitoring::rules).orElse(Rules.defaults());
     return knowing(
         configuration, inventory, Doctor.examine(diagnosis, host.advisor(inventory, words), rules));
   }

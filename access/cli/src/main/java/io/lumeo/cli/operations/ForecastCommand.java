@@ -3,7 +3,7 @@ package io.lumeo.cli.operations;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.watch.Demand;
-import io.lumeo.agent.watch.OnDemand;
+import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.agent.watch.Scenario;
 import io.lumeo.agent.watch.UsageForecast;
 import io.lumeo.block.StorageException;
@@ -288,7 +288,7 @@ final class ForecastCommand implements Callable<Integer> {
         ? null
         : host.inventory()
             .pool(filling.uuid())
-            .flatMap(pool -> OnDemand.relief(host.outlook(), pool))
+            .flatMap(pool -> OnDemandMonitoring.relief(host.outlook(), pool))
             .orElse(null);
   }
 

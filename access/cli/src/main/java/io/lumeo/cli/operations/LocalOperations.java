@@ -9,8 +9,8 @@ import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.Troubles;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditIndex;
+import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
-import io.lumeo.audit.AuditPlace;
 import io.lumeo.audit.Redaction;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.Secrets;
@@ -104,9 +104,9 @@ final class LocalOperations implements ChangeService.OpenLedger {
     }
   }
 
-  private static AuditPlace place(Configuration configuration) {
+  private static AuditLocation place(Configuration configuration) {
     var settings = configuration.audit();
-    return new AuditPlace(settings.file(), settings.anchor(), settings.rotateAtBytes());
+    return new AuditLocation(settings.file(), settings.anchor(), settings.rotateAtBytes());
   }
 
   /// Records only what the agent would record.

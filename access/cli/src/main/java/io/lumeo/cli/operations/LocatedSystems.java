@@ -1,9 +1,9 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.Author;
 import io.lumeo.agent.ChangeService;
-import io.lumeo.agent.Gate;
 import io.lumeo.agent.SpaceCounts;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.PoolLocation;
@@ -50,7 +50,7 @@ record LocatedSystems(ProcessEnvironment environment) implements StorageSystems 
       var configured = located.configured();
       var host = configured.setup();
       var changes = new ChangeService(environment.time());
-      Gate gate = (_, _) -> new Gate.Open();
+      AdmissionCheck gate = (_, _) -> new AdmissionCheck.Open();
       if (configured.configuration().isPresent()) {
         var configuration = configured.configuration().get();
         // Volumes made by hand name the installation, like those that policies make.

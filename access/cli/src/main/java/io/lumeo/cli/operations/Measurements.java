@@ -1,10 +1,10 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.ForecastSource;
-import io.lumeo.agent.Gate;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.watch.OnDemand;
+import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.agent.watch.OverProvisioningGuard;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.state.Database;
@@ -36,20 +36,20 @@ record Measurements(Configuration configuration, Optional<Database> state)
     return state
         .map(database -> {
           var look = new PollResult.Seen(host, now, inventory, List.of(), Duration.ZERO);
-          return new OnDemand(configuration, database, List.of(look)).foresight(now);
+          return new OnDemandMonitoring(configuration, database, List.of(look)).foresight(now);
         })
         .orElseGet(ForecastSource::none);
   }
 
   /// Checks a change against the owner's limits for new volumes.
-  static Gate.Verdict judge(
+  static AdmissionCheck.Verdict judge(
       ProcessEnvironment environment,
       Configuration configuration,
       StorageSystem system,
       Change change)
       throws StorageFailure {
     if (!OverProvisioningGuard.concern(change)) {
-      return new Gate.Open();
+      return new AdmissionCheck.Open();
     }
     try (var measured = open(environment, configuration)) {
       return new OverProvisioningGuard(configuration, measured.state())

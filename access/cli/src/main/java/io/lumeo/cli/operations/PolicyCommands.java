@@ -6,7 +6,7 @@ import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.runs.CopyStatus;
 import io.lumeo.agent.runs.NextRun;
-import io.lumeo.agent.runs.PolicyTerms;
+import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RunNow;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.AddressOption;
@@ -159,7 +159,7 @@ final class PolicyCommands {
       var runs = state.map(RunHistory::view);
       var lines =
           configuration.policies().stream()
-              .map(PolicyTerms::of)
+              .map(ResolvedPolicy::of)
               .map(terms ->
                   line(
                       terms,
@@ -204,7 +204,7 @@ final class PolicyCommands {
   }
 
   private static Line line(
-      PolicyTerms terms,
+      ResolvedPolicy terms,
       @Nullable Integer volumes,
       Optional<RunRecord> last,
       List<CopyStatus> copies,
@@ -235,7 +235,7 @@ final class PolicyCommands {
         .orElse("under way");
   }
 
-  private static Instant next(PolicyTerms terms, Instant after) {
+  private static Instant next(ResolvedPolicy terms, Instant after) {
     return NextRun.of(terms.id(), terms.timetable(), after, 1).getFirst().due();
   }
 
@@ -304,8 +304,8 @@ final class PolicyCommands {
     return selectors.stream().map(Selector::toString).toList();
   }
 
-  private static PolicyTerms find(Configuration configuration, String id) throws StorageFailure {
-    return PolicyTerms.of(configuration.policy(id));
+  private static ResolvedPolicy find(Configuration configuration, String id) throws StorageFailure {
+    return ResolvedPolicy.of(configuration.policy(id));
   }
 
   @Command(name = "next", description = "Lists the next runs of the policies, soonest first.")
@@ -325,7 +325,7 @@ final class PolicyCommands {
         id == null
             ? configuration.policies().stream()
                 .filter(policy -> policy.enabled())
-                .map(PolicyTerms::of)
+                .map(ResolvedPolicy::of)
                 .toList()
             : List.of(find(configuration, id));
     var now = session.surroundings().time().instant();
@@ -369,7 +369,7 @@ final class PolicyCommands {
   private List<RunLine> run(
       LocalOperations place,
       HostSetup host,
-      PolicyTerms terms,
+      ResolvedPolicy terms,
       Measurements measured,
       AtomicInteger selected)
       throws StorageFailure, IOException, InterruptedException {

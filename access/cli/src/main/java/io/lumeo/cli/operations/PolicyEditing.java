@@ -1,7 +1,7 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.runs.NextRun;
-import io.lumeo.agent.runs.PolicyTerms;
+import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ExitCode;
@@ -135,7 +135,7 @@ record PolicyEditing(OperationsSession session, ConfigurationChange options) {
     if (!configuration.policyIds().contains(id)) {
       return "policy '%s' is removed; %s".formatted(id, leftBehind(id));
     }
-    var terms = PolicyTerms.of(configuration.policy(id));
+    var terms = ResolvedPolicy.of(configuration.policy(id));
     if (!terms.settings().enabled()) {
       return "policy '%s' is paused: it takes and deletes no snapshots".formatted(id);
     }

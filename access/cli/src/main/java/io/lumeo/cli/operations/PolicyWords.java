@@ -1,7 +1,7 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.runs.CopyStatus;
-import io.lumeo.agent.runs.PolicyTerms;
+import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.cli.Size;
 import io.lumeo.configuration.Hook;
 import io.lumeo.configuration.PolicySettings;
@@ -31,7 +31,7 @@ final class PolicyWords {
   }
 
   /// `7 daily`, `the last 3`, `never fewer than 2`.
-  static List<String> keeps(PolicyTerms terms) {
+  static List<String> keeps(ResolvedPolicy terms) {
     var keeps = new ArrayList<String>();
     terms.retention().buckets().forEach((bucket, count) -> keeps.add(count + " " + bucket));
     if (terms.retention().last() > 0) {

@@ -7,7 +7,7 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.Secrets;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
-import io.lumeo.state.StatePlace;
+import io.lumeo.state.StateLocation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,7 +64,7 @@ public record ProcessEnvironment(
   }
 
   /// Where operations of a configuration remember.
-  StatePlace statePlace(Configuration configuration) {
+  StateLocation statePlace(Configuration configuration) {
     return configuration.statePlace(new Secrets(environment));
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.watch.OnDemand;
+import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.DurationOption;
 import io.lumeo.configuration.Configuration;
@@ -79,7 +79,7 @@ final class ReportCommand implements Callable<Integer> {
     try (var database = state.get()) {
       var looks = new Looks(session).take(read, null, sudo).looks();
       var now = session.surroundings().time().instant();
-      var data = new OnDemand(read, database, looks).report(settings, period, now);
+      var data = new OnDemandMonitoring(read, database, looks).report(settings, period, now);
       boolean asHtml = html || settings.format() == Format.HTML;
       write(asHtml ? HtmlReport.of(data) : MarkdownReport.of(data));
     }

@@ -1,6 +1,6 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.runs.PolicyTerms;
+import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionExplanation;
 import io.lumeo.agent.runs.RetentionExplanation.Line;
 import io.lumeo.block.StorageException;
@@ -60,12 +60,12 @@ final class RetentionCommands {
     return survey.exitCode();
   }
 
-  private static List<PolicyTerms> policies(Configuration configuration, @Nullable String id)
+  private static List<ResolvedPolicy> policies(Configuration configuration, @Nullable String id)
       throws StorageException {
     var policies =
         configuration.policiesAndCopies().stream()
             .filter(policy -> id == null || policy.id().equals(id))
-            .map(PolicyTerms::of)
+            .map(ResolvedPolicy::of)
             .toList();
     if (policies.isEmpty()) {
       throw new StorageException.NotFound(

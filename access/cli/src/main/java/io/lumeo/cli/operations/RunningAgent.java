@@ -3,14 +3,14 @@ package io.lumeo.cli.operations;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.state.Database;
-import io.lumeo.state.StatePlace;
+import io.lumeo.state.StateLocation;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.OptionalLong;
 
 /// The agent that owns a state, found by its lock.
-record RunningAgent(StatePlace state, Connections connections) {
+record RunningAgent(StateLocation state, Connections connections) {
 
   /// The number of its process, if there is one.
   OptionalLong id() throws IOException {

@@ -1,6 +1,6 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.runs.Restores;
+import io.lumeo.agent.runs.SnapshotOperations;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
@@ -39,7 +39,8 @@ final class SnapshotHold implements Callable<Integer> {
       requireHolder(found, holder);
     }
     try (var place = work.open(found)) {
-      var restores = new Restores(place.changes(), place.ledger(), session.actor(), "local");
+      var restores =
+          new SnapshotOperations(place.changes(), place.ledger(), session.actor(), "local");
       var result =
           hold
               ? restores.hold(found.host(), found.snapshot(), holder)

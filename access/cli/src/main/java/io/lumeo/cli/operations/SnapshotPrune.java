@@ -1,7 +1,7 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.runs.PolicyTerms;
+import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.agent.runs.RunReport;
 import io.lumeo.block.StorageException;
@@ -129,7 +129,7 @@ final class SnapshotPrune implements Callable<Integer> {
         lines.addAll(
             RunLine.of(
                 host.name(),
-                retention.run(host, PolicyTerms.of(settings), Set.of(), now, Duration.ZERO)));
+                retention.run(host, ResolvedPolicy.of(settings), Set.of(), now, Duration.ZERO)));
       }
     }
     return lines;

@@ -1,8 +1,8 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.ActionResult;
-import io.lumeo.agent.Gate;
-import io.lumeo.agent.runs.Restores;
+import io.lumeo.agent.AdmissionCheck;
+import io.lumeo.agent.runs.SnapshotOperations;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.operations.SnapshotWork.Found;
 import io.lumeo.cli.pools.MountGuard;
@@ -85,7 +85,7 @@ final class SnapshotRestore implements Callable<Integer> {
     }
     try (var place = work.open(found)) {
       var changes = place.changes().guardedBy(MountGuard.of(found.host().settings(), gate(found)));
-      var restores = new Restores(changes, place.ledger(), session.actor(), "local");
+      var restores = new SnapshotOperations(changes, place.ledger(), session.actor(), "local");
       return work.print(
           found, files.isEmpty() ? found.line(volume(restores, found)) : files(restores, found));
     }
@@ -103,7 +103,8 @@ final class SnapshotRestore implements Callable<Integer> {
     }
   }
 
-  private ActionResult volume(Restores restores, Found found) throws StorageFailure, IOException {
+  private ActionResult volume(SnapshotOperations restores, Found found)
+      throws StorageFailure, IOException {
     if (to != null) {
       return restores.toNewVolume(found.host(), found.snapshot(), to, Progress.none());
     }
@@ -117,11 +118,11 @@ final class SnapshotRestore implements Callable<Integer> {
         Progress.none());
   }
 
-  private Gate gate(Found found) {
+  private AdmissionCheck gate(Found found) {
     var configuration = found.configuration().orElse(null);
     return (system, change) ->
         configuration == null
-            ? new Gate.Open()
+            ? new AdmissionCheck.Open()
             : Measurements.judge(session.surroundings(), configuration, system, change);
   }
 
@@ -135,7 +136,7 @@ final class SnapshotRestore implements Callable<Integer> {
                     .formatted(found.name())));
   }
 
-  private RunLine files(Restores restores, Found found)
+  private RunLine files(SnapshotOperations restores, Found found)
       throws StorageFailure, IOException, InterruptedException {
     if (found.host().throughHelper()) {
       throw new StorageFailure.Refused(

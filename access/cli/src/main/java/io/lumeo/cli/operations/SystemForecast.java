@@ -1,8 +1,8 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.watch.HostOutlook;
-import io.lumeo.agent.watch.OnDemand;
+import io.lumeo.agent.watch.HostForecast;
+import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.agent.watch.UsageForecast;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.state.Database;
@@ -18,7 +18,10 @@ import java.util.Optional;
 ///
 /// @param history empty if no agent has measured anything
 record SystemForecast(
-    NameResolver names, HostOutlook outlook, Advisor advisor, Optional<OnDemand> history) {
+    NameResolver names,
+    HostForecast outlook,
+    Advisor advisor,
+    Optional<OnDemandMonitoring> history) {
 
   /// Forecasts from one look.
   ///
@@ -33,12 +36,13 @@ record SystemForecast(
       Instant now) {
     var inventory = look.inventory();
     var history =
-        samples.map(database -> new OnDemand(configuration.orElseThrow(), database, List.of(look)));
+        samples.map(database ->
+            new OnDemandMonitoring(configuration.orElseThrow(), database, List.of(look)));
     var growth = configuration.map(Configuration::growth).orElse(List.of());
     var outlook =
         history
             .flatMap(measured -> measured.forecast(look.host().name(), now))
-            .orElseGet(() -> HostOutlook.of(inventory, Map.of(), Map.of(), Map.of(), growth, now));
+            .orElseGet(() -> HostForecast.of(inventory, Map.of(), Map.of(), Map.of(), growth, now));
     var advisor = look.host().advisor(inventory, options).withSpaces(outlook.spaces());
     return new SystemForecast(names, outlook, advisor, history);
   }

@@ -10,8 +10,8 @@ import io.lumeo.cli.StopSignal;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.forecasts.TuningResults;
 import io.lumeo.state.Database;
-import io.lumeo.state.StatePlace;
-import io.lumeo.state.StatePlace.SqliteFile;
+import io.lumeo.state.StateLocation;
+import io.lumeo.state.StateLocation.SqliteFile;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.tuning.Effort;
 import io.lumeo.tuning.Place;
@@ -115,7 +115,7 @@ final class TuneCommands {
   }
 
   /// The state, of which no agent may be in charge: it would be measured too.
-  private StatePlace baseline(ConfiguredHosts hosts, TuneOptions options) throws IOException {
+  private StateLocation baseline(ConfiguredHosts hosts, TuneOptions options) throws IOException {
     var configuration = ConfigurationFile.ifThere(options.configuration(), session.surroundings());
     var folder = hosts.state(options.state(), configuration);
     var place =

@@ -1,6 +1,6 @@
 package io.lumeo.cli.pools;
 
-import io.lumeo.agent.Gate;
+import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.StorageFailure;
@@ -17,10 +17,13 @@ import java.util.Optional;
 /// @param directory of the pool
 /// @param next judges what this lets through
 
-public record MountGuard(Path directory, Gate next) implements Gate {
+public record MountGuard(Path directory, AdmissionCheck next) implements AdmissionCheck {
   /// The rules `next`, behind this guard if the host is a pool in a folder.
-  public static Gate of(HostSettings host, Gate next) {
-    return host.location().directory().<Gate>map(pool -> new MountGuard(pool, next)).orElse(next);
+  public static AdmissionCheck of(HostSettings host, AdmissionCheck next) {
+    return host.location()
+        .directory()
+        .<AdmissionCheck>map(pool -> new MountGuard(pool, next))
+        .orElse(next);
   }
 
   @Override

@@ -3,8 +3,8 @@ package io.lumeo.cli.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.audit.AuditEntry;
+import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
-import io.lumeo.audit.AuditPlace;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.Executed;
 import io.lumeo.audit.Redaction;
@@ -46,7 +46,7 @@ class AuditCommandsTest {
     try (var database = Database.open(folder.resolve("state/state.db"));
         var log =
             AuditLog.open(
-                new AuditPlace(record, Optional.empty(), 1 << 20),
+                new AuditLocation(record, Optional.empty(), 1 << 20),
                 database,
                 () -> lumeo.now,
                 new Random(1),

@@ -2,8 +2,8 @@ package io.lumeo.cli.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
-import io.lumeo.audit.AuditPlace;
 import io.lumeo.audit.Redaction;
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.forecasts.Measure;
@@ -65,7 +65,7 @@ class ForecastCommandTest {
     try (var database = Database.open(folder.resolve("state/state.db"));
         var _ =
             AuditLog.open(
-                new AuditPlace(folder.resolve("audit.jsonl"), Optional.empty(), 64 << 20),
+                new AuditLocation(folder.resolve("audit.jsonl"), Optional.empty(), 64 << 20),
                 database,
                 () -> lumeo.now,
                 new Random(1),

@@ -8,8 +8,8 @@ import io.lumeo.agent.Task;
 import io.lumeo.agent.Troubles;
 import io.lumeo.agent.watch.Watch;
 import io.lumeo.audit.AuditEntry;
+import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
-import io.lumeo.audit.AuditPlace;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.Redaction;
 import io.lumeo.audit.Verification;
@@ -21,7 +21,7 @@ import io.lumeo.forecasts.Samples;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.state.Database;
-import io.lumeo.state.StatePlace;
+import io.lumeo.state.StateLocation;
 import io.lumeo.testing.PostgresServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -110,7 +110,7 @@ class OperationsCommandsTest {
     return "";
   }
 
-  private StatePlace state() throws IOException {
+  private StateLocation state() throws IOException {
     return lumeo
         .surroundings()
         .statePlace(new ConfigurationFile(folder.resolve("lumeo.yaml")).read());
@@ -225,7 +225,7 @@ class OperationsCommandsTest {
     try (var agent = Database.open(state());
         var record =
             AuditLog.open(
-                new AuditPlace(folder.resolve("audit.jsonl"), Optional.empty(), 64 << 20),
+                new AuditLocation(folder.resolve("audit.jsonl"), Optional.empty(), 64 << 20),
                 agent,
                 () -> Instant.parse("2026-03-01T12:00:00Z"),
                 new Random(1),

@@ -3,13 +3,13 @@ package io.lumeo.cli.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.audit.AuditEntry;
+import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
-import io.lumeo.audit.AuditPlace;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.Redaction;
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.state.Database;
-import io.lumeo.state.StatePlace;
+import io.lumeo.state.StateLocation;
 import io.lumeo.testing.PostgresServer;
 import io.lumeo.testing.ScriptedCommands;
 import java.io.IOException;
@@ -53,7 +53,7 @@ class StateCommandsTest {
     return "";
   }
 
-  private StatePlace state() throws IOException {
+  private StateLocation state() throws IOException {
     return lumeo
         .surroundings()
         .statePlace(new ConfigurationFile(folder.resolve("lumeo.yaml")).read());
@@ -63,7 +63,7 @@ class StateCommandsTest {
     try (var database = Database.open(state());
         var log =
             AuditLog.open(
-                new AuditPlace(
+                new AuditLocation(
                     folder.resolve("log/audit.jsonl"),
                     Optional.of(folder.resolve("anchor")),
                     1 << 20),

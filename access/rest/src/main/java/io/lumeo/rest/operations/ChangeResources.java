@@ -1,9 +1,9 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.accounts.Role;
+import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.ChangeRequest;
-import io.lumeo.agent.Gate;
-import io.lumeo.agent.runs.Restores;
+import io.lumeo.agent.runs.SnapshotOperations;
 import io.lumeo.block.StorageException;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
@@ -329,7 +329,7 @@ final class ChangeResources implements ResourceGroup {
             : wanted.keepSnapshot(),
         Boolean.FALSE.equals(wanted.keepContent())
             ? null
-            : Restores.safetyName(named.inventory(), volume, systems.now()));
+            : SnapshotOperations.safetyName(named.inventory(), volume, systems.now()));
   }
 
   /// A rollback reads the snapshot and may delete it, and the path names only the volume.
@@ -394,10 +394,10 @@ final class ChangeResources implements ResourceGroup {
               return false;
             });
     number(call, SEQUENCE).ifPresent(request::atSequence);
-    Gate gate =
+    AdmissionCheck gate =
         (of, change) -> {
           var verdict = systems.judge(of, change);
-          call.markRecorded(verdict instanceof Gate.Closed);
+          call.markRecorded(verdict instanceof AdmissionCheck.Closed);
           return verdict;
         };
     var begun = systems.now();

@@ -6,7 +6,7 @@ import io.lumeo.agent.runs.CopyStatus;
 import io.lumeo.agent.runs.GrowthExplanation;
 import io.lumeo.agent.runs.GrowthItem;
 import io.lumeo.agent.runs.NextRun;
-import io.lumeo.agent.runs.PolicyTerms;
+import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionExplanation;
 import io.lumeo.agent.runs.RunNow;
 import io.lumeo.block.StorageException;
@@ -95,12 +95,15 @@ final class PolicyResources implements ResourceGroup {
 
   private Answer policies() {
     return Answer.ok(
-        managed.configuration().policies().stream().map(PolicyTerms::of).map(this::view).toList());
+        managed.configuration().policies().stream()
+            .map(ResolvedPolicy::of)
+            .map(this::view)
+            .toList());
   }
 
-  private PolicyTerms find(String id) throws IOException {
+  private ResolvedPolicy find(String id) throws IOException {
     try {
-      return PolicyTerms.of(managed.configuration().policy(id));
+      return ResolvedPolicy.of(managed.configuration().policy(id));
     } catch (StorageFailure failure) {
       throw Problem.exception(failure);
     }
@@ -110,7 +113,7 @@ final class PolicyResources implements ResourceGroup {
     return view(find(id));
   }
 
-  private PolicyView view(PolicyTerms terms) {
+  private PolicyView view(ResolvedPolicy terms) {
     var settings = terms.settings();
     var rules = settings.retention();
     return new PolicyView(
@@ -136,7 +139,7 @@ final class PolicyResources implements ResourceGroup {
         NextRun.of(terms.id(), terms.timetable(), managed.now(), RUNS_SHOWN));
   }
 
-  private List<String> selected(PolicyTerms terms) {
+  private List<String> selected(ResolvedPolicy terms) {
     var names = new ArrayList<String>();
     for (var member : managed.members()) {
       member
@@ -150,7 +153,7 @@ final class PolicyResources implements ResourceGroup {
   }
 
   /// Queued ones too, so that the caller sees its request.
-  private List<CopyView> copies(PolicyTerms terms) {
+  private List<CopyView> copies(ResolvedPolicy terms) {
     var views = new ArrayList<CopyView>();
     for (var member : managed.members()) {
       var standings =
@@ -176,7 +179,7 @@ final class PolicyResources implements ResourceGroup {
     return views;
   }
 
-  private @Nullable LastRun lastRun(PolicyTerms terms) {
+  private @Nullable LastRun lastRun(ResolvedPolicy terms) {
     return managed.configuration().hosts().stream()
         .flatMap(
             host -> managed.state().runs().last(Task.snapshot(terms.id()), host.name()).stream())
@@ -295,7 +298,7 @@ final class PolicyResources implements ResourceGroup {
   }
 
   /// An unreachable system does not stop the others.
-  private static List<RunView> run(Member member, PolicyTerms terms, RunNow now)
+  private static List<RunView> run(Member member, ResolvedPolicy terms, RunNow now)
       throws IOException {
     try {
       var ended = now.run(member.setup(), terms);
@@ -348,7 +351,7 @@ final class PolicyResources implements ResourceGroup {
     var policies =
         managed.configuration().policiesAndCopies().stream()
             .filter(policy -> wanted.isEmpty() || policy.id().equals(wanted.get()))
-            .map(PolicyTerms::of)
+            .map(ResolvedPolicy::of)
             .toList();
     if (wanted.isPresent() && policies.isEmpty()) {
       throw new StorageException.NotFound("there is no policy '%s'".formatted(wanted.get()));

@@ -1,7 +1,7 @@
 package io.lumeo.rest.operations;
 
+import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.ChangeService;
-import io.lumeo.agent.Gate;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.SpaceCounts;
 import io.lumeo.agent.SpaceCounts.Count;
@@ -118,9 +118,9 @@ public final class ServedSystems {
   }
 
   /// The owner's rules for a change.
-  Gate.Verdict judge(StorageSystem system, Change change) throws StorageFailure {
+  AdmissionCheck.Verdict judge(StorageSystem system, Change change) throws StorageFailure {
     if (managed.isEmpty() || !OverProvisioningGuard.concern(change)) {
-      return new Gate.Open();
+      return new AdmissionCheck.Open();
     }
     var all = managed.get();
     return new OverProvisioningGuard(all.configuration(), Optional.of(all.state().database()))

@@ -3,7 +3,7 @@ package io.lumeo.rest.operations;
 import io.lumeo.accounts.Caller;
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.runs.Restores;
+import io.lumeo.agent.runs.SnapshotOperations;
 import io.lumeo.agent.runs.VerificationRun;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
@@ -83,9 +83,9 @@ final class SnapshotResources implements ResourceGroup {
             restores(call.caller()).release(found.host(), found.snapshot(), call.segment("by")));
   }
 
-  private Restores restores(Caller caller) {
+  private SnapshotOperations restores(Caller caller) {
     var ledger = managed.state().ledger();
-    return new Restores(
+    return new SnapshotOperations(
         managed.state().changes(), ledger, ManagedSystems.actor(caller), caller.from());
   }
 

@@ -1,7 +1,7 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.agent.SpaceCounts.Count;
-import io.lumeo.agent.runs.Holdings;
+import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.alerts.Status;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.alerts.Thresholds;
@@ -87,7 +87,7 @@ public record VolumeView(
   static Function<Volume, VolumeView> in(
       Inventory inventory, StatusBoard statuses, Map<String, Count> counts) {
     var facts =
-        Holdings.snapshots(inventory, Set.of()).stream()
+        VolumeSelection.snapshots(inventory, Set.of()).stream()
             .collect(Collectors.toMap(SnapshotFacts::uuid, Function.identity()));
     var names =
         inventory.volumes().stream()

@@ -1,8 +1,8 @@
 package io.lumeo.agent;
 
 import io.lumeo.audit.AuditEntry;
+import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
-import io.lumeo.audit.AuditPlace;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.Redaction;
 import io.lumeo.audit.Reserve;
@@ -193,8 +193,8 @@ public final class Agent implements AutoCloseable {
     return mistakes.stream().map(Mistake::toString).collect(Collectors.joining("\n"));
   }
 
-  private static AuditPlace place(AuditSettings settings) {
-    return new AuditPlace(settings.file(), settings.anchor(), settings.rotateAtBytes());
+  private static AuditLocation place(AuditSettings settings) {
+    return new AuditLocation(settings.file(), settings.anchor(), settings.rotateAtBytes());
   }
 
   /// Sets how long running rounds get to finish.

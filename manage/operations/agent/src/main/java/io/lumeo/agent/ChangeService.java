@@ -41,7 +41,7 @@ public final class ChangeService {
   private final TimeSource time;
   private final List<Listener> listeners;
   private final @Nullable LedgerSource ledgers;
-  private final Gate gate;
+  private final AdmissionCheck gate;
   private final boolean isDry;
 
   /// Notified of every applied plan, also a failed one, on the thread that applied it.
@@ -79,14 +79,14 @@ public final class ChangeService {
   }
 
   public ChangeService(TimeSource time) {
-    this(time, new CopyOnWriteArrayList<>(), null, (_, _) -> new Gate.Open(), false);
+    this(time, new CopyOnWriteArrayList<>(), null, (_, _) -> new AdmissionCheck.Open(), false);
   }
 
   private ChangeService(
       TimeSource time,
       List<Listener> listeners,
       @Nullable LedgerSource ledgers,
-      Gate gate,
+      AdmissionCheck gate,
       boolean isDry) {
     this.time = time;
     this.listeners = listeners;
@@ -127,7 +127,7 @@ public final class ChangeService {
   }
 
   /// The same, with the owner's rules. The system's own guards always hold.
-  public ChangeService guardedBy(Gate rules) {
+  public ChangeService guardedBy(AdmissionCheck rules) {
     return new ChangeService(time, listeners, ledgers, rules, isDry);
   }
 
@@ -325,11 +325,11 @@ public final class ChangeService {
     private Plan plan(Change change, Intent intent, boolean isLookFresh)
         throws StorageFailure, RecordFailure {
       var verdict = gate.judge(system, change);
-      if (verdict instanceof Gate.Closed(var reason)) {
+      if (verdict instanceof AdmissionCheck.Closed(var reason)) {
         throw refused(intent, reason);
       }
       var plan = isLookFresh ? system.planFromLastLook(change) : system.plan(change);
-      return verdict instanceof Gate.Warned(var reason) ? warned(plan, reason) : plan;
+      return verdict instanceof AdmissionCheck.Warned(var reason) ? warned(plan, reason) : plan;
     }
 
     private StorageFailure refused(Intent intent, String reason) throws RecordFailure {

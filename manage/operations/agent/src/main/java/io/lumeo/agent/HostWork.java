@@ -1,8 +1,8 @@
 package io.lumeo.agent;
 
 import io.lumeo.agent.runs.GrowthRun;
-import io.lumeo.agent.runs.PolicyTerms;
 import io.lumeo.agent.runs.Replicator;
+import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.ScheduledMaintenance;
 import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.alerts.Quantity;
@@ -375,9 +375,9 @@ final class HostWork {
     return maintenance.round(terms(), state.configuration().get().trim());
   }
 
-  private List<PolicyTerms> terms() {
+  private List<ResolvedPolicy> terms() {
     return state.configuration().get().policiesOn(host.name()).stream()
-        .map(PolicyTerms::of)
+        .map(ResolvedPolicy::of)
         .toList();
   }
 

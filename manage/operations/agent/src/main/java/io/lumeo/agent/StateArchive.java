@@ -1,6 +1,6 @@
 package io.lumeo.agent;
 
-import io.lumeo.audit.AuditPlace;
+import io.lumeo.audit.AuditLocation;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationFolder;
 import io.lumeo.configuration.ConfigurationReader;
@@ -8,7 +8,7 @@ import io.lumeo.configuration.ReadResult;
 import io.lumeo.configuration.Secrets;
 import io.lumeo.configuration.SourceText;
 import io.lumeo.state.Database;
-import io.lumeo.state.StatePlace;
+import io.lumeo.state.StateLocation;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -115,9 +115,9 @@ public final class StateArchive {
     }
   }
 
-  private static AuditPlace place(Configuration configuration) {
+  private static AuditLocation place(Configuration configuration) {
     var settings = configuration.audit();
-    return new AuditPlace(settings.file(), settings.anchor(), settings.rotateAtBytes());
+    return new AuditLocation(settings.file(), settings.anchor(), settings.rotateAtBytes());
   }
 
   /// Writes the content of an entry.
@@ -287,7 +287,7 @@ public final class StateArchive {
     return new Summary(checked.archive(), checked.entries().size(), bytes, List.copyOf(aside));
   }
 
-  private static void putBack(StatePlace state, Path copy, String suffix, List<Path> aside)
+  private static void putBack(StateLocation state, Path copy, String suffix, List<Path> aside)
       throws IOException {
     var old = copy.resolveSibling(STATE + suffix);
     try {

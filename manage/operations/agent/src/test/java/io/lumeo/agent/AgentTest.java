@@ -13,7 +13,7 @@ import io.lumeo.configuration.Secrets;
 import io.lumeo.policies.GrowthTarget;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
-import io.lumeo.state.StatePlace;
+import io.lumeo.state.StateLocation;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Progress;
@@ -139,7 +139,7 @@ class AgentTest {
     return "";
   }
 
-  private StatePlace place() throws IOException {
+  private StateLocation place() throws IOException {
     return Workplace.read(Files.readString(file)).statePlace(parts().secrets());
   }
 

@@ -2,7 +2,7 @@ package io.lumeo.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.runs.Holdings;
+import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.state.Database;
@@ -64,7 +64,7 @@ class InstallationsTest {
 
     /// Whose each snapshot on the host is, as this installation sees it.
     List<String> owners() throws Exception {
-      return Holdings.snapshots(agent.setup.system().inventory(), Set.of()).stream()
+      return VolumeSelection.snapshots(agent.setup.system().inventory(), Set.of()).stream()
           .map(SnapshotFacts::owner)
           .toList();
     }

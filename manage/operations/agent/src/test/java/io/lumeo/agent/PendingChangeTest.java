@@ -3,8 +3,8 @@ package io.lumeo.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.audit.AuditEntry;
+import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
-import io.lumeo.audit.AuditPlace;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PendingChangeTest {
   @Test
   void onlyWhatAnEndedProcessLeftIsSettledAndOnlyOnce(@TempDir Path folder) throws IOException {
-    var place = new AuditPlace(folder.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
+    var place = new AuditLocation(folder.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
     try (var state = Database.open(folder.resolve("state.db"));
         var audit =
             AuditLog.open(place, state, InstantSource.system(), new Random(1), Redaction.none())) {

@@ -4,7 +4,7 @@ import static io.lumeo.agent.Workplace.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.runs.GrowthRun;
-import io.lumeo.agent.runs.PolicyTerms;
+import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditRecord;
@@ -75,7 +75,7 @@ class UnreliableHostTest {
     private final Workplace place;
     private final MemorySystem system;
     private final List<String> written;
-    private final List<PolicyTerms> policies;
+    private final List<ResolvedPolicy> policies;
     private boolean isInDoubt;
     private PlanRecovery recovery;
     private SnapshotScheduler protection;
@@ -88,7 +88,7 @@ class UnreliableHostTest {
               ? Files.createTempDirectory(memory, "story")
               : Files.createTempDirectory("story");
       place = new Workplace(folder);
-      policies = place.configure(RULES).policies().stream().map(PolicyTerms::of).toList();
+      policies = place.configure(RULES).policies().stream().map(ResolvedPolicy::of).toList();
       system = new MemorySystem("host", place.time).group("vg0", 100 * GIB);
       system.thinPool("vg0", "thin", 20 * GIB, GIB);
       written =

@@ -1,7 +1,7 @@
 package io.lumeo.agent;
 
+import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
-import io.lumeo.audit.AuditPlace;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
@@ -46,7 +46,7 @@ public final class Workplace implements AutoCloseable {
     database = Database.open(folder.resolve("state.db"));
     audit =
         AuditLog.open(
-            new AuditPlace(folder.resolve("audit.jsonl"), Optional.empty(), 64 << 20),
+            new AuditLocation(folder.resolve("audit.jsonl"), Optional.empty(), 64 << 20),
             database,
             time,
             new Random(1),

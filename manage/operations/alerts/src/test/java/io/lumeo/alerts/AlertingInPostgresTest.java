@@ -1,8 +1,8 @@
 package io.lumeo.alerts;
 
 import io.lumeo.state.PostgresAddress;
-import io.lumeo.state.StatePlace;
-import io.lumeo.state.StatePlace.PostgresDatabase;
+import io.lumeo.state.StateLocation;
+import io.lumeo.state.StateLocation.PostgresDatabase;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.PostgresServer;
 import java.nio.file.Path;
@@ -11,14 +11,14 @@ import java.util.Optional;
 /// The same, remembered in PostgreSQL.
 @Nightly
 class AlertingInPostgresTest extends AlertingTest {
-  private final StatePlace place =
+  private final StateLocation place =
       new PostgresDatabase(
           PostgresAddress.parse(PostgresServer.shared().newDatabase()),
           () -> Optional.of(PostgresServer.PASSWORD),
           Path.of("none"));
 
   @Override
-  StatePlace place() {
+  StateLocation place() {
     return place;
   }
 

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.alerts.Alerting.Setup;
 import io.lumeo.alerts.Samples.Kept;
 import io.lumeo.state.Database;
-import io.lumeo.state.StatePlace;
-import io.lumeo.state.StatePlace.SqliteFile;
+import io.lumeo.state.StateLocation;
+import io.lumeo.state.StateLocation.SqliteFile;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.SimulatedClock;
 import java.io.IOException;
@@ -40,7 +40,7 @@ class AlertingTest {
   private Alerting alerting;
 
   /// Where it is remembered.
-  StatePlace place() {
+  StateLocation place() {
     return new SqliteFile(folder.resolve("state.db"));
   }
 

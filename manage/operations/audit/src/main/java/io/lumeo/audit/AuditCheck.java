@@ -16,7 +16,7 @@ import java.util.Optional;
 final class AuditCheck {
   private static final int WITNESSES_AT_ONCE = 100;
 
-  private final AuditPlace place;
+  private final AuditLocation place;
   private final Optional<AuditIndex> index;
   private final AuditIndex.Head head;
   private final long firstIndexed;
@@ -30,7 +30,7 @@ final class AuditCheck {
   private Path lastFile;
   private long lastLine;
 
-  private AuditCheck(AuditPlace place, Optional<AuditIndex> index) throws IOException {
+  private AuditCheck(AuditLocation place, Optional<AuditIndex> index) throws IOException {
     this.place = place;
     this.index = index;
     // Read before the files: records written meanwhile have no witness yet, and need none.
@@ -43,7 +43,7 @@ final class AuditCheck {
 
   /// Checks twice before reporting damage, since the writer may rotate the file meanwhile.
   /// Tampering shows both times.
-  static Verification of(AuditPlace place, Optional<Database> state) throws IOException {
+  static Verification of(AuditLocation place, Optional<Database> state) throws IOException {
     var first = new AuditCheck(place, state.map(AuditIndex::view)).run();
     return first instanceof Verification.Broken
         ? new AuditCheck(place, state.map(AuditIndex::view)).run()

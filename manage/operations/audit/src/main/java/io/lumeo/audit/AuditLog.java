@@ -36,7 +36,7 @@ public final class AuditLog implements AutoCloseable {
           "(.*\\.)?(delete|purge|trim|release|extend|add-devices)|(pool|volume|snapshot)\\.change"
               + "|pool\\.check|(grow|plan|remedy)\\..*");
 
-  private final AuditPlace place;
+  private final AuditLocation place;
   private final Reserve reserve;
   private final AuditIndex index;
   private final Optional<AuditAnchor> anchor;
@@ -60,7 +60,7 @@ public final class AuditLog implements AutoCloseable {
   private long first;
 
   private AuditLog(
-      AuditPlace place,
+      AuditLocation place,
       Reserve reserve,
       Database state,
       InstantSource clock,
@@ -87,7 +87,7 @@ public final class AuditLog implements AutoCloseable {
   /// @param redaction takes secrets out of every text
   /// @throws IOException if the files cannot be read or written
   public static AuditLog open(
-      AuditPlace place,
+      AuditLocation place,
       Database state,
       InstantSource clock,
       RandomGenerator random,
@@ -102,7 +102,7 @@ public final class AuditLog implements AutoCloseable {
   /// @param reserve the room that is set aside on both
   /// @throws IOException if the files cannot be read or written
   public static AuditLog open(
-      AuditPlace place,
+      AuditLocation place,
       Reserve reserve,
       Database state,
       InstantSource clock,
@@ -324,12 +324,12 @@ public final class AuditLog implements AutoCloseable {
   }
 
   /// The same from outside the writing process, or without one.
-  public static List<AuditRecord> search(AuditPlace place, Database state, AuditQuery query)
+  public static List<AuditRecord> search(AuditLocation place, Database state, AuditQuery query)
       throws IOException {
     return search(place, AuditIndex.view(state), query);
   }
 
-  private static List<AuditRecord> search(AuditPlace place, AuditIndex index, AuditQuery query)
+  private static List<AuditRecord> search(AuditLocation place, AuditIndex index, AuditQuery query)
       throws IOException {
     var found = new ArrayList<>(index.find(query));
     var first = index.first();
@@ -356,7 +356,8 @@ public final class AuditLog implements AutoCloseable {
   ///
   /// @param state the state file; without it only the chain and the anchor are checked
   /// @throws IOException if the files cannot be read
-  public static Verification verify(AuditPlace place, Optional<Database> state) throws IOException {
+  public static Verification verify(AuditLocation place, Optional<Database> state)
+      throws IOException {
     return AuditCheck.of(place, state);
   }
 

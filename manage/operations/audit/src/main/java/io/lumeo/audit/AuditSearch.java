@@ -24,7 +24,7 @@ final class AuditSearch {
   /// The records that fit, the latest first.
   ///
   /// @param before only those with a lower sequence than this
-  static List<AuditRecord> find(AuditPlace place, AuditQuery query, long before)
+  static List<AuditRecord> find(AuditLocation place, AuditQuery query, long before)
       throws IOException {
     while (true) {
       try {

@@ -1,8 +1,8 @@
 package io.lumeo.audit;
 
 import io.lumeo.state.Database;
-import io.lumeo.state.StatePlace;
-import io.lumeo.state.StatePlace.SqliteFile;
+import io.lumeo.state.StateLocation;
+import io.lumeo.state.StateLocation.SqliteFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,9 +18,9 @@ import java.util.TreeMap;
 final class Journal implements AutoCloseable {
   static final Instant START = Instant.parse("2026-03-01T12:00:00Z");
 
-  final AuditPlace place;
+  final AuditLocation place;
   final Path folder;
-  final StatePlace state;
+  final StateLocation state;
   private final Random random = new Random(7);
   private Instant now = START;
   private Database database;
@@ -30,11 +30,12 @@ final class Journal implements AutoCloseable {
     this(folder, new SqliteFile(folder.resolve("state.db")), anchored, rotateAtBytes);
   }
 
-  Journal(Path folder, StatePlace state, boolean anchored, long rotateAtBytes) throws IOException {
+  Journal(Path folder, StateLocation state, boolean anchored, long rotateAtBytes)
+      throws IOException {
     this.folder = folder;
     this.state = state;
     this.place =
-        new AuditPlace(
+        new AuditLocation(
             folder.resolve("log/audit.jsonl"),
             anchored ? Optional.of(folder.resolve("anchor")) : Optional.empty(),
             rotateAtBytes);

@@ -2,9 +2,9 @@ package io.lumeo.audit;
 
 import io.lumeo.state.Database;
 import io.lumeo.state.PostgresAddress;
-import io.lumeo.state.StatePlace;
-import io.lumeo.state.StatePlace.PostgresDatabase;
-import io.lumeo.state.StatePlace.SqliteFile;
+import io.lumeo.state.StateLocation;
+import io.lumeo.state.StateLocation.PostgresDatabase;
+import io.lumeo.state.StateLocation.SqliteFile;
 import io.lumeo.testing.PostgresServer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,7 +18,7 @@ final class OtherWriter {
   private OtherWriter() {}
 
   /// Starts it: it adds so many records, one after the other.
-  static Process start(AuditPlace place, StatePlace state, Path output, int count)
+  static Process start(AuditLocation place, StateLocation state, Path output, int count)
       throws IOException {
     return new ProcessBuilder(
             List.of(
@@ -38,7 +38,7 @@ final class OtherWriter {
         .start();
   }
 
-  private static StatePlace state(String text) {
+  private static StateLocation state(String text) {
     return text.startsWith("postgresql:")
         ? new PostgresDatabase(
             PostgresAddress.parse(text),
@@ -50,7 +50,7 @@ final class OtherWriter {
   /// What it does.
   public static void main(String[] arguments) throws IOException {
     var place =
-        new AuditPlace(
+        new AuditLocation(
             Path.of(arguments[0]),
             Optional.of(Path.of(arguments[1])),
             Long.parseLong(arguments[2]));

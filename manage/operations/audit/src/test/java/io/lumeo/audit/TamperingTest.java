@@ -50,7 +50,8 @@ class TamperingTest {
   private Verification.Broken broken() throws IOException {
     var byState =
         AuditLog.verify(
-            new AuditPlace(journal.file(), Optional.empty(), 1), Optional.of(journal.database()));
+            new AuditLocation(journal.file(), Optional.empty(), 1),
+            Optional.of(journal.database()));
     var byAnchor = AuditLog.verify(journal.place, Optional.empty());
     assertThat(byState).isInstanceOf(Verification.Broken.class);
     assertThat(byAnchor).isInstanceOf(Verification.Broken.class);
@@ -178,7 +179,8 @@ class TamperingTest {
     }
     rewrite(changed);
     assertThat(
-            AuditLog.verify(new AuditPlace(journal.file(), Optional.empty(), 1), Optional.empty()))
+            AuditLog.verify(
+                new AuditLocation(journal.file(), Optional.empty(), 1), Optional.empty()))
         .isEqualTo(new Verification.Intact(RECORDS, RECORDS, 0));
     assertThat(broken().line()).isEqualTo(from + 1);
   }

@@ -1,8 +1,8 @@
 package io.lumeo.configuration;
 
-import io.lumeo.state.StatePlace;
-import io.lumeo.state.StatePlace.PostgresDatabase;
-import io.lumeo.state.StatePlace.SqliteFile;
+import io.lumeo.state.StateLocation;
+import io.lumeo.state.StateLocation.PostgresDatabase;
+import io.lumeo.state.StateLocation.SqliteFile;
 import io.lumeo.storage.StorageFailure;
 import java.nio.file.Path;
 import java.util.List;
@@ -100,10 +100,10 @@ public record Configuration(
   /// The state's location: a file in the state folder, or the configured database.
   ///
   /// @param secrets reads the password of that, whenever it is needed
-  public StatePlace statePlace(Secrets secrets) {
+  public StateLocation statePlace(Secrets secrets) {
     var file = state.resolve("state.db");
     return database
-        .<StatePlace>map(named ->
+        .<StateLocation>map(named ->
             new PostgresDatabase(
                 named.address(),
                 () ->

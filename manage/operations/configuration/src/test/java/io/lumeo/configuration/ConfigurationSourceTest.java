@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.state.Database;
-import io.lumeo.state.StatePlace;
-import io.lumeo.state.StatePlace.SqliteFile;
+import io.lumeo.state.StateLocation;
+import io.lumeo.state.StateLocation.SqliteFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +30,7 @@ class ConfigurationSourceTest {
   private ConfigurationSource source;
 
   /// Where it is remembered.
-  StatePlace place() {
+  StateLocation place() {
     return new SqliteFile(folder.resolve("state.db"));
   }
 

@@ -150,7 +150,7 @@ public final class HtmlReport {
     return data.concernsWorstFirst().stream().map(this::concern).toList();
   }
 
-  private Element concern(Concern concern) {
+  private Element concern(ReportedProblem concern) {
     var card =
         element(
                 "div",

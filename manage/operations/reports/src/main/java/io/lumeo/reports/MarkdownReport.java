@@ -40,7 +40,7 @@ public final class MarkdownReport {
     actions();
   }
 
-  private void concern(Concern concern) {
+  private void concern(ReportedProblem concern) {
     page.heading(
         3, "%s: %s".formatted(concern.severity().word().toUpperCase(Locale.ROOT), concern.title()));
     page.sentence("%s Since %s.".formatted(concern.meaning(), phrases.time(concern.since())));

@@ -23,7 +23,7 @@ public record ReportData(
     Instant madeAt,
     ZoneId zone,
     List<HostReport> hosts,
-    List<Concern> concerns,
+    List<ReportedProblem> concerns,
     List<ReportedAction> done,
     List<CapacityPlan> plans,
     List<Measured> measured) {
@@ -36,12 +36,12 @@ public record ReportData(
     done = List.copyOf(done);
   }
 
-  List<Concern> concernsWorstFirst() {
+  List<ReportedProblem> concernsWorstFirst() {
     return concerns.stream()
         .sorted(
-            Comparator.comparing(Concern::severity, Comparator.reverseOrder())
-                .thenComparing(Concern::since)
-                .thenComparing(Concern::title))
+            Comparator.comparing(ReportedProblem::severity, Comparator.reverseOrder())
+                .thenComparing(ReportedProblem::since)
+                .thenComparing(ReportedProblem::title))
         .toList();
   }
 

@@ -102,7 +102,7 @@ class MarkdownReportTest {
                 SampleReport.NOW)
             .standing()
             .getFirst();
-    assertThat(Concern.of(notice))
+    assertThat(ReportedProblem.of(notice))
         .satisfies(concern -> {
           assertThat(concern.host()).isEqualTo("db1");
           assertThat(concern.severity()).isEqualTo(Severity.CRITICAL);

@@ -44,7 +44,7 @@ final class SampleReport {
         ZoneId.of("Europe/Berlin"),
         List.of(quiet(), busy(volume, policy), away()),
         List.of(
-            new Concern(
+            new ReportedProblem(
                 Severity.WARNING,
                 "db1",
                 "Policy "
@@ -53,7 +53,7 @@ final class SampleReport {
                 "The newest snapshot is older than was promised.",
                 List.of("lvs -o+lv_time,lv_tags"),
                 NOW.minus(Duration.ofHours(20))),
-            new Concern(
+            new ReportedProblem(
                 Severity.CRITICAL,
                 "db1",
                 "Data of pool vg0/pool0 on db1 is 91 % full",

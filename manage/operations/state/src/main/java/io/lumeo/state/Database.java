@@ -1,7 +1,7 @@
 package io.lumeo.state;
 
-import io.lumeo.state.StatePlace.PostgresDatabase;
-import io.lumeo.state.StatePlace.SqliteFile;
+import io.lumeo.state.StateLocation.PostgresDatabase;
+import io.lumeo.state.StateLocation.SqliteFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -28,7 +28,7 @@ public final class Database implements AutoCloseable {
   private static final int MOST_SPARE = 8;
   private static final String VERSIONS = "component_version";
 
-  private final StatePlace place;
+  private final StateLocation place;
   private final Engine engine;
   private final Handles readers;
   private final Handles writers;
@@ -63,7 +63,7 @@ public final class Database implements AutoCloseable {
     }
   }
 
-  private Database(StatePlace place, Engine engine) {
+  private Database(StateLocation place, Engine engine) {
     this.place = place;
     this.engine = engine;
     this.readers = new Handles(engine, engine::reader);
@@ -81,7 +81,7 @@ public final class Database implements AutoCloseable {
   ///
   /// @throws StateException if another process owns it, naming that process, or if it cannot be
   ///   opened
-  public static Database open(StatePlace place) throws StateException {
+  public static Database open(StateLocation place) throws StateException {
     return switch (place) {
       case SqliteFile(var file) -> {
         var database = new Database(place, Sqlite.owned(file));
@@ -102,7 +102,7 @@ public final class Database implements AutoCloseable {
   ///
   /// @throws StateException if that cannot be found out, or the owner is on another machine, which
   ///   rules out opening beside it
-  public static OptionalLong writerOf(StatePlace place) throws IOException {
+  public static OptionalLong writerOf(StateLocation place) throws IOException {
     return switch (place) {
       case SqliteFile(var file) -> StateLock.holder(file);
       case PostgresDatabase _ -> {
@@ -126,7 +126,7 @@ public final class Database implements AutoCloseable {
   /// Whether the state exists.
   ///
   /// @throws StateException if that cannot be found out
-  public static boolean isThere(StatePlace place) throws StateException {
+  public static boolean isThere(StateLocation place) throws StateException {
     return switch (place) {
       case SqliteFile(var file) -> Files.exists(file);
       case PostgresDatabase _ -> {
@@ -140,7 +140,7 @@ public final class Database implements AutoCloseable {
   /// Opens a state read-only, if it exists.
   ///
   /// @throws StateException if it cannot be read
-  public static Optional<Database> openIfThere(StatePlace place) throws StateException {
+  public static Optional<Database> openIfThere(StateLocation place) throws StateException {
     if (place instanceof SqliteFile(var file) && Files.notExists(file)) {
       return Optional.empty();
     }
@@ -155,7 +155,7 @@ public final class Database implements AutoCloseable {
   /// Opens a state for adding to it, beside its owner on this machine.
   ///
   /// @throws StateException if it is not there or cannot be read, or is of another machine
-  public static Database openBeside(StatePlace place) throws IOException {
+  public static Database openBeside(StateLocation place) throws IOException {
     var database = openWithoutCharge(place, false);
     try {
       if (place instanceof PostgresDatabase) {
@@ -178,11 +178,11 @@ public final class Database implements AutoCloseable {
   /// Opens a state read-only, beside its writer.
   ///
   /// @throws StateException if it is not there or cannot be read
-  public static Database openToRead(StatePlace place) throws StateException {
+  public static Database openToRead(StateLocation place) throws StateException {
     return openWithoutCharge(place, true);
   }
 
-  private static Database openWithoutCharge(StatePlace place, boolean readOnly)
+  private static Database openWithoutCharge(StateLocation place, boolean readOnly)
       throws StateException {
     var engine =
         switch (place) {
@@ -342,7 +342,7 @@ public final class Database implements AutoCloseable {
   /// @param aside where to keep what was there, as a SQLite file
   /// @return whether anything was there
   /// @throws StateException if a process owns it, or it cannot be opened
-  public static boolean restore(StatePlace place, Path copy, Path aside) throws IOException {
+  public static boolean restore(StateLocation place, Path copy, Path aside) throws IOException {
     var wasThere = isThere(place);
     switch (place) {
       case SqliteFile(var file) -> {

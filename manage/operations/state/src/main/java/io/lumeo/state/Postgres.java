@@ -47,13 +47,15 @@ final class Postgres implements Engine {
           word("\\bTEXT\\b", "TEXT COLLATE \"C\""),
           word("\\) WITHOUT ROWID", ")"));
 
-  private final StatePlace.PostgresDatabase place;
+  private final StateLocation.PostgresDatabase place;
   private final Jdbi readers;
   private final Jdbi writers;
   private final Optional<PostgresOwnership> ownership;
 
   private Postgres(
-      StatePlace.PostgresDatabase place, boolean readOnly, Optional<PostgresOwnership> ownership) {
+      StateLocation.PostgresDatabase place,
+      boolean readOnly,
+      Optional<PostgresOwnership> ownership) {
     this.place = place;
     this.readers = jdbi(place, READING);
     this.writers = readOnly ? readers : jdbi(place, WRITING);
@@ -65,16 +67,16 @@ final class Postgres implements Engine {
   }
 
   /// A database that this process owns as soon as it has a [#writer].
-  static Postgres owned(StatePlace.PostgresDatabase place) {
+  static Postgres owned(StateLocation.PostgresDatabase place) {
     return new Postgres(place, false, Optional.of(new PostgresOwnership(place)));
   }
 
   /// A database that another process may own.
-  static Postgres beside(StatePlace.PostgresDatabase place, boolean readOnly) {
+  static Postgres beside(StateLocation.PostgresDatabase place, boolean readOnly) {
     return new Postgres(place, readOnly, Optional.empty());
   }
 
-  private static Jdbi jdbi(StatePlace.PostgresDatabase place, String settings) {
+  private static Jdbi jdbi(StateLocation.PostgresDatabase place, String settings) {
     return Engine.sharing(Jdbi.create(() -> connect(place, settings)))
         .registerArgument(new TextArgument());
   }
@@ -97,7 +99,7 @@ final class Postgres implements Engine {
   }
 
   /// The driver is found by the URL, so it is loaded only when PostgreSQL is used.
-  private static Connection connect(StatePlace.PostgresDatabase place, String settings)
+  private static Connection connect(StateLocation.PostgresDatabase place, String settings)
       throws SQLException {
     var address = place.address();
     var properties = new Properties();

@@ -16,7 +16,7 @@ final class PostgresOwnership {
   /// Bookkeeping tables, left out of copies.
   static final Set<String> TABLES = Set.of("state_charge", "state_script");
 
-  private final StatePlace.PostgresDatabase place;
+  private final StateLocation.PostgresDatabase place;
   private long turn;
 
   /// The current or last owner.
@@ -31,7 +31,7 @@ final class PostgresOwnership {
     }
   }
 
-  PostgresOwnership(StatePlace.PostgresDatabase place) {
+  PostgresOwnership(StateLocation.PostgresDatabase place) {
     this.place = place;
   }
 

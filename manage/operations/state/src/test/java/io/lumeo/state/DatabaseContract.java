@@ -16,7 +16,7 @@ abstract class DatabaseContract {
   static final String TABLE = "CREATE TABLE note (id INTEGER PRIMARY KEY, text TEXT)";
 
   @TempDir Path folder;
-  StatePlace place;
+  StateLocation place;
 
   @BeforeEach
   void choose() {
@@ -24,7 +24,7 @@ abstract class DatabaseContract {
   }
 
   /// A place where nothing was ever remembered.
-  abstract StatePlace newPlace();
+  abstract StateLocation newPlace();
 
   static List<String> texts(Handle handle) {
     return handle.select("SELECT text FROM note ORDER BY id").mapTo(String.class).list();

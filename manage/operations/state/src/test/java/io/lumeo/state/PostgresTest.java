@@ -3,8 +3,8 @@ package io.lumeo.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.state.StatePlace.Password;
-import io.lumeo.state.StatePlace.PostgresDatabase;
+import io.lumeo.state.StateLocation.Password;
+import io.lumeo.state.StateLocation.PostgresDatabase;
 import io.lumeo.testing.PostgresServer;
 import java.io.IOException;
 import java.util.List;

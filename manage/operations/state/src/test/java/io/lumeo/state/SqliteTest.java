@@ -3,7 +3,7 @@ package io.lumeo.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.state.StatePlace.SqliteFile;
+import io.lumeo.state.StateLocation.SqliteFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +15,7 @@ class SqliteTest extends DatabaseContract {
   private Path file;
 
   @Override
-  StatePlace newPlace() {
+  StateLocation newPlace() {
     file = folder.resolve("state.db");
     return new SqliteFile(file);
   }

@@ -30,12 +30,12 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
   /// @param here the host that has the snapshots
   /// @param there where the copies are to be
   static CopyBacklog of(
-      PolicyTerms policy, PolicyTerms copies, Inventory here, CopyTarget there, Instant now) {
+      ResolvedPolicy policy, ResolvedPolicy copies, Inventory here, CopyTarget there, Instant now) {
     var present = present(there);
     var candidates = new HashMap<String, Volume>();
-    var facts = new ArrayList<>(Holdings.snapshots(there.inventory(), Set.of()));
+    var facts = new ArrayList<>(VolumeSelection.snapshots(there.inventory(), Set.of()));
     for (var snapshot : made(policy, here)) {
-      var seen = Holdings.facts(snapshot, false);
+      var seen = VolumeSelection.facts(snapshot, false);
       var created = seen.createdAt();
       if (canBeCopied(snapshot)
           && !present.contains(snapshot.uuid())
@@ -66,14 +66,14 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
   }
 
   private static Stream<Volume> wholeCopies(CopyTarget there) {
-    return Holdings.snapshotVolumes(there.inventory())
+    return VolumeSelection.snapshotVolumes(there.inventory())
         .filter(copy ->
             copy.pool().equals(there.pool().uuid()) && OwnTags.copiedIn(copy.tags()).isPresent());
   }
 
   /// The snapshots of a policy's runs.
-  static List<Volume> made(PolicyTerms policy, Inventory here) {
-    return Holdings.snapshotVolumes(here)
+  static List<Volume> made(ResolvedPolicy policy, Inventory here) {
+    return VolumeSelection.snapshotVolumes(here)
         .filter(snapshot -> {
           var run = SnapshotTags.run(snapshot.tags());
           return run != null && run.policy().equals(policy.id());
@@ -111,10 +111,10 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
   ///
   /// @param volumes their uuids
   static Optional<Instant> reached(
-      PolicyTerms policy, Set<String> volumes, Inventory here, CopyTarget there) {
+      ResolvedPolicy policy, Set<String> volumes, Inventory here, CopyTarget there) {
     var newest = new HashMap<String, Instant>();
     wholeCopies(there)
-        .map(copy -> Holdings.facts(copy, false))
+        .map(copy -> VolumeSelection.facts(copy, false))
         .forEach(copy -> {
           var created = copy.createdAt();
           if (created != null) {
@@ -123,7 +123,7 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
         });
     return made(policy, here).stream()
         .filter(CopyBacklog::canBeCopied)
-        .map(snapshot -> Holdings.facts(snapshot, false).volume())
+        .map(snapshot -> VolumeSelection.facts(snapshot, false).volume())
         .filter(volumes::contains)
         .distinct()
         .map(volume -> newest.getOrDefault(volume, Instant.MIN))

@@ -30,7 +30,7 @@ final class Hooks {
   /// Runs the pre-snapshot hooks in order, stopping at the first failure.
   ///
   /// @return the result of the last one
-  ActionResult before(HostSetup host, PolicyTerms terms, RunKey key)
+  ActionResult before(HostSetup host, ResolvedPolicy terms, RunKey key)
       throws IOException, InterruptedException {
     for (var hook : terms.settings().before()) {
       var intent = Intent.scheduled(terms.actor(), "hook.before", host.name(), key.policy());
@@ -46,7 +46,7 @@ final class Hooks {
   /// Runs all post-snapshot hooks, even if one fails.
   ///
   /// @return the first failure, or the overall result
-  ActionResult after(HostSetup host, PolicyTerms terms, RunKey key)
+  ActionResult after(HostSetup host, ResolvedPolicy terms, RunKey key)
       throws IOException, InterruptedException {
     var first = good("all hooks ran");
     @Nullable IOException notRecorded = null;

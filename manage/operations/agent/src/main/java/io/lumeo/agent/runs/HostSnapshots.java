@@ -28,14 +28,14 @@ final class HostSnapshots {
         classic.merge(origin, 1, Integer::sum);
       }
     }
-    Holdings.snapshotVolumes(inventory)
+    VolumeSelection.snapshotVolumes(inventory)
         .map(snapshot -> new Taken(snapshot, reader.apply(snapshot)))
         .forEach(taken ->
             byVolume.computeIfAbsent(taken.facts().volume(), _ -> new ArrayList<>()).add(taken));
   }
 
   static HostSnapshots of(Inventory inventory) {
-    return of(inventory, snapshot -> Holdings.facts(snapshot, false));
+    return of(inventory, snapshot -> VolumeSelection.facts(snapshot, false));
   }
 
   /// @param reader reads the facts of a snapshot

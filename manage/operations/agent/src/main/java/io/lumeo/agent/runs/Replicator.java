@@ -145,10 +145,10 @@ public final class Replicator {
   /// would release it.
   private void releaseForgotten(Configuration rules, Inventory here) throws IOException {
     var wanted = rules.policyIds();
-    for (var snapshot : Holdings.snapshotVolumes(here).toList()) {
+    for (var snapshot : VolumeSelection.snapshotVolumes(here).toList()) {
       var run = SnapshotTags.run(snapshot.tags()); // none of another installation's
       if (run != null) {
-        for (var holder : Holdings.facts(snapshot, false).holds()) {
+        for (var holder : VolumeSelection.facts(snapshot, false).holds()) {
           if (CopySettings.isOf(run.policy(), holder) && !wanted.contains(holder)) {
             release(
                 snapshot, holder, "policy %s is no longer copied there".formatted(run.policy()));
@@ -200,16 +200,16 @@ public final class Replicator {
 
   /// The replication of one policy to one destination.
   private final class Route {
-    private final PolicyTerms policy;
+    private final ResolvedPolicy policy;
     private final CopySettings settings;
-    private final PolicyTerms copies;
+    private final ResolvedPolicy copies;
     private final Backoff attempts;
     private final Inventory here;
 
     Route(PolicySettings policy, CopySettings settings, Inventory here) {
-      this.policy = PolicyTerms.of(policy);
+      this.policy = ResolvedPolicy.of(policy);
       this.settings = settings;
-      this.copies = PolicyTerms.of(policy.of(settings));
+      this.copies = ResolvedPolicy.of(policy.of(settings));
       this.attempts =
           Replicator.this.attempts.computeIfAbsent(settings.id(), _ -> new Backoff(time));
       this.here = here;
@@ -251,7 +251,7 @@ public final class Replicator {
 
     /// Copies the oldest missing snapshot of each volume, so that no volume starves.
     private Instant copyOldest(CopyTarget there) throws StorageFailure, IOException {
-      var selected = Holdings.uuids(policy.volumes(host.name(), here));
+      var selected = VolumeSelection.uuids(policy.volumes(host.name(), here));
       var missing = CopyBacklog.of(policy, copies, here, there, time.instant()).missing();
       removeUnwanted(there, missing);
       releaseUnselected(selected, missing.keySet());
@@ -283,7 +283,7 @@ public final class Replicator {
         var there = place(); // names were given since
         var stop =
             Retention.reasonToStop(
-                Holdings.snapshots(there.inventory(), Set.of()), copies.retention(), volume);
+                VolumeSelection.snapshots(there.inventory(), Set.of()), copies.retention(), volume);
         if (stop != null) {
           throw new Refused(stop);
         }
@@ -311,7 +311,7 @@ public final class Replicator {
           snapshot,
           there,
           there.freeName(host.name(), snapshot.name()),
-          SnapshotTags.ofCopy(Holdings.facts(snapshot, false), run, copies.id()),
+          SnapshotTags.ofCopy(VolumeSelection.facts(snapshot, false), run, copies.id()),
           copies.id());
     }
 
@@ -376,7 +376,7 @@ public final class Replicator {
     /// Releases the holds of volumes that the policy no longer selects.
     private void releaseUnselected(Set<String> selected, Set<String> missing) throws IOException {
       for (var snapshot : CopyBacklog.made(policy, here)) {
-        var facts = Holdings.facts(snapshot, false);
+        var facts = VolumeSelection.facts(snapshot, false);
         if (facts.holds().contains(copies.id())
             && !selected.contains(facts.volume())
             && !missing.contains(facts.volume())) {

@@ -37,7 +37,7 @@ public record RetentionExplanation(List<Line> lines, List<String> warnings) {
 
   /// Explains what was found on a host.
   public static RetentionExplanation of(
-      List<PolicyTerms> policies, Inventory inventory, Instant now) {
+      List<ResolvedPolicy> policies, Inventory inventory, Instant now) {
     var told = new HashSet<String>();
     var lines = new ArrayList<Line>();
     var warnings = new ArrayList<String>();

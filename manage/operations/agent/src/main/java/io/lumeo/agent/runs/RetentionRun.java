@@ -53,13 +53,13 @@ public final class RetentionRun {
   /// @param inspected the uuids of those that a verification is looking into
   /// @param clockMoved by how much the clock was set lately
   public static RetentionPlan plan(
-      PolicyTerms terms,
+      ResolvedPolicy terms,
       Inventory inventory,
       Set<String> inspected,
       Instant now,
       Duration clockMoved) {
     return Retention.plan(
-        Holdings.snapshots(inventory, inspected), terms.retention(), now, clockMoved);
+        VolumeSelection.snapshots(inventory, inspected), terms.retention(), now, clockMoved);
   }
 
   /// Snapshots orphaned by removed policies, by policy id; no retention deletes them. Held ones are
@@ -69,8 +69,8 @@ public final class RetentionRun {
   public static SortedMap<String, List<SnapshotFacts>> leftBehind(
       Inventory inventory, Set<String> known) {
     var left = new TreeMap<String, List<SnapshotFacts>>();
-    for (var volume : Holdings.snapshotVolumes(inventory).toList()) {
-      var snapshot = Holdings.facts(volume, false);
+    for (var volume : VolumeSelection.snapshotVolumes(inventory).toList()) {
+      var snapshot = VolumeSelection.facts(volume, false);
       var run = SnapshotTags.run(volume.tags()); // none of another installation's
       if (run != null
           && run.policy().equals(snapshot.owner())
@@ -115,13 +115,13 @@ public final class RetentionRun {
   public RunReport runAfter(
       RunReport made,
       HostSetup host,
-      PolicyTerms terms,
+      ResolvedPolicy terms,
       Set<String> inspected,
       Instant now,
       Duration clockMoved)
       throws StorageFailure, IOException {
     var inventory = host.system().outline();
-    var snapshots = new ArrayList<>(Holdings.snapshots(inventory, inspected));
+    var snapshots = new ArrayList<>(VolumeSelection.snapshots(inventory, inspected));
     for (var line : made.lines()) {
       if (line.result() instanceof ActionResult.Would(var plan)
           && plan.change() instanceof Change.CreateSnapshot change) {
@@ -133,7 +133,7 @@ public final class RetentionRun {
   }
 
   private static SnapshotFacts wouldBe(
-      PolicyTerms terms, Change.CreateSnapshot change, Instant now) {
+      ResolvedPolicy terms, Change.CreateSnapshot change, Instant now) {
     return new SnapshotFacts(
         change.name(),
         change.name(),
@@ -149,7 +149,8 @@ public final class RetentionRun {
   ///
   /// @param inventory what the plan was made from
   /// @throws IOException if it cannot be recorded; nothing more is deleted then
-  public RunReport run(HostSetup host, PolicyTerms terms, Inventory inventory, RetentionPlan plan)
+  public RunReport run(
+      HostSetup host, ResolvedPolicy terms, Inventory inventory, RetentionPlan plan)
       throws IOException {
     var report = new RunReport.Builder();
     for (var verdict : plan.verdicts().reversed()) {
@@ -187,7 +188,7 @@ public final class RetentionRun {
   /// @throws StorageFailure if the host cannot be looked at
   /// @throws IOException if it cannot be recorded
   public RunReport run(
-      HostSetup host, PolicyTerms terms, Set<String> inspected, Instant now, Duration clockMoved)
+      HostSetup host, ResolvedPolicy terms, Set<String> inspected, Instant now, Duration clockMoved)
       throws StorageFailure, IOException {
     var inventory = host.system().outline();
     return run(host, terms, inventory, plan(terms, inventory, inspected, now, clockMoved));

@@ -57,7 +57,7 @@ public record RunNow(
   ///
   /// @throws StorageFailure if the host cannot be looked at
   /// @throws IOException if it cannot be recorded
-  public Ended run(HostSetup host, PolicyTerms terms)
+  public Ended run(HostSetup host, ResolvedPolicy terms)
       throws StorageFailure, IOException, InterruptedException {
     var inventory = host.system().outline();
     var volumes = terms.volumes(host.name(), inventory);
@@ -73,7 +73,7 @@ public record RunNow(
   }
 
   private RunReport snapshots(
-      HostSetup host, PolicyTerms terms, Inventory inventory, List<Volume> volumes)
+      HostSetup host, ResolvedPolicy terms, Inventory inventory, List<Volume> volumes)
       throws StorageFailure, IOException, InterruptedException {
     var began = clock.instant().truncatedTo(ChronoUnit.SECONDS);
     var made =

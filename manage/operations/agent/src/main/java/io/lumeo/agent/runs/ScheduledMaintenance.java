@@ -64,7 +64,7 @@ public final class ScheduledMaintenance {
   /// @return when the next is due
   /// @throws StorageFailure if the host cannot be looked at; what is due stays due
   /// @throws IOException if something cannot be recorded
-  public Instant round(List<PolicyTerms> policies, List<TrimSettings> trims)
+  public Instant round(List<ResolvedPolicy> policies, List<TrimSettings> trims)
       throws StorageFailure, IOException, InterruptedException {
     giveUpInterrupted();
     var next = Instant.MAX;
@@ -108,7 +108,7 @@ public final class ScheduledMaintenance {
     }
   }
 
-  private Instant verify(PolicyTerms terms, VerificationSettings settings, Inventory inventory)
+  private Instant verify(ResolvedPolicy terms, VerificationSettings settings, Inventory inventory)
       throws StorageFailure, IOException, InterruptedException {
     var task = Task.verification(terms.id());
     var volumes = terms.volumes(host.name(), inventory);
@@ -132,14 +132,15 @@ public final class ScheduledMaintenance {
 
   /// The volumes that have snapshots or should have. A volume newer than the policy's last run, or
   /// whose policy has not run yet, needs none. For copies: the source volumes that have any.
-  private SortedSet<String> toVerify(PolicyTerms terms, Inventory inventory, List<Volume> volumes) {
+  private SortedSet<String> toVerify(
+      ResolvedPolicy terms, Inventory inventory, List<Volume> volumes) {
     if (terms.isOfCopies()) {
       return terms.ownVolumes(inventory);
     }
     var made = terms.timetable().newestDue(time.instant().minus(SNAPSHOT_GRACE));
     var hasRun =
         history.firstSeen(Task.snapshot(terms.id()), host.name()).filter(made::isBefore).isEmpty();
-    return Holdings.uuids(
+    return VolumeSelection.uuids(
         volumes.stream()
             .filter(volume ->
                 (hasRun && !isYounger(volume, made))
@@ -166,7 +167,7 @@ public final class ScheduledMaintenance {
             Task.trim(settings.name()),
             "trim:" + settings.name(),
             settings.timetable().of(settings.name()),
-            Holdings.uuids(TrimRun.volumes(settings, host.name(), inventory)));
+            VolumeSelection.uuids(TrimRun.volumes(settings, host.name(), inventory)));
     if (due.run().isPresent()) {
       var gain = trim.run(host, settings, due.volumes());
       end(due.run().get(), gain.report().result(), gain.detail());

@@ -48,7 +48,7 @@ sealed interface SnapshotChoice {
   /// @param changedBytesPerHour how much of the volume is overwritten in an hour, if it is known
   /// @param trash how long what policies delete can be taken back
   record Question(
-      PolicyTerms terms,
+      ResolvedPolicy terms,
       RunKey key,
       Inventory inventory,
       HostSnapshots snapshots,
@@ -75,7 +75,7 @@ sealed interface SnapshotChoice {
     private static final Amount GROUP_RESERVE = new Amount.Percent(5);
 
     private final Question question;
-    private final PolicyTerms terms;
+    private final ResolvedPolicy terms;
     private final SnapshotSettings settings;
     private final Volume volume;
 
@@ -204,7 +204,7 @@ sealed interface SnapshotChoice {
           .filter(other ->
               other.pool().equals(volume.pool())
                   && TrashRun.isOfPolicy(other, question.trash(), question.now()))
-          .map(other -> Holdings.facts(other, false))
+          .map(other -> VolumeSelection.facts(other, false))
           .toList();
     }
 

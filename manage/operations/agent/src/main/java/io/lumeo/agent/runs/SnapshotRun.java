@@ -83,7 +83,11 @@ public final class SnapshotRun {
   /// @throws StorageFailure if the host cannot be looked at
   /// @throws IOException if it cannot be recorded
   public RunReport run(
-      HostSetup host, PolicyTerms terms, RunKey key, Collection<String> volumes, Inventory current)
+      HostSetup host,
+      ResolvedPolicy terms,
+      RunKey key,
+      Collection<String> volumes,
+      Inventory current)
       throws StorageFailure, IOException, InterruptedException {
     var report = new RunReport.Builder();
     var inventory = current;
@@ -134,7 +138,7 @@ public final class SnapshotRun {
   }
 
   private static List<Volume> made(Inventory inventory, RunKey key) {
-    return Holdings.snapshotVolumes(inventory)
+    return VolumeSelection.snapshotVolumes(inventory)
         .filter(snapshot -> key.equals(SnapshotTags.run(snapshot.tags())))
         .toList();
   }
@@ -146,7 +150,7 @@ public final class SnapshotRun {
   private Inventory without(
       List<Volume> made,
       HostSetup host,
-      PolicyTerms terms,
+      ResolvedPolicy terms,
       Inventory inventory,
       RunReport.Builder report)
       throws StorageFailure, IOException {
@@ -173,7 +177,7 @@ public final class SnapshotRun {
   /// @return the host as it is then
   private IndexedInventory choose(
       HostSetup host,
-      PolicyTerms terms,
+      ResolvedPolicy terms,
       RunKey key,
       Volume volume,
       IndexedInventory before,
@@ -209,7 +213,7 @@ public final class SnapshotRun {
 
   private SnapshotChoice choice(
       HostSetup host,
-      PolicyTerms terms,
+      ResolvedPolicy terms,
       RunKey key,
       IndexedInventory indexed,
       Volume volume,
@@ -230,19 +234,19 @@ public final class SnapshotRun {
             clock.instant()));
   }
 
-  private ActionResult refuse(HostSetup host, PolicyTerms terms, Volume volume, String reason)
+  private ActionResult refuse(HostSetup host, ResolvedPolicy terms, Volume volume, String reason)
       throws IOException {
     return changes.refuse(intent(host, terms, "snapshot.create", volume.uuid()), reason);
   }
 
-  private static Intent intent(HostSetup host, PolicyTerms terms, String verb, String uuid) {
+  private static Intent intent(HostSetup host, ResolvedPolicy terms, String verb, String uuid) {
     return Intent.scheduled(terms.actor(), verb, host.name(), uuid);
   }
 
   /// Skips the whole group because one member cannot be taken.
   private void leaveAll(
       HostSetup host,
-      PolicyTerms terms,
+      ResolvedPolicy terms,
       List<Wanted> wanted,
       Inventory inventory,
       RunReport.Builder report)
@@ -261,7 +265,7 @@ public final class SnapshotRun {
 
   private void makeBetweenHooks(
       HostSetup host,
-      PolicyTerms terms,
+      ResolvedPolicy terms,
       RunKey key,
       List<Wanted> wanted,
       Inventory inventory,
@@ -280,7 +284,8 @@ public final class SnapshotRun {
   }
 
   /// Even an interrupted agent resumes a database that it paused.
-  private void afterwards(HostSetup host, PolicyTerms terms, RunKey key, RunReport.Builder report)
+  private void afterwards(
+      HostSetup host, ResolvedPolicy terms, RunKey key, RunReport.Builder report)
       throws IOException, InterruptedException {
     var interrupted = Thread.interrupted();
     try {
@@ -296,14 +301,14 @@ public final class SnapshotRun {
   }
 
   /// Runs only the post-snapshot hooks, for a run that crashed between the hooks.
-  public ActionResult runHooksAfter(HostSetup host, PolicyTerms terms, RunKey key)
+  public ActionResult runHooksAfter(HostSetup host, ResolvedPolicy terms, RunKey key)
       throws IOException, InterruptedException {
     return hooks.after(host, terms, key);
   }
 
   private void make(
       HostSetup host,
-      PolicyTerms terms,
+      ResolvedPolicy terms,
       List<Wanted> wanted,
       Inventory inventory,
       RunReport.Builder report)
@@ -334,7 +339,7 @@ public final class SnapshotRun {
   /// An incomplete group is useless, so its snapshots are deleted at once.
   private void takeBack(
       HostSetup host,
-      PolicyTerms terms,
+      ResolvedPolicy terms,
       List<Change.CreateSnapshot> made,
       String reason,
       RunReport.Builder report)

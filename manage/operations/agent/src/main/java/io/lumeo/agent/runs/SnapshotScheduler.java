@@ -92,7 +92,7 @@ public final class SnapshotScheduler {
   /// @return when the next is due
   /// @throws StorageFailure if the host cannot be looked at; what is due stays due
   /// @throws IOException if something cannot be recorded; what was begun is gone on with next time
-  public Instant round(List<PolicyTerms> policies)
+  public Instant round(List<ResolvedPolicy> policies)
       throws StorageFailure, IOException, InterruptedException {
     var seen = host.system().outline();
     current = seen;
@@ -106,7 +106,7 @@ public final class SnapshotScheduler {
   /// The same with a fresh inventory. It is read again before anything is created or deleted.
   ///
   /// @param seen that inventory
-  public Instant round(List<PolicyTerms> policies, Inventory seen)
+  public Instant round(List<ResolvedPolicy> policies, Inventory seen)
       throws StorageFailure, IOException, InterruptedException {
     var inventory = resumeInterrupted(policies) ? host.system().outline() : seen;
     var next = Instant.MAX;
@@ -122,7 +122,7 @@ public final class SnapshotScheduler {
   }
 
   /// Clears the troubles of paused or removed policies, which nobody could resolve.
-  private void forgetTroublesOfOthers(List<PolicyTerms> policies) {
+  private void forgetTroublesOfOthers(List<ResolvedPolicy> policies) {
     var objects = new HashSet<String>();
     for (var terms : policies) {
       objects.add(Trouble.trashOf(terms.id()));
@@ -135,7 +135,7 @@ public final class SnapshotScheduler {
   }
 
   /// Purging is irreversible, so it needs a trusted clock.
-  private void emptyTrash(List<PolicyTerms> policies, Inventory seen)
+  private void emptyTrash(List<ResolvedPolicy> policies, Inventory seen)
       throws StorageFailure, IOException {
     if (clockMoved.get().abs().compareTo(CLOCK_LIMIT) > 0) {
       return;
@@ -147,13 +147,14 @@ public final class SnapshotScheduler {
   }
 
   /// A snapshot that cannot be purged still takes space: reports that to its policy.
-  private void reportUnpurged(RunReport emptied, Inventory inventory, List<PolicyTerms> policies) {
+  private void reportUnpurged(
+      RunReport emptied, Inventory inventory, List<ResolvedPolicy> policies) {
     var stuck = new HashMap<String, String>();
     for (var line : emptied.lines()) {
       if (!line.result().isGood()) {
         inventory
             .volume(line.object())
-            .map(volume -> Holdings.facts(volume, false))
+            .map(volume -> VolumeSelection.facts(volume, false))
             .map(SnapshotFacts::owner)
             .ifPresent(owner ->
                 stuck.merge(
@@ -176,7 +177,7 @@ public final class SnapshotScheduler {
   /// Resumes runs interrupted by a crash or an audit log failure.
   ///
   /// @return whether there were any
-  private boolean resumeInterrupted(List<PolicyTerms> policies)
+  private boolean resumeInterrupted(List<ResolvedPolicy> policies)
       throws StorageFailure, IOException, InterruptedException {
     var any = false;
     for (var run : history.underWay(host.name())) {
@@ -194,7 +195,7 @@ public final class SnapshotScheduler {
     return any;
   }
 
-  private void resumeInterrupted(RunRecord run, PolicyTerms terms)
+  private void resumeInterrupted(RunRecord run, ResolvedPolicy terms)
       throws StorageFailure, IOException, InterruptedException {
     current = null;
     // The application paused for this run is still waiting, even if the storage is unreachable.
@@ -202,7 +203,7 @@ public final class SnapshotScheduler {
       released.add(key(run));
     }
     if (DueRuns.isStillDue(run, terms.timetable(), clock.instant()) && terms.settings().enabled()) {
-      var volumes = Holdings.uuids(terms.volumes(host.name(), host.system().outline()));
+      var volumes = VolumeSelection.uuids(terms.volumes(host.name(), host.system().outline()));
       released.remove(key(run)); // its hooks before are run again
       make(run, terms, volumes);
       return;
@@ -214,9 +215,9 @@ public final class SnapshotScheduler {
             + (released.contains(key(run)) ? "" : "; a hook after it failed"));
   }
 
-  private Instant round(PolicyTerms terms, Inventory inventory)
+  private Instant round(ResolvedPolicy terms, Inventory inventory)
       throws StorageFailure, IOException, InterruptedException {
-    var volumes = Holdings.uuids(terms.volumes(host.name(), inventory));
+    var volumes = VolumeSelection.uuids(terms.volumes(host.name(), inventory));
     var task = Task.snapshot(terms.id());
     history.selected(task, host.name(), volumes.size());
     if (volumes.isEmpty()) {
@@ -238,17 +239,17 @@ public final class SnapshotScheduler {
 
   /// Retention still applies when the volumes are gone or renamed, or their snapshots would take
   /// space for ever.
-  private void retainOrphans(PolicyTerms terms, Inventory inventory)
+  private void retainOrphans(ResolvedPolicy terms, Inventory inventory)
       throws StorageFailure, IOException {
     var owns =
-        Holdings.snapshots(inventory, inspected).stream()
+        VolumeSelection.snapshots(inventory, inspected).stream()
             .anyMatch(snapshot -> terms.id().equals(snapshot.owner()));
     if (owns && isRetentionDue(terms)) {
       retain(terms, inventory);
     }
   }
 
-  private void make(RunRecord run, PolicyTerms terms, Collection<String> volumes)
+  private void make(RunRecord run, ResolvedPolicy terms, Collection<String> volumes)
       throws StorageFailure, IOException, InterruptedException {
     var inventory = current != null ? current : host.system().outline();
     current = null;
@@ -271,14 +272,14 @@ public final class SnapshotScheduler {
     }
   }
 
-  private boolean isRetentionDue(PolicyTerms terms) {
+  private boolean isRetentionDue(ResolvedPolicy terms) {
     var last = retainedAt.get(terms.id());
     var now = clock.instant();
     return last == null || last.isAfter(now) || !now.isBefore(last.plus(RETENTION_EVERY));
   }
 
   /// Reads a fresh inventory only if the last one shows something to delete.
-  private void retain(PolicyTerms terms, Inventory seen) throws StorageFailure, IOException {
+  private void retain(ResolvedPolicy terms, Inventory seen) throws StorageFailure, IOException {
     var now = clock.instant();
     if (RetentionRun.plan(terms, seen, inspected, now, clockMoved.get()).deletions().isEmpty()) {
       retainedAt.put(terms.id(), now);
@@ -288,7 +289,7 @@ public final class SnapshotScheduler {
     }
   }
 
-  private void retain(PolicyTerms terms) throws StorageFailure, IOException {
+  private void retain(ResolvedPolicy terms) throws StorageFailure, IOException {
     var now = clock.instant();
     retainedAt.put(terms.id(), now);
     current = null;

@@ -116,7 +116,8 @@ public final class TrashRun {
     failedPurges
         .keySet()
         .retainAll(
-            Holdings.uuids(Stream.of(expired, purgeableEarly).flatMap(List::stream).toList()));
+            VolumeSelection.uuids(
+                Stream.of(expired, purgeableEarly).flatMap(List::stream).toList()));
     for (var volume : expired) {
       if (!stopping.getAsBoolean()) {
         report.add(inventory.nameOf(volume), remove(host, volume, now));

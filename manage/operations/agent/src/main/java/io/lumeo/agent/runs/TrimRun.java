@@ -49,7 +49,7 @@ public final class TrimRun {
 
   /// The volumes of a host that a trim is for and that can be trimmed now.
   public static List<Volume> volumes(TrimSettings settings, String host, Inventory inventory) {
-    return Holdings.selected(host, inventory, settings.volumes(), List.of()).stream()
+    return VolumeSelection.selected(host, inventory, settings.volumes(), List.of()).stream()
         .filter(volume -> volume.can(Capability.TRIM))
         .toList();
   }

@@ -49,8 +49,8 @@ public final class VerificationRun {
 
   /// A policy's newest usable snapshot of a volume.
   public static Optional<SnapshotFacts> newest(
-      Inventory inventory, PolicyTerms terms, String volume) {
-    return Holdings.snapshots(inventory, Set.of()).stream()
+      Inventory inventory, ResolvedPolicy terms, String volume) {
+    return VolumeSelection.snapshots(inventory, Set.of()).stream()
         .filter(snapshot ->
             terms.id().equals(snapshot.owner())
                 && volume.equals(snapshot.volume())
@@ -74,7 +74,7 @@ public final class VerificationRun {
   /// @throws IOException if it cannot be recorded
   public RunReport run(
       HostSetup host,
-      PolicyTerms terms,
+      ResolvedPolicy terms,
       VerificationSettings settings,
       Set<String> volumes,
       Progress progress)
@@ -197,7 +197,7 @@ public final class VerificationRun {
   /// The usable snapshots of the same volume that were taken before one, oldest first.
   private static List<SnapshotFacts> earlier(Inventory inventory, String uuid) {
     var all =
-        Holdings.snapshots(inventory, Set.of()).stream()
+        VolumeSelection.snapshots(inventory, Set.of()).stream()
             .filter(VerificationRun::isUsable)
             .sorted(Comparator.comparing(VerificationRun::createdAt))
             .toList();

@@ -118,7 +118,7 @@ final class AlertRound implements PeriodicJob {
         seen.host()
             .advisor(seen.inventory().withUsage(seen.usage()), options)
             .withSpaces(
-                inputs.forecasts().outlook(host).map(HostOutlook::spaces).orElse(Map.of())));
+                inputs.forecasts().outlook(host).map(HostForecast::spaces).orElse(Map.of())));
   }
 
   private Alerting.Setup setup(Configuration current) {

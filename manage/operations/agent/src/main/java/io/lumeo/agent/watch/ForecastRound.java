@@ -38,7 +38,7 @@ final class ForecastRound implements PeriodicJob {
   private final ChangeRates changes;
   private final RuleChanges rules;
   private final Supplier<Configuration> configuration;
-  private final Map<String, HostOutlook> outlooks = new ConcurrentHashMap<>();
+  private final Map<String, HostForecast> outlooks = new ConcurrentHashMap<>();
   private @Nullable Instant began;
 
   ForecastRound(
@@ -100,7 +100,7 @@ final class ForecastRound implements PeriodicJob {
   }
 
   /// Forecasts one host on request.
-  static HostOutlook look(
+  static HostForecast look(
       Inventory inventory,
       Samples samples,
       Function<AuditQuery, List<AuditRecord>> audit,
@@ -113,9 +113,9 @@ final class ForecastRound implements PeriodicJob {
         .events(inventory, from)
         .forEach((pool, changes) ->
             events.computeIfAbsent(pool, _ -> new ArrayList<>()).addAll(changes));
-    return HostOutlook.of(
+    return HostForecast.of(
         inventory,
-        histories(samples, HostOutlook.series(inventory), from, now),
+        histories(samples, HostForecast.series(inventory), from, now),
         events,
         SpaceCounts.snapshots(configuration.state(), inventory),
         configuration.growth(),
@@ -144,7 +144,7 @@ final class ForecastRound implements PeriodicJob {
   }
 
   /// A host's latest forecast, if any.
-  Optional<HostOutlook> outlook(String host) {
+  Optional<HostForecast> outlook(String host) {
     return Optional.ofNullable(outlooks.get(host));
   }
 }

@@ -27,7 +27,7 @@ final class GrowthForecasts implements ForecastSource {
   private static final Duration BURST = Duration.ofHours(1);
 
   private final Function<String, Optional<HostStatus>> hosts;
-  private final Function<String, Optional<HostOutlook>> outlooks;
+  private final Function<String, Optional<HostForecast>> outlooks;
   private final ChangeRates changes;
   private final InstantSource clock;
 
@@ -42,7 +42,7 @@ final class GrowthForecasts implements ForecastSource {
   /// @param clock the time of day
   GrowthForecasts(
       Function<String, Optional<HostStatus>> hosts,
-      Function<String, Optional<HostOutlook>> outlooks,
+      Function<String, Optional<HostForecast>> outlooks,
       ChangeRates changes,
       InstantSource clock) {
     this.hosts = hosts;

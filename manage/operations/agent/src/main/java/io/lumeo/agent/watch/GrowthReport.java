@@ -35,7 +35,7 @@ final class GrowthReport {
   /// @param foreseen whether to show the forecast, or only the history
   /// @return nothing when nothing was ever measured
   static Optional<Growth> of(
-      Pool pool, List<Sample> history, @Nullable HostOutlook outlook, boolean foreseen) {
+      Pool pool, List<Sample> history, @Nullable HostForecast outlook, boolean foreseen) {
     if (history.isEmpty()) {
       return Optional.empty();
     }
@@ -82,7 +82,7 @@ final class GrowthReport {
     return bands;
   }
 
-  private static Growth.@Nullable Full full(HostOutlook outlook, Pool pool) {
+  private static Growth.@Nullable Full full(HostForecast outlook, Pool pool) {
     var first = FullDate.first(outlook.datesOf(pool.uuid())).orElse(null);
     Instant early = first == null ? null : first.when().early();
     return first == null || early == null

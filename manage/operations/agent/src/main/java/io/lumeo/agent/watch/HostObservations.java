@@ -39,7 +39,7 @@ final class HostObservations {
       Set.of("lumeo_thin_pool_data_used_bytes", "lumeo_thin_pool_time_to_full_seconds");
 
   private final HostStatus host;
-  private final Optional<HostOutlook> outlook;
+  private final Optional<HostForecast> outlook;
   private final Baselines baselines;
   private final List<Trouble> troubles;
   private final GrowthTerms terms;
@@ -48,7 +48,7 @@ final class HostObservations {
 
   private HostObservations(
       HostStatus host,
-      Optional<HostOutlook> outlook,
+      Optional<HostForecast> outlook,
       Baselines baselines,
       List<Trouble> troubles,
       List<GrowthSettings> growth,
@@ -66,7 +66,7 @@ final class HostObservations {
   /// @param growth the configured rules
   static List<Observation> of(
       HostStatus host,
-      Optional<HostOutlook> outlook,
+      Optional<HostForecast> outlook,
       Baselines baselines,
       List<Trouble> troubles,
       List<GrowthSettings> growth,
@@ -186,7 +186,7 @@ final class HostObservations {
   }
 
   /// Skips dates that an automatic extension averts.
-  private void dates(Inventory inventory, HostOutlook foreseen) {
+  private void dates(Inventory inventory, HostForecast foreseen) {
     var volumes =
         inventory.volumes().stream()
             .collect(Collectors.toMap(Volume::uuid, Function.identity(), (a, b) -> a));
@@ -236,8 +236,8 @@ final class HostObservations {
   }
 
   /// Adds to a pool's alerts how much space its snapshots take.
-  private void relief(HostOutlook foreseen, Pool pool) {
-    OnDemand.relief(foreseen, pool)
+  private void relief(HostForecast foreseen, Pool pool) {
+    OnDemandMonitoring.relief(foreseen, pool)
         .map(help -> "its snapshots take room: " + help)
         .ifPresent(why ->
             seen.replaceAll(any ->

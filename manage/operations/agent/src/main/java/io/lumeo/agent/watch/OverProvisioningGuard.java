@@ -1,6 +1,6 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.Gate;
+import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.forecasts.Forecast;
 import io.lumeo.forecasts.Forecaster;
@@ -31,7 +31,7 @@ public record OverProvisioningGuard(Configuration configuration, Optional<Databa
   }
 
   /// Checks a change.
-  public Gate.Verdict judge(Inventory inventory, Change change, Instant now) {
+  public AdmissionCheck.Verdict judge(Inventory inventory, Change change, Instant now) {
     return switch (change) {
       case Change.CreateVolume volume ->
           judge(inventory, inventory.pool(volume.pool()), volume.sizeBytes(), now);
@@ -40,7 +40,7 @@ public record OverProvisioningGuard(Configuration configuration, Optional<Databa
               .volume(clone.source())
               .map(source ->
                   judge(inventory, inventory.pool(source.pool()), source.sizeBytes(), now))
-              .orElse(new Gate.Open());
+              .orElse(new AdmissionCheck.Open());
       case Change.ExtendVolume extended ->
           inventory
               .volume(extended.volume())
@@ -51,14 +51,15 @@ public record OverProvisioningGuard(Configuration configuration, Optional<Databa
                       inventory.pool(volume.pool()),
                       extended.sizeBytes() - volume.sizeBytes(),
                       now))
-              .orElse(new Gate.Open());
-      default -> new Gate.Open();
+              .orElse(new AdmissionCheck.Open());
+      default -> new AdmissionCheck.Open();
     };
   }
 
-  private Gate.Verdict judge(Inventory inventory, Optional<Pool> pool, long newBytes, Instant now) {
+  private AdmissionCheck.Verdict judge(
+      Inventory inventory, Optional<Pool> pool, long newBytes, Instant now) {
     if (pool.isEmpty() || !pool.get().isThin()) {
-      return new Gate.Open();
+      return new AdmissionCheck.Open();
     }
     var limits = configuration.overProvisioning();
     var terms = new GrowthTerms(configuration.growth());
@@ -71,11 +72,11 @@ public record OverProvisioningGuard(Configuration configuration, Optional<Databa
                 limits.promisedPercent() / 100.0,
                 limits.freePercent() / 100.0);
     if (admission.admitted()) {
-      return new Gate.Open();
+      return new AdmissionCheck.Open();
     }
     return switch (limits.action()) {
-      case WARN -> new Gate.Warned(admission.reason());
-      case REFUSE -> new Gate.Closed(admission.reason());
+      case WARN -> new AdmissionCheck.Warned(admission.reason());
+      case REFUSE -> new AdmissionCheck.Closed(admission.reason());
     };
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.runs.Holdings;
+import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -83,7 +83,7 @@ record ReclaimableSpace(Inventory inventory, Map<String, SnapshotSpace> spaces) 
             .filter(volume -> volume.pool().equals(pool.uuid()))
             .map(Volume::uuid)
             .collect(Collectors.toSet());
-    return Holdings.snapshots(inventory, Set.of()).stream()
+    return VolumeSelection.snapshots(inventory, Set.of()).stream()
         .filter(snapshot -> snapshot.createdAt() != null && inIt.contains(snapshot.uuid()))
         .sorted(Comparator.comparing(ReclaimableSpace::createdAt))
         .collect(

@@ -2,7 +2,7 @@ package io.lumeo.agent.watch;
 
 import io.lumeo.agent.TrimGain;
 import io.lumeo.agent.Trouble;
-import io.lumeo.agent.runs.PolicyTerms;
+import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.alerts.Notice;
 import io.lumeo.alerts.Quantity;
@@ -17,13 +17,13 @@ import io.lumeo.forecasts.PerformanceRule.LatencyOver;
 import io.lumeo.forecasts.Purchase;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.reports.CapacityPlan;
-import io.lumeo.reports.Concern;
 import io.lumeo.reports.Growth;
 import io.lumeo.reports.HostReport;
 import io.lumeo.reports.Measured;
 import io.lumeo.reports.PolicyReport;
 import io.lumeo.reports.ReportData;
 import io.lumeo.reports.ReportedAction;
+import io.lumeo.reports.ReportedProblem;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import java.time.Duration;
@@ -108,7 +108,7 @@ final class ReportBuilder {
   }
 
   private CapacityPlan plan(
-      Inventory inventory, HostOutlook outlook, Pool group, Map<Integer, List<Purchase>> all) {
+      Inventory inventory, HostForecast outlook, Pool group, Map<Integer, List<Purchase>> all) {
     var purchases = new TreeMap<Integer, Purchase>();
     for (var months : PLANNED_MONTHS) {
       var day = now.plus(MONTH.multipliedBy(months));
@@ -200,12 +200,12 @@ final class ReportBuilder {
         standing.copies().stream()
             .map(copies -> new PolicyReport.Copies(copies.copies().to(), copies.upTo()))
             .toList(),
-        inventory == null ? List.of() : verdicts(PolicyTerms.of(policy), inventory));
+        inventory == null ? List.of() : verdicts(ResolvedPolicy.of(policy), inventory));
   }
 
   /// Retention's current verdicts. A real run also spares snapshots under verification, and allows
   /// for clock jumps.
-  private List<PolicyReport.Verdict> verdicts(PolicyTerms terms, Inventory inventory) {
+  private List<PolicyReport.Verdict> verdicts(ResolvedPolicy terms, Inventory inventory) {
     return RetentionRun.plan(terms, inventory, Set.of(), now, Duration.ZERO).verdicts().stream()
         .filter(verdict -> terms.id().equals(verdict.snapshot().owner()))
         .map(verdict ->
@@ -283,7 +283,8 @@ final class ReportBuilder {
     if (promises != null && promises.promisedBytes() > 0) {
       notes.add("%s: %s.".formatted(name, promises.text()));
     }
-    OnDemand.relief(outlook, pool).ifPresent(help -> notes.add("%s: %s.".formatted(name, help)));
+    OnDemandMonitoring.relief(outlook, pool)
+        .ifPresent(help -> notes.add("%s: %s.".formatted(name, help)));
     return notes;
   }
 
@@ -307,11 +308,11 @@ final class ReportBuilder {
     return notes;
   }
 
-  private List<Concern> concerns() {
+  private List<ReportedProblem> concerns() {
     return Stream.concat(
             facts.standing().stream()
                 .filter(notice -> concerns(notice) && !isToldByItsTrouble(notice))
-                .map(Concern::of),
+                .map(ReportedProblem::of),
             facts.troubles().stream()
                 .filter(trouble -> trouble.kind() == Trouble.Kind.SNAPSHOT_FAILED)
                 .filter(trouble -> isAbout(trouble.host()))
@@ -337,8 +338,8 @@ final class ReportBuilder {
   }
 
   /// Alerts cover all other troubles.
-  private static Concern concern(Trouble trouble) {
-    return new Concern(
+  private static ReportedProblem concern(Trouble trouble) {
+    return new ReportedProblem(
         Severity.WARNING,
         trouble.host(),
         "Policy %s on %s did not take all of its snapshots"

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 record ReportFacts(
     Configuration configuration,
     List<HostStatus> hosts,
-    Map<String, HostOutlook> outlooks,
+    Map<String, HostForecast> outlooks,
     Map<String, List<Sample>> histories,
     Map<String, List<PolicyObservations.Standing>> standings,
     List<Notice> standing,

@@ -38,7 +38,7 @@ record ReportSources(
     Troubles troubles,
     Samples samples,
     Supplier<List<HostStatus>> hosts,
-    Function<String, Optional<HostOutlook>> outlooks,
+    Function<String, Optional<HostForecast>> outlooks,
     ReportFacts.BaselineSource baselines)
     implements ReportRuns.Facts {
   /// How far back a growth chart reaches.
@@ -51,7 +51,7 @@ record ReportSources(
     var known = hosts.get();
     var inventories = known.stream().map(HostStatus::inventory).filter(Objects::nonNull).toList();
     var measured = measured(database);
-    var foreseen = new HashMap<String, HostOutlook>();
+    var foreseen = new HashMap<String, HostForecast>();
     var histories = new HashMap<String, List<Sample>>();
     for (var inventory : inventories) {
       outlooks.apply(inventory.system()).ifPresent(any -> foreseen.put(any.host(), any));

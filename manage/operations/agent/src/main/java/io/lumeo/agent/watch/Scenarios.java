@@ -1,7 +1,7 @@
 package io.lumeo.agent.watch;
 
-import io.lumeo.agent.runs.Holdings;
-import io.lumeo.agent.runs.PolicyTerms;
+import io.lumeo.agent.runs.ResolvedPolicy;
+import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.alerts.Quantity;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.PolicySettings;
@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 
 /// Evaluates what-if scenarios. Pure.
 record Scenarios(
-    Configuration configuration, Inventory inventory, HostOutlook foreseen, Instant now) {
+    Configuration configuration, Inventory inventory, HostForecast foreseen, Instant now) {
 
   Optional<WhatIf> whatIf(Pool pool, Scenario supposition) {
     return switch (supposition) {
@@ -69,14 +69,14 @@ record Scenarios(
   }
 
   private Set<String> deletedBy(PolicySettings policy, Scenario.Keep keep) {
-    var rules = PolicyTerms.of(policy).retention();
+    var rules = ResolvedPolicy.of(policy).retention();
     var deleted = new HashSet<>(deletedBy(with(rules, keep.bucket(), keep.count())));
     deleted.removeAll(deletedBy(rules));
     return deleted;
   }
 
   private Set<String> deletedBy(RetentionPolicy rules) {
-    return Retention.plan(Holdings.snapshots(inventory, Set.of()), rules, now, Duration.ZERO)
+    return Retention.plan(VolumeSelection.snapshots(inventory, Set.of()), rules, now, Duration.ZERO)
         .verdicts()
         .stream()
         .filter(verdict -> !verdict.keep())

@@ -46,7 +46,8 @@ public record UsageForecast(
   /// The usage forecasts of a host, first to be full first.
   ///
   /// @param rules the alert rules
-  public static List<UsageForecast> of(Inventory inventory, HostOutlook outlook, List<Rule> rules) {
+  public static List<UsageForecast> of(
+      Inventory inventory, HostForecast outlook, List<Rule> rules) {
     var first = FullDate.first(outlook.dates());
     var fillings = new ArrayList<UsageForecast>();
     for (var date : outlook.dates()) {

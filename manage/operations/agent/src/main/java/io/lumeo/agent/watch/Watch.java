@@ -351,10 +351,10 @@ public final class Watch implements Monitoring {
   }
 
   /// The forecast of each polled host, by name.
-  public Map<String, HostOutlook> outlooks() {
+  public Map<String, HostForecast> outlooks() {
     return monitors.watched().stream()
         .flatMap(host -> forecasts.outlook(host.host()).stream())
-        .collect(Collectors.toUnmodifiableMap(HostOutlook::host, outlook -> outlook));
+        .collect(Collectors.toUnmodifiableMap(HostForecast::host, outlook -> outlook));
   }
 
   /// Flushes pending samples. The state file stays open.

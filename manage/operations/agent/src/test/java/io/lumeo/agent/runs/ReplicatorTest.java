@@ -146,7 +146,7 @@ class ReplicatorTest {
 
   private void protect() throws Exception {
     for (var host : List.of("host", "backup")) {
-      var terms = configuration.policiesOn(host).stream().map(PolicyTerms::of).toList();
+      var terms = configuration.policiesOn(host).stream().map(ResolvedPolicy::of).toList();
       (host.equals("host") ? protection : protectionOfBackup).round(terms);
     }
   }
@@ -166,7 +166,7 @@ class ReplicatorTest {
   }
 
   private List<Volume> copies() {
-    return Holdings.snapshotVolumes(backup.contents()).toList();
+    return VolumeSelection.snapshotVolumes(backup.contents()).toList();
   }
 
   private List<String> held() {
@@ -193,7 +193,7 @@ class ReplicatorTest {
       nextDay();
       copy();
       upkeep.round(
-          configuration.policiesOn("backup").stream().map(PolicyTerms::of).toList(), List.of());
+          configuration.policiesOn("backup").stream().map(ResolvedPolicy::of).toList(), List.of());
     }
     assertThat(backup.inspections())
         .isNotEmpty()

@@ -114,8 +114,8 @@ class ScheduledMaintenanceTest {
             .formatted(more));
   }
 
-  private static List<PolicyTerms> terms(Configuration configuration) {
-    return configuration.policies().stream().map(PolicyTerms::of).toList();
+  private static List<ResolvedPolicy> terms(Configuration configuration) {
+    return configuration.policies().stream().map(ResolvedPolicy::of).toList();
   }
 
   /// Until four in the morning after the policy has made its snapshot at one.
@@ -175,7 +175,7 @@ class ScheduledMaintenanceTest {
   void aSnapshotThatCannotBeReadIsAFailure() throws Exception {
     var configuration = verified("");
     untilVerification(configuration);
-    var snapshot = Holdings.snapshotVolumes(system.inventory()).findFirst().orElseThrow();
+    var snapshot = VolumeSelection.snapshotVolumes(system.inventory()).findFirst().orElseThrow();
     system.setReadable(snapshot.uuid(), false);
     upkeep().round(terms(configuration), configuration.trim());
 
@@ -190,7 +190,7 @@ class ScheduledMaintenanceTest {
     var configuration = verified("      manifest: /SHA256SUMS");
     untilVerification(configuration);
     system.setNotVerifiable(
-        Holdings.snapshotVolumes(system.inventory()).findFirst().orElseThrow().uuid());
+        VolumeSelection.snapshotVolumes(system.inventory()).findFirst().orElseThrow().uuid());
     upkeep().round(terms(configuration), configuration.trim());
 
     assertThat(lastVerification().result()).isEqualTo(RunRecord.Result.REFUSED);
@@ -210,10 +210,10 @@ class ScheduledMaintenanceTest {
     system.apply(system.plan(earlier), Progress.none());
     var configuration = verified("");
     untilVerification(configuration);
-    Holdings.snapshotVolumes(system.inventory())
+    VolumeSelection.snapshotVolumes(system.inventory())
         .filter(snapshot -> wasRaw || !snapshot.name().equals("earlier"))
         .forEach(snapshot -> system.setRaw(snapshot.uuid()));
-    Holdings.snapshotVolumes(system.inventory())
+    VolumeSelection.snapshotVolumes(system.inventory())
         .filter(snapshot -> timesOut && snapshot.name().equals("earlier"))
         .forEach(snapshot -> system.setTooSlow(snapshot.uuid()));
     upkeep().round(terms(configuration), configuration.trim());
@@ -307,7 +307,7 @@ class ScheduledMaintenanceTest {
     upkeep().round(terms(configuration), configuration.trim());
     assertThat(lastVerification().detail()).contains("line 1 is not one that sha256sum writes");
 
-    var snapshot = Holdings.snapshotVolumes(system.inventory()).findFirst().orElseThrow();
+    var snapshot = VolumeSelection.snapshotVolumes(system.inventory()).findFirst().orElseThrow();
     system.setReadable(snapshot.uuid(), false);
     place.time.passUntil(Instant.parse("2026-03-04T04:00:00Z"));
     upkeep().round(terms(configuration), configuration.trim());
@@ -357,7 +357,7 @@ class ScheduledMaintenanceTest {
   void whateverADriverThrowsProvesNothing() throws Exception {
     var configuration = verified("");
     untilVerification(configuration);
-    var snapshot = Holdings.snapshotVolumes(system.inventory()).findFirst().orElseThrow();
+    var snapshot = VolumeSelection.snapshotVolumes(system.inventory()).findFirst().orElseThrow();
     var run = new VerificationRun(place.ledger(), inspected);
     for (var mishap : List.of(Mishap.ANSWERS_GARBAGE, Mishap.IS_NOT_REACHED)) {
       system.unreliable(new Random(1), 1, EnumSet.of(mishap));

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.agent.ActionResult;
+import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.ForecastSource;
-import io.lumeo.agent.Gate;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
@@ -87,7 +87,7 @@ class SnapshotSchedulerTest {
   private TrashSettings trashed = TrashSettings.standard();
 
   /// From the first of March on.
-  private void runNightly(SnapshotScheduler protection, List<PolicyTerms> terms, int lastDay)
+  private void runNightly(SnapshotScheduler protection, List<ResolvedPolicy> terms, int lastDay)
       throws Exception {
     protection.round(terms);
     for (var day = 2; day <= lastDay; day++) {
@@ -115,13 +115,13 @@ class SnapshotSchedulerTest {
         () -> isStopping);
   }
 
-  private List<PolicyTerms> policies(String policies) {
+  private List<ResolvedPolicy> policies(String policies) {
     return place.configure("policies:\n" + policies).policies().stream()
-        .map(PolicyTerms::of)
+        .map(ResolvedPolicy::of)
         .toList();
   }
 
-  private List<PolicyTerms> nightly() {
+  private List<ResolvedPolicy> nightly() {
     return policies(
         """
           - id: nightly
@@ -136,7 +136,7 @@ class SnapshotSchedulerTest {
   }
 
   private List<Volume> snapshots() throws StorageFailure {
-    return Holdings.snapshotVolumes(system.inventory()).toList();
+    return VolumeSelection.snapshotVolumes(system.inventory()).toList();
   }
 
   private List<String> names() throws StorageFailure {
@@ -308,7 +308,8 @@ class SnapshotSchedulerTest {
     assertThat(names()).hasSize(3).last().isEqualTo("home-nightly-20260305T010000Z");
   }
 
-  private RunReport run(ChangeService changes, PolicyTerms terms, RunKey key, Set<String> volumes)
+  private RunReport run(
+      ChangeService changes, ResolvedPolicy terms, RunKey key, Set<String> volumes)
       throws Exception {
     return new SnapshotRun(
             changes, place.ledger(), ForecastSource.none(), () -> trashed, place.time)
@@ -320,7 +321,7 @@ class SnapshotSchedulerTest {
     var protection = protection();
     var terms = nightly();
     protection.round(terms);
-    var restores = new Restores(place.changes(), place.ledger(), "uid:0", "local");
+    var restores = new SnapshotOperations(place.changes(), place.ledger(), "uid:0", "local");
     for (var day = 2; day <= 9; day++) {
       at("2026-03-0%dT01:00:00Z".formatted(day));
       protection.round(terms);
@@ -366,7 +367,7 @@ class SnapshotSchedulerTest {
       at(at);
       protection.round(terms);
     }
-    assertThat(snapshots().stream().map(one -> Holdings.facts(one, false).classes()))
+    assertThat(snapshots().stream().map(one -> VolumeSelection.facts(one, false).classes()))
         .as("on a Monday at midnight, at noon, and on the next day")
         .containsExactly(
             new TreeSet<>(Set.of("daily", "weekly")),
@@ -505,7 +506,7 @@ class SnapshotSchedulerTest {
     assertThat(snapshots()).isEmpty();
   }
 
-  private List<PolicyTerms> together() {
+  private List<ResolvedPolicy> together() {
     return policies(
         """
           - id: pair
@@ -623,7 +624,7 @@ class SnapshotSchedulerTest {
                 inventory.warnings()),
             volume -> {
               read.incrementAndGet();
-              return Holdings.facts(volume, false);
+              return VolumeSelection.facts(volume, false);
             });
     for (var volume : inventory.volumes()) {
       assertThat(snapshots.of(volume.uuid())).hasSize(volume.uuid().equals(home) ? 1000 : 0);
@@ -1218,11 +1219,12 @@ class SnapshotSchedulerTest {
     var inventory = system.inventory();
     var volume = inventory.volume(home).orElseThrow();
     var snapshot = snapshots().getFirst();
-    var restores = new Restores(place.changes(), place.ledger(), "uid:0", "local");
-    var warning = place.changes().guardedBy((_, _) -> new Gate.Warned("the pool is small"));
+    var restores = new SnapshotOperations(place.changes(), place.ledger(), "uid:0", "local");
+    var warning =
+        place.changes().guardedBy((_, _) -> new AdmissionCheck.Warned("the pool is small"));
 
     assertThat(
-            new Restores(warning, place.ledger(), "uid:0", "local")
+            new SnapshotOperations(warning, place.ledger(), "uid:0", "local")
                 .toNewVolume(host(), snapshot, "home-as-it-was", Progress.none())
                 .isGood())
         .isTrue();
@@ -1251,7 +1253,8 @@ class SnapshotSchedulerTest {
     assertThat(place.records("volume.rollback").getFirst().entry().actor()).isEqualTo("uid:0");
     assertThat(place.results("snapshot.copy-out")).containsExactly(AuditResult.DONE);
 
-    var dry = new Restores(place.changes().dryRun(true), place.ledger(), "uid:0", "local");
+    var dry =
+        new SnapshotOperations(place.changes().dryRun(true), place.ledger(), "uid:0", "local");
     assertThat(
             dry.files(host(), snapshot, List.of("/x"), Path.of("/tmp"), Progress.none()).copied())
         .isEmpty();

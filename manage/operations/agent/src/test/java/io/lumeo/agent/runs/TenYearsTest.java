@@ -58,7 +58,7 @@ class TenYearsTest {
     private final Workplace place;
     private final MemorySystem system;
     private final HostSetup host;
-    private final PolicyTerms terms;
+    private final ResolvedPolicy terms;
     private final ZoneId zone;
     private ClockWatch clock;
     private SnapshotScheduler protection;
@@ -77,7 +77,7 @@ class TenYearsTest {
       host = Workplace.host(system);
       this.zone = ZoneId.of(zone);
       terms =
-          PolicyTerms.of(
+          ResolvedPolicy.of(
               place
                   .configure(
                       """
@@ -138,7 +138,8 @@ class TenYearsTest {
     /// Names of the snapshots there are.
     Set<String> present() throws StorageFailure {
       var names = new TreeSet<String>();
-      Holdings.snapshotVolumes(system.inventory()).forEach(volume -> names.add(volume.name()));
+      VolumeSelection.snapshotVolumes(system.inventory())
+          .forEach(volume -> names.add(volume.name()));
       return names;
     }
 
@@ -247,7 +248,8 @@ class TenYearsTest {
                     history.host,
                     history.terms,
                     new RunKey("p", due),
-                    Holdings.uuids(history.terms.volumes("host", history.system.inventory())),
+                    VolumeSelection.uuids(
+                        history.terms.volumes("host", history.system.inventory())),
                     history.host.system().outline());
     var deleted =
         new RetentionRun(dry, TrashSettings::standard)

@@ -124,9 +124,10 @@ class ChannelMappingTest {
   @Test
   void aChannelThatIsNotThereIsNamedWithThoseThatAre() {
     var configuration = channel("kind: command, command: [/bin/page]");
-    assertThat(OnDemand.test(configuration, "c", secrets(), programs, () -> NOW).result())
+    assertThat(OnDemandMonitoring.test(configuration, "c", secrets(), programs, () -> NOW).result())
         .isEqualTo(Delivery.Result.DELIVERED);
-    assertThatThrownBy(() -> OnDemand.test(configuration, "d", secrets(), programs, () -> NOW))
+    assertThatThrownBy(
+            () -> OnDemandMonitoring.test(configuration, "d", secrets(), programs, () -> NOW))
         .hasMessage("there is no channel 'd'; there are: c");
   }
 

@@ -46,7 +46,7 @@ class FillingVolumesTest {
   /// The alerts that stand when these are all that is known, after any time they must last.
   private List<String> alerts(Fleet host, Map<SeriesKey, List<Sample>> histories, String growth) {
     List<GrowthSettings> rules = Configured.with(growth).growth();
-    var outlook = HostOutlook.of(host.inventory(NOW), histories, Map.of(), Map.of(), rules, NOW);
+    var outlook = HostForecast.of(host.inventory(NOW), histories, Map.of(), Map.of(), rules, NOW);
     var seen =
         HostObservations.of(
             monitors.watched("db1").orElseThrow(),

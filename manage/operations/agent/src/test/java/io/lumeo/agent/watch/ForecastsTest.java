@@ -299,7 +299,7 @@ class ForecastsTest {
         Fleet.host("db1")
             .with(Fleet.mounted("home", 8 * Fleet.GIB))
             .with(Fleet.snapshot("snap", "home-uuid", NOW, Fleet.GIB));
-    var series = HostOutlook.series(host.inventory(NOW));
+    var series = HostForecast.series(host.inventory(NOW));
     assertThat(series)
         .extracting(SeriesKey::measure)
         .containsExactly(
@@ -308,7 +308,8 @@ class ForecastsTest {
             Measure.METADATA_USED,
             Measure.FILE_SYSTEM_USED,
             Measure.DATA_USED);
-    var outlook = HostOutlook.of(host.inventory(NOW), Map.of(), Map.of(), Map.of(), List.of(), NOW);
+    var outlook =
+        HostForecast.of(host.inventory(NOW), Map.of(), Map.of(), Map.of(), List.of(), NOW);
     assertThat(outlook.dates())
         .extracting(FullDate::what)
         .contains(Full.FILE_SYSTEM, Full.SNAPSHOT_STORE, Full.METADATA);

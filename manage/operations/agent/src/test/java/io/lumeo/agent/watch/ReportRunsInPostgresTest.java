@@ -1,8 +1,8 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.state.PostgresAddress;
-import io.lumeo.state.StatePlace;
-import io.lumeo.state.StatePlace.PostgresDatabase;
+import io.lumeo.state.StateLocation;
+import io.lumeo.state.StateLocation.PostgresDatabase;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.PostgresServer;
 import java.io.IOException;
@@ -12,7 +12,7 @@ import java.util.Optional;
 /// The same, remembered in PostgreSQL.
 @Nightly
 class ReportRunsInPostgresTest extends ReportRunsTest {
-  private final StatePlace place =
+  private final StateLocation place =
       new PostgresDatabase(
           PostgresAddress.parse(PostgresServer.shared().newDatabase()),
           () -> Optional.of(PostgresServer.PASSWORD),

@@ -209,7 +209,7 @@ class ReportRunsTest {
       measured(station);
       var now = station.now;
       List<PollResult> looks = List.of(host.seen(now), Fleet.host("web1").missed(now, null));
-      var demand = new OnDemand(station.configuration, station.database, looks);
+      var demand = new OnDemandMonitoring(station.configuration, station.database, looks);
       var all = demand.report(settings(station, "all"), Duration.ofDays(1), now);
       assertThat(all.hosts()).extracting(one -> one.name()).containsExactly("db1", "web1");
       assertThat(MarkdownReport.of(all))

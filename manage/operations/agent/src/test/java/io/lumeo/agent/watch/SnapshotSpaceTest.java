@@ -37,7 +37,7 @@ class SnapshotSpaceTest {
   private final Map<String, SnapshotSpace> spaces = new HashMap<>();
   private Inventory inventory;
   private Pool pool;
-  private HostOutlook outlook;
+  private HostForecast outlook;
 
   @BeforeEach
   void foresee() {
@@ -61,7 +61,7 @@ class SnapshotSpaceTest {
               NOW.minus(Duration.ofDays(day)), (double) (host.poolUsedBytes - day * GIB / 2)));
     }
     var key = new SeriesKey("db1", Fleet.POOL, Measure.DATA_USED);
-    outlook = HostOutlook.of(inventory, Map.of(key, history), Map.of(), spaces, List.of(), NOW);
+    outlook = HostForecast.of(inventory, Map.of(key, history), Map.of(), spaces, List.of(), NOW);
   }
 
   @Test
@@ -75,7 +75,7 @@ class SnapshotSpaceTest {
 
   @Test
   void whatNobodyNeedsIsOfferedWithTheDaysThatItGains() {
-    assertThat(OnDemand.relief(outlook, pool).orElseThrow())
+    assertThat(OnDemandMonitoring.relief(outlook, pool).orElseThrow())
         .matches("deleting 10 snapshots frees about 20 GiB, \\+(39|40) days");
   }
 

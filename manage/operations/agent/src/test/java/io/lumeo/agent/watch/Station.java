@@ -7,8 +7,8 @@ import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.TimeSource;
 import io.lumeo.agent.Troubles;
+import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
-import io.lumeo.audit.AuditPlace;
 import io.lumeo.audit.Redaction;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandResult;
@@ -16,8 +16,8 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.Secrets;
 import io.lumeo.forecasts.DiskCounters;
 import io.lumeo.state.Database;
-import io.lumeo.state.StatePlace;
-import io.lumeo.state.StatePlace.SqliteFile;
+import io.lumeo.state.StateLocation;
+import io.lumeo.state.StateLocation.SqliteFile;
 import io.lumeo.testing.ScriptedCommands;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -57,13 +57,13 @@ final class Station implements AutoCloseable {
   Watch watch;
   Database database;
   private final Path folder;
-  private final StatePlace place;
+  private final StateLocation place;
 
   Station(Path folder, String yaml) throws IOException {
     this(folder, new SqliteFile(folder.resolve("state.db")), yaml);
   }
 
-  Station(Path folder, StatePlace place, String yaml) throws IOException {
+  Station(Path folder, StateLocation place, String yaml) throws IOException {
     this.folder = folder;
     this.place = place;
     this.configuration = configured(yaml);
@@ -79,7 +79,7 @@ final class Station implements AutoCloseable {
     database = Database.open(place);
     audit =
         AuditLog.open(
-            new AuditPlace(folder.resolve("audit.jsonl"), Optional.empty(), 1 << 20),
+            new AuditLocation(folder.resolve("audit.jsonl"), Optional.empty(), 1 << 20),
             database,
             () -> now,
             new Random(1),

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 /// @param relief the effect of deleting unneeded snapshots, by pool; missing where it frees nothing
 ///   or is unknown
 /// @param growth the rules that were counted with
-public record HostOutlook(
+public record HostForecast(
     String host,
     Instant at,
     List<FullDate> dates,
@@ -48,7 +48,7 @@ public record HostOutlook(
     List<GrowthSettings> growth) {
   private static final double HEADROOM = 0.2;
 
-  public HostOutlook {
+  public HostForecast {
     dates = List.copyOf(dates);
     outlooks = Map.copyOf(outlooks);
     promises = Map.copyOf(promises);
@@ -83,7 +83,7 @@ public record HostOutlook(
   /// @param events what is known to have changed things at once, by uuid
   /// @param spaces what thin snapshots hold alone, by uuid
   /// @param growth the configured rules
-  public static HostOutlook of(
+  public static HostForecast of(
       Inventory inventory,
       Map<SeriesKey, List<Sample>> histories,
       Map<String, List<Event>> events,
@@ -108,7 +108,7 @@ public record HostOutlook(
             OverProvisioning.of(inventory, pool, terms.reachableBytes(inventory, pool)));
       }
     }
-    return new HostOutlook(
+    return new HostForecast(
             inventory.system(),
             now,
             FullDate.of(resources(inventory, outlooks, terms, now)),
@@ -120,7 +120,7 @@ public record HostOutlook(
         .withRelief(inventory);
   }
 
-  private HostOutlook withRelief(Inventory inventory) {
+  private HostForecast withRelief(Inventory inventory) {
     var snapshots = new ReclaimableSpace(inventory, spaces);
     var found = new HashMap<String, WhatIf>();
     for (var pool : inventory.pools()) {
@@ -130,7 +130,7 @@ public record HostOutlook(
             .ifPresent(whatIf -> found.put(pool.uuid(), whatIf));
       }
     }
-    return new HostOutlook(host, at, dates, outlooks, promises, spaces, found, growth);
+    return new HostForecast(host, at, dates, outlooks, promises, spaces, found, growth);
   }
 
   private static List<Resource> resources(

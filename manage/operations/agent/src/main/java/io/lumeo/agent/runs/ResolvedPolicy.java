@@ -19,10 +19,12 @@ import java.util.stream.Collectors;
 /// A configured policy, converted to the types of the decision functions.
 ///
 /// @param timetable of its snapshots
-public record PolicyTerms(PolicySettings settings, Timetable timetable, RetentionPolicy retention) {
+public record ResolvedPolicy(
+    PolicySettings settings, Timetable timetable, RetentionPolicy retention) {
 
-  public static PolicyTerms of(PolicySettings settings) {
-    return new PolicyTerms(settings, settings.timetable().of(settings.id()), retention(settings));
+  public static ResolvedPolicy of(PolicySettings settings) {
+    return new ResolvedPolicy(
+        settings, settings.timetable().of(settings.id()), retention(settings));
   }
 
   private static RetentionPolicy retention(PolicySettings settings) {
@@ -65,7 +67,7 @@ public record PolicyTerms(PolicySettings settings, Timetable timetable, Retentio
 
   /// The volumes that it selects on a host.
   public List<Volume> volumes(String host, Inventory inventory) {
-    return Holdings.selected(host, inventory, settings.volumes(), settings.except());
+    return VolumeSelection.selected(host, inventory, settings.volumes(), settings.except());
   }
 
   /// Whether it manages copies from other hosts, and so creates no snapshots.
@@ -75,7 +77,7 @@ public record PolicyTerms(PolicySettings settings, Timetable timetable, Retentio
 
   /// The uuids of the volumes, wherever they are, of which there are snapshots of this policy here.
   SortedSet<String> ownVolumes(Inventory inventory) {
-    return Holdings.snapshots(inventory, Set.of()).stream()
+    return VolumeSelection.snapshots(inventory, Set.of()).stream()
         .filter(snapshot -> id().equals(snapshot.owner()))
         .map(SnapshotFacts::volume)
         .collect(Collectors.toCollection(TreeSet::new));

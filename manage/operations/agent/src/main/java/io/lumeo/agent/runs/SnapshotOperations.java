@@ -27,7 +27,7 @@ import java.util.TreeSet;
 
 /// Manual snapshot operations: rollback, clone, file restore and holds. Each is audited under the
 /// caller's name.
-public final class Restores {
+public final class SnapshotOperations {
   private static final DateTimeFormatter UTC =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
@@ -38,7 +38,7 @@ public final class Restores {
 
   /// @param actor who does it: `uid:0`
   /// @param source where they are: `local`, an address
-  public Restores(ChangeService changes, Ledger ledger, String actor, String source) {
+  public SnapshotOperations(ChangeService changes, Ledger ledger, String actor, String source) {
     this.changes = changes;
     this.ledger = ledger;
     this.actor = actor;

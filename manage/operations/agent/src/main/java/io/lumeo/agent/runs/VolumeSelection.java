@@ -17,9 +17,9 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /// Selects the volumes and snapshots of an inventory that policies are about. Pure functions.
-public final class Holdings {
+public final class VolumeSelection {
 
-  private Holdings() {}
+  private VolumeSelection() {}
 
   /// The names of a volume's pool and that pool's ancestors.
   public static List<String> poolNames(Inventory inventory, Volume volume) {
@@ -40,7 +40,7 @@ public final class Holdings {
   public static List<Volume> selected(
       String host, Inventory inventory, List<Selector> selectors, List<Selector> except) {
     return inventory.volumes().stream()
-        .filter(Holdings::isUserVolume)
+        .filter(VolumeSelection::isUserVolume)
         .filter(volume ->
             anyMatches(host, inventory, volume, selectors)
                 && !anyMatches(host, inventory, volume, except))

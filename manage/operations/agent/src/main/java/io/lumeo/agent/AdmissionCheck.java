@@ -6,7 +6,7 @@ import io.lumeo.storage.StorageSystem;
 
 /// Admission check of a change by the owner's rules, as opposed to the system's own.
 @FunctionalInterface
-public interface Gate {
+public interface AdmissionCheck {
 
   /// Checks a change before it is planned.
   Verdict judge(StorageSystem system, Change change) throws StorageFailure;

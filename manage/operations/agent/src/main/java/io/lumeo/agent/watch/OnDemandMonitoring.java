@@ -41,9 +41,10 @@ import java.util.stream.Stream;
 ///
 /// @param database the state file, open for reading at least
 /// @param looks one poll result per host
-public record OnDemand(Configuration configuration, Database database, List<PollResult> looks) {
+public record OnDemandMonitoring(
+    Configuration configuration, Database database, List<PollResult> looks) {
 
-  public OnDemand {
+  public OnDemandMonitoring {
     looks = List.copyOf(looks);
   }
 
@@ -55,7 +56,7 @@ public record OnDemand(Configuration configuration, Database database, List<Poll
   /// A host's forecast.
   ///
   /// @return nothing if the host was not polled, or never answered
-  public Optional<HostOutlook> forecast(String host, Instant now) {
+  public Optional<HostForecast> forecast(String host, Instant now) {
     return inventory(host)
         .map(inventory ->
             ForecastRound.look(
@@ -70,7 +71,7 @@ public record OnDemand(Configuration configuration, Database database, List<Poll
   /// The usage forecasts of a host, first to be full first.
   ///
   /// @param foreseen what [#forecast] says of it
-  public List<UsageForecast> fillings(HostOutlook foreseen) {
+  public List<UsageForecast> fillings(HostForecast foreseen) {
     var inventory = inventory(foreseen.host()).stream().toList();
     var rules = AlertMapping.settings(configuration, inventory).rules();
     return inventory.stream()
@@ -83,14 +84,14 @@ public record OnDemand(Configuration configuration, Database database, List<Poll
   /// @param foreseen what [#forecast] says of its host
   /// @return nothing if the host has no such pool
   public Optional<WhatIf> whatIf(
-      HostOutlook foreseen, Pool pool, Scenario supposition, Instant now) {
+      HostForecast foreseen, Pool pool, Scenario supposition, Instant now) {
     return inventory(foreseen.host())
         .flatMap(inventory ->
             new Scenarios(configuration, inventory, foreseen, now).whatIf(pool, supposition));
   }
 
   /// What would help a pool, in one sentence; empty when nothing is known that would.
-  public static Optional<String> relief(HostOutlook foreseen, Pool pool) {
+  public static Optional<String> relief(HostForecast foreseen, Pool pool) {
     return Optional.ofNullable(foreseen.relief().get(pool.uuid())).map(Scenarios::text);
   }
 
@@ -128,7 +129,7 @@ public record OnDemand(Configuration configuration, Database database, List<Poll
   public ForecastSource foresight(Instant now) {
     var samples = Samples.openToRead(database);
     var hosts = new HashMap<String, HostStatus>();
-    var outlooks = new HashMap<String, HostOutlook>();
+    var outlooks = new HashMap<String, HostForecast>();
     for (var host : watched()) {
       hosts.put(host.host(), remembering(host, samples));
       forecast(host.host(), now).ifPresent(outlook -> outlooks.put(host.host(), outlook));

@@ -12,7 +12,7 @@ import java.util.Optional;
 /// @param anchor a second file that gets each record's hash, best on other storage; a forger must
 ///   change it too
 /// @param rotateAtBytes the size at which the log is rotated
-public record AuditPlace(Path file, Optional<Path> anchor, long rotateAtBytes) {
+public record AuditLocation(Path file, Optional<Path> anchor, long rotateAtBytes) {
 
   /// The log's existing files, oldest first.
   public List<Path> files() throws IOException {

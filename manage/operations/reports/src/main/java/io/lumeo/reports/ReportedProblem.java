@@ -9,7 +9,7 @@ import java.util.List;
 ///
 /// @param host whose trouble it is; empty when it is no host's
 /// @param next what to do
-public record Concern(
+public record ReportedProblem(
     Severity severity,
     String host,
     String title,
@@ -17,13 +17,13 @@ public record Concern(
     List<String> next,
     Instant since) {
 
-  public Concern {
+  public ReportedProblem {
     next = List.copyOf(next);
   }
 
   /// An alert that fires.
-  public static Concern of(Notice notice) {
-    return new Concern(
+  public static ReportedProblem of(Notice notice) {
+    return new ReportedProblem(
         notice.severity(),
         notice.alert().labels().getOrDefault("host", ""),
         notice.text().title(),

@@ -5,10 +5,10 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /// The location of the state database. Its text form is for messages, and has no secrets.
-public sealed interface StatePlace {
+public sealed interface StateLocation {
 
   /// A SQLite file.
-  record SqliteFile(Path path) implements StatePlace {
+  record SqliteFile(Path path) implements StateLocation {
     @Override
     public String toString() {
       return path.toString();
@@ -20,7 +20,7 @@ public sealed interface StatePlace {
   /// @param password is asked for whenever a connection is made
   /// @param formerFile the SQLite file used before; the first owner imports it
   record PostgresDatabase(PostgresAddress address, Password password, Path formerFile)
-      implements StatePlace {
+      implements StateLocation {
     @Override
     public String toString() {
       return address.toString();
