@@ -61,7 +61,7 @@ record LocatedSystems(ProcessEnvironment environment) implements StorageSystems 
       }
       return new Writable(
           host.system(),
-          changes.guardedBy(MountGuard.of(host.settings(), gate)),
+          changes.guardedBy(MountGuard.of(host.settings().location().directory(), gate)),
           Author.byHand(environment.actor(), environment.author(), "local"));
     }
 

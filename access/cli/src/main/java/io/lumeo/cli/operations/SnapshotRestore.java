@@ -84,7 +84,11 @@ final class SnapshotRestore implements Callable<Integer> {
                   .formatted(found.name(), keep ? "" : ", and uses the snapshot up"));
     }
     try (var place = work.open(found)) {
-      var changes = place.changes().guardedBy(MountGuard.of(found.host().settings(), gate(found)));
+      var changes =
+          place
+              .changes()
+              .guardedBy(
+                  MountGuard.of(found.host().settings().location().directory(), gate(found)));
       var restores = new SnapshotOperations(changes, place.ledger(), session.actor(), "local");
       return work.print(
           found, files.isEmpty() ? found.line(volume(restores, found)) : files(restores, found));

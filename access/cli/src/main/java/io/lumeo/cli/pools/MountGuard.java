@@ -1,7 +1,6 @@
 package io.lumeo.cli.pools;
 
 import io.lumeo.agent.AdmissionCheck;
-import io.lumeo.configuration.HostSettings;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
@@ -16,14 +15,10 @@ import java.util.Optional;
 ///
 /// @param directory of the pool
 /// @param next judges what this lets through
-
 public record MountGuard(Path directory, AdmissionCheck next) implements AdmissionCheck {
-  /// The rules `next`, behind this guard if the host is a pool in a folder.
-  public static AdmissionCheck of(HostSettings host, AdmissionCheck next) {
-    return host.location()
-        .directory()
-        .<AdmissionCheck>map(pool -> new MountGuard(pool, next))
-        .orElse(next);
+  /// The rules `next`, behind this guard if the system has a `directory`.
+  public static AdmissionCheck of(Optional<Path> directory, AdmissionCheck next) {
+    return directory.<AdmissionCheck>map(pool -> new MountGuard(pool, next)).orElse(next);
   }
 
   @Override
