@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import type { Pool, Volume } from '../../main/web/api/model.ts';
 
 /** The server that is visited, asked as a program asks it: with the token of its owner. */
@@ -46,8 +47,12 @@ export async function createVolume(name: string, sizeBytes: number, tags: string
   await api('POST', `${LOCAL}/volumes`, { name, pool: pool?.uuid, sizeBytes, tags });
 }
 
-/** Speaks NBD to a volume, as a virtual machine does. */
+/** Speaks NBD to a volume, as a virtual machine does. Returns when the server has seen the client go. */
 export async function nbd(volume: string, command: string): Promise<string> {
-  const { address } = await api<Volume>('GET', `${LOCAL}/volumes/${volume}`);
-  return execFileSync('qemu-io', ['-f', 'raw', '-c', command, address ?? ''], { encoding: 'utf8' });
+  const look = (): Promise<Volume & { isOpen: boolean }> => api('GET', `${LOCAL}/volumes/${volume}`);
+  const output = execFileSync('qemu-io', ['-f', 'raw', '-c', command, (await look()).address ?? ''], { encoding: 'utf8' });
+  while ((await look()).isOpen) {
+    await setTimeout(50);
+  }
+  return output;
 }

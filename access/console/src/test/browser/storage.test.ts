@@ -29,6 +29,22 @@ afterAll(async () => {
   await api('PUT', '/configuration', { text: before, comment: 'without the archive' });
 });
 
+/** A snapshot that is taken while the dialog is open does not become the one to go back to. */
+async function expectTargetOfRollbackToStay({ page }: Visit): Promise<void> {
+  const dialog = page.getByRole('dialog');
+  await page.getByRole('button', { name: 'Roll back', exact: true }).click();
+  await dialog.getByText(/becomes what .*before is/).waitFor();
+  const target = await dialog.getByRole('combobox').inputValue();
+
+  await api('POST', '/systems/local/snapshots', { name: 'later', origin: 'work' });
+  await dialog.getByRole('option', { name: /^later/ }).waitFor({ state: 'attached' });
+  expect(await dialog.getByRole('combobox').inputValue()).toBe(target);
+
+  await dialog.getByRole('button', { name: 'Cancel' }).click();
+  await api('DELETE', '/systems/local/snapshots/later?now=true');
+  await page.getByRole('link', { name: /^later/ }).waitFor({ state: 'detached' });
+}
+
 for (const system of ['local', 'archive']) {
   test(`a volume of ${system} is made, snapshotted, rolled back, deleted, restored and deleted for good`, async ({ browser }) => {
     const visit = await Visit.signedIn(browser, 'operator');
@@ -61,6 +77,7 @@ for (const system of ['local', 'archive']) {
       await nbd('work', 'write -P 2 0 8M');
       await page.getByText(/^[1-9][\d.]* MiB\/s$/).first().waitFor(); // the chart moves
       await page.getByText('Deleting it for good would free 8 MiB').waitFor(); // seen without loading anew
+      await expectTargetOfRollbackToStay(visit);
     } else {
       const copy = await page.getByText(/^lumeo snapshot copy /).textContent();
       execSync(`${process.cwd()}/../../bin/${copy}`, { cwd: archive }); // as it is pasted

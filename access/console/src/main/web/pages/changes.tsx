@@ -52,7 +52,7 @@ export function canSnapshot({ capabilities }: Volume): boolean {
 
 export function TakeSnapshot({ choices, onClose }: Closing & { choices: Located<Volume>[] }) {
   const { t } = useWords();
-  const [chosen, setChosen] = useState('');
+  const [chosen, setChosen] = useState(choices[0] ? pathOf(choices[0]) : '');
   const [typed, setName] = useState<string | null>(null);
   const [percent, setPercent] = useState('20');
   const [now] = useState(() => new Date());
@@ -220,7 +220,8 @@ export function Delete({ volume, onClose }: OfVolume) {
 
 export function RollBack({ volume, snapshots, onClose }: OfVolume & { snapshots: Volume[] }) {
   const { t, language } = useWords();
-  const [chosen, setChosen] = useState('');
+  // Fixed when the dialog opens: a snapshot that a policy takes meanwhile must not become the target.
+  const [chosen, setChosen] = useState(snapshots[0]?.uuid ?? '');
   const [keepContent, setKept] = useState(true);
   const snapshot = snapshots.find(({ uuid }) => uuid === chosen) ?? snapshots[0];
   const label = ({ name, createdAt }: Volume): string => (createdAt ? `${name} · ${moment(createdAt, language)}` : name);

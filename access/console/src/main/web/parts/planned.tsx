@@ -38,13 +38,22 @@ interface PlannedProps {
 
 export function Planned({ title, action, wish, facts, isFinal, isLong, children, onClose, leave }: PlannedProps) {
   const { t } = useWords();
-  const { plan, runs, problem } = useDryRun(wish);
+  // A change alters the lists that its wish is made from. That must not start another plan.
+  const [applied, setApplied] = useState<Wish | null>(null);
+  const { plan, runs, problem } = useDryRun(applied ?? wish);
   const apply = async (): Promise<void> => {
-    if (wish) {
+    if (!wish) {
+      return;
+    }
+    setApplied(wish);
+    try {
       const path = withQuery(wish, plan ? { sequence: String(plan.sequence) } : { dryRun: 'false' });
       const done = await (isLong ? work(wish.method, path, wish.body) : change<Partial<Change>>(wish.method, path, wish.body));
       await changed();
       leave?.(done?.created?.[0] ?? '');
+    } catch (failure) {
+      setApplied(null);
+      throw failure;
     }
   };
   return (
