@@ -20,5 +20,6 @@ module io.lumeo.rest {
   requires static transitive org.jspecify;
 
   exports io.lumeo.rest;
+  exports io.lumeo.rest.client;
   exports io.lumeo.rest.operations;
 }

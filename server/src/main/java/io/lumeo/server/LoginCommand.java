@@ -7,12 +7,9 @@ import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.operations.ConfigurationFile;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.configuration.ServerSettings;
-import io.lumeo.nbd.SocketAddresses;
-import io.lumeo.rest.RunningServer;
-import io.lumeo.rest.Token;
+import io.lumeo.rest.client.ServerClient;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -49,14 +46,12 @@ final class LoginCommand implements Callable<Integer> {
   public Integer call() throws StorageFailure, IOException {
     var folder = directory == null ? usualFolder() : directory;
     var server =
-        RunningServer.find(folder)
+        ServerClient.find(folder)
             .orElseThrow(() ->
                 new StorageException.NotFound(
                     "no server runs in %s; name its folder, or start one with 'lumeo up'"
                         .formatted(folder)));
-    var address = new InetSocketAddress(server.restHost(), server.restPort());
-    var link = server.signInLink(Token.read(folder));
-    console.out().println("http://" + SocketAddresses.toText(address) + link);
+    console.out().println(server.signInLink());
     return ExitCode.OK.code();
   }
 

@@ -11,7 +11,7 @@ import io.lumeo.configuration.ListenAddress;
 import io.lumeo.configuration.ServerSettings;
 import io.lumeo.configuration.ServerSettings.ServedPool;
 import io.lumeo.nbd.SocketAddresses;
-import io.lumeo.rest.RunningServer;
+import io.lumeo.rest.client.RunningServer;
 import io.lumeo.thin.PoolFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -5,11 +5,12 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.Version;
 import io.lumeo.cli.operations.PoolConfiguration;
 import io.lumeo.pools.VolumeService;
+import io.lumeo.rest.NetworkNamespace;
 import io.lumeo.rest.RestServer;
 import io.lumeo.rest.Route;
-import io.lumeo.rest.RunningServer;
-import io.lumeo.rest.ServedFrom;
 import io.lumeo.rest.Token;
+import io.lumeo.rest.client.RunningServer;
+import io.lumeo.rest.client.ServedFrom;
 import io.lumeo.rest.operations.ServedSystems;
 import io.lumeo.rest.operations.StorageResources;
 import io.lumeo.thin.PoolFiles;
@@ -200,7 +201,8 @@ public final class Server implements AutoCloseable {
         tcp.map(address -> address.getAddress().getHostAddress()).orElse(null),
         tcp.map(InetSocketAddress::getPort).orElse(null),
         Version.current(),
-        Instant.now());
+        Instant.now(),
+        NetworkNamespace.OWN);
   }
 
   private Optional<PoolFiles> filesElsewhere() {

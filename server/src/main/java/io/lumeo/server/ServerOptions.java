@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.pools.PoolFormat;
-import io.lumeo.rest.RunningServer;
+import io.lumeo.rest.client.RunningServer;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;

@@ -10,7 +10,7 @@ import io.lumeo.cli.Version;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.cli.operations.WarmUp;
 import io.lumeo.nbd.NbdClient;
-import io.lumeo.rest.RunningServer;
+import io.lumeo.rest.client.RunningServer;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

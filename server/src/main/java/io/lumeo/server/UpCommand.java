@@ -10,7 +10,7 @@ import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.TwoFiles;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.cli.pools.PoolFormat;
-import io.lumeo.rest.RunningServer;
+import io.lumeo.rest.client.RunningServer;
 import io.lumeo.thin.PoolFiles;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -12,7 +12,7 @@ import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.operations.PoolChronicle;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.cli.operations.SystemLocator;
-import io.lumeo.rest.DirectoryPool;
+import io.lumeo.rest.client.DirectoryPool;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageSystem;

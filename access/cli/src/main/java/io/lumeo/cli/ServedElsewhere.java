@@ -1,7 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.rest.ServedFrom;
+import io.lumeo.rest.client.ServedFrom;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -2,8 +2,9 @@ package io.lumeo.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.rest.RunningServer;
+import io.lumeo.rest.NetworkNamespace;
 import io.lumeo.rest.Token;
+import io.lumeo.rest.client.RunningServer;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -49,7 +50,8 @@ class SilentServerTest {
             null,
             null,
             "0.1.0",
-            Instant.EPOCH)
+            Instant.EPOCH,
+            NetworkNamespace.OWN)
         .write(directory);
   }
 

@@ -131,8 +131,7 @@ final class Dispatcher {
     var moved = MOVED.matcher(request.rawPath());
     var successor =
         moved.matches()
-            ? "; it has moved: ask /api/v1/systems/%s/%s"
-                .formatted(ServerClient.OWN, moved.group(1))
+            ? "; it has moved: ask /api/v1/systems/%s/%s".formatted(RestServer.OWN, moved.group(1))
             : "";
     return new StorageException.NotFound("there is no resource " + request.rawPath() + successor);
   }

@@ -7,14 +7,14 @@ import org.jspecify.annotations.Nullable;
 
 /// Network namespaces by the kernel's names, such as `net:[4026531840]`. Each has a 127.0.0.1 of
 /// its own.
-final class NetworkNamespace {
+public final class NetworkNamespace {
   /// That of this process; null on a kernel that has none.
-  static final @Nullable String OWN = read("self");
+  public static final @Nullable String OWN = read("self");
 
   private NetworkNamespace() {}
 
   /// That of a process; null if it is gone, or hidden from the caller.
-  static @Nullable String of(long pid) {
+  public static @Nullable String of(long pid) {
     return read(Long.toString(pid));
   }
 

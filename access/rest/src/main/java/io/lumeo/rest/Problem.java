@@ -63,7 +63,7 @@ public record Problem(String type, String title, int status, String detail) {
     }
   }
 
-  static Problem of(Kind kind, String detail) {
+  public static Problem of(Kind kind, String detail) {
     return new Problem(TYPE_PREFIX + Records.word(kind), kind.title, kind.status, detail);
   }
 
@@ -109,7 +109,7 @@ public record Problem(String type, String title, int status, String detail) {
   }
 
   /// The kind of a failure that is not a system's: of accounts, of the configuration, of a request.
-  public static Kind kind(StorageException failure) {
+  private static Kind kind(StorageException failure) {
     return switch (failure) {
       case StorageException.OutOfRange _ -> Kind.OUT_OF_RANGE;
       case StorageException.OutOfSpace _ -> Kind.OUT_OF_SPACE;
@@ -126,7 +126,7 @@ public record Problem(String type, String title, int status, String detail) {
   }
 
   /// The failure again, at the client: the reverse of [#exception].
-  StorageFailure toFailure() {
+  public StorageFailure toFailure() {
     return switch (kindOrNull()) {
       case NOT_FOUND -> new StorageFailure.NotFound(detail);
       case ALREADY_EXISTS -> new StorageFailure.AlreadyExists(detail);

@@ -36,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 /// [Authenticator] says who asks and the [Router] what is asked; and what changes something goes
 /// through [ChangeRequests], the rest through [Bulkheads].
 public final class RestServer implements AutoCloseable {
+  /// Stands in a path for the served pool and its system, whatever the server calls them.
+  public static final String OWN = "_own";
+
   private static final Duration STOP_GRACE = Duration.ofSeconds(5);
 
   /// As the web server has it.

@@ -66,7 +66,7 @@ public final class Token {
   }
 
   /// 256 random bits, in hexadecimal.
-  static String random() {
+  public static String random() {
     var bits = new byte[32];
     RANDOM.nextBytes(bits);
     return HexFormat.of().formatHex(bits);
@@ -132,12 +132,12 @@ public final class Token {
   }
 
   /// As whom its server runs: the owner of another user's folder, else that of the file.
-  UserPrincipal owner() {
+  public UserPrincipal owner() {
     return owner;
   }
 
   /// What a client sends in `Authorization`.
-  String authorization() {
+  public String authorization() {
     return "Bearer " + new String(text, StandardCharsets.US_ASCII);
   }
 

@@ -13,6 +13,11 @@ import io.lumeo.pools.TrimView;
 import io.lumeo.pools.VolumeRequest;
 import io.lumeo.pools.VolumeService;
 import io.lumeo.pools.VolumeView;
+import io.lumeo.rest.client.Clients;
+import io.lumeo.rest.client.DirectoryPool;
+import io.lumeo.rest.client.RunningServer;
+import io.lumeo.rest.client.ServerClient;
+import io.lumeo.rest.client.Watcher;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.Json;
@@ -115,8 +120,7 @@ class RestServerTest {
   }
 
   private ServerClient client() {
-    return new ServerClient(
-        running("test"), token, Duration.ofSeconds(3), Timeouts.HANG, Timeouts.HANG);
+    return Clients.of(running("test"), token);
   }
 
   private StorageSystem remote() {
@@ -127,7 +131,7 @@ class RestServerTest {
             directory.resolve("here"),
             InstantSource.system(),
             new Random(1));
-    return new RemoteSystem("far", client(), here::inspections);
+    return Clients.remote(client(), here);
   }
 
   private Outcome apply(Change change) throws StorageFailure {
@@ -156,7 +160,8 @@ class RestServerTest {
         null,
         null,
         "0.0",
-        Instant.EPOCH);
+        Instant.EPOCH,
+        NetworkNamespace.OWN);
   }
 
   @AfterEach
@@ -703,7 +708,7 @@ class RestServerTest {
         });
     assertThat(isOver(deleting)).isTrue();
 
-    assertThat(ServerClient.health(server.address(), Timeouts.HANG).status()).isEqualTo("ok");
+    assertThat(Clients.health(server.address()).status()).isEqualTo("ok");
 
     asked.countDown();
     deletion.join();
@@ -749,7 +754,7 @@ class RestServerTest {
       running("test", silent.getLocalPort()).write(directory);
       // The later ones find its queue of connections full.
       for (int i = 0; i < 5; i++) {
-        assertThatThrownBy(() -> RunningServer.find(directory, Duration.ofMillis(50)))
+        assertThatThrownBy(() -> Clients.find(directory, Duration.ofMillis(50)))
             .isInstanceOf(StorageException.Busy.class)
             .hasMessageContaining(
                 "process %d, runs and does not answer", ProcessHandle.current().pid());

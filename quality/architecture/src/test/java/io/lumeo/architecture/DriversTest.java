@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class DriversTest {
   /// The drivers, and the class that chooses one for a configured system.
   private static final String DRIVERS =
-      "lvm\\..*|pools\\..*|rest.DirectoryPool|cli.operations.ConfiguredHosts";
+      "lvm\\..*|pools\\..*|rest.client.DirectoryPool|cli.operations.ConfiguredHosts";
 
   /// What exists only for LVM or measures it: its tuning, its tools for block devices.
   private static final String LVM_VERBS =

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.operations.ServedVolumes;
 import io.lumeo.commands.LocalCommands;
-import io.lumeo.rest.DirectoryPool;
+import io.lumeo.rest.client.DirectoryPool;
 import io.lumeo.server.WholeCommand;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Progress;

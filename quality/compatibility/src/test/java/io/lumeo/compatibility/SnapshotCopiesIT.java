@@ -12,7 +12,7 @@ import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
 import io.lumeo.pools.SnapshotRequest;
 import io.lumeo.pools.VolumeRequest;
-import io.lumeo.rest.DirectoryPool;
+import io.lumeo.rest.client.DirectoryPool;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Pool;

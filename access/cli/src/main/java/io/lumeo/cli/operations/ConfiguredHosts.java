@@ -18,7 +18,7 @@ import io.lumeo.lvm.LvmSystem;
 import io.lumeo.lvm.VolumeDevices;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
-import io.lumeo.rest.DirectoryPool;
+import io.lumeo.rest.client.DirectoryPool;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;

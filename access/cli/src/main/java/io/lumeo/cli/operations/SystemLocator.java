@@ -6,7 +6,7 @@ import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.operations.LocatedSystem.Configured;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
-import io.lumeo.rest.RunningServer;
+import io.lumeo.rest.client.RunningServer;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.lumeo.cli.pools;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
-import io.lumeo.rest.RunningServer;
+import io.lumeo.rest.client.RunningServer;
 import io.lumeo.storage.FileSystem;
 import java.io.IOException;
 import java.io.InterruptedIOException;

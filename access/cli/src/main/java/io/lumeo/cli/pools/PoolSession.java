@@ -5,7 +5,7 @@ import io.lumeo.cli.Console;
 import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.ProgressBar;
-import io.lumeo.rest.RunningServer;
+import io.lumeo.rest.client.RunningServer;
 import java.io.IOException;
 import java.nio.file.Path;
 

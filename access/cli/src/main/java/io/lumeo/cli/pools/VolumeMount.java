@@ -4,7 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.storage.StorageSession;
-import io.lumeo.rest.ServerClient;
+import io.lumeo.rest.client.ServerClient;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;

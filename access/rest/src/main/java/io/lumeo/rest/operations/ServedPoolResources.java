@@ -9,8 +9,8 @@ import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
 import io.lumeo.rest.Page;
 import io.lumeo.rest.ResourceGroup;
+import io.lumeo.rest.RestServer;
 import io.lumeo.rest.Route;
-import io.lumeo.rest.ServerClient;
 import io.lumeo.rest.Shape;
 import java.io.IOException;
 import java.util.Comparator;
@@ -63,7 +63,7 @@ final class ServedPoolResources implements ResourceGroup {
     systems.served(call);
     var pool = volumes.pool();
     var name = call.segment("pool");
-    if (!List.of(pool.name(), pool.uuid(), ServerClient.OWN).contains(name)) {
+    if (!List.of(pool.name(), pool.uuid(), RestServer.OWN).contains(name)) {
       throw new StorageException.NotFound(
           "there is no pool '%s'; the pool here is '%s'".formatted(name, pool.name()));
     }

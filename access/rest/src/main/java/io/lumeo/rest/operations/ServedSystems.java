@@ -12,7 +12,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.rest.Call;
 import io.lumeo.rest.Problem;
-import io.lumeo.rest.ServerClient;
+import io.lumeo.rest.RestServer;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
@@ -70,7 +70,7 @@ public final class ServedSystems {
     var members = members();
     var own =
         members.stream()
-            .filter(member -> name.equals(ServerClient.OWN) && isServed(member))
+            .filter(member -> name.equals(RestServer.OWN) && isServed(member))
             .findFirst();
     return own.isPresent() ? own.get() : Member.named(name, members);
   }
@@ -81,7 +81,7 @@ public final class ServedSystems {
     if (!isServed(member)) {
       throw new StorageException.NotFound(
           "%s has no such resource; only the pool that this server serves has: ask systems/%s"
-              .formatted(member.name(), ServerClient.OWN));
+              .formatted(member.name(), RestServer.OWN));
     }
     return member;
   }

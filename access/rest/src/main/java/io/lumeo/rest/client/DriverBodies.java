@@ -1,4 +1,4 @@
-package io.lumeo.rest;
+package io.lumeo.rest.client;
 
 import io.lumeo.storage.UnfinishedPlan;
 import java.util.List;

@@ -1,11 +1,11 @@
-package io.lumeo.rest;
+package io.lumeo.rest.client;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
+import io.lumeo.rest.NetworkNamespace;
 import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
-import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -56,30 +56,6 @@ public record RunningServer(
 
   private static final String FILE = "server.json";
   private static final int MAX_BYTES = 1 << 16;
-
-  /// One in the network namespace of this process.
-  public RunningServer(
-      String instance,
-      long pid,
-      String restHost,
-      int restPort,
-      @Nullable String nbdSocket,
-      @Nullable String nbdHost,
-      @Nullable Integer nbdPort,
-      String version,
-      Instant startedAt) {
-    this(
-        instance,
-        pid,
-        restHost,
-        restPort,
-        nbdSocket,
-        nbdHost,
-        nbdPort,
-        version,
-        startedAt,
-        NetworkNamespace.OWN);
-  }
 
   /// The server of a directory, if one is running. What a killed server left behind is ignored:
   /// nobody has its port, or not the instance that wrote the file. So is the file in a copy of a
@@ -181,18 +157,6 @@ public record RunningServer(
     if (!ServerClient.health(rest(), limit).instance().equals(instance)) {
       throw new IOException("another server answers in its place");
     }
-  }
-
-  /// Asks it for the path of a new link that signs its owner in to the console.
-  public String signInLink(Token token) throws StorageFailure, IOException {
-    var response =
-        new HttpClient(rest(), token)
-            .send("POST", "/api/v1/links", null, ReadTimeout.of(HEALTH_LIMIT));
-    var body = Json.read(response.body());
-    if (response.status() >= 400) {
-      throw Records.fromTree(body, Problem.class).toFailure();
-    }
-    return Records.fromTree(body, LinkView.class).path();
   }
 
   InetSocketAddress rest() {

@@ -1,12 +1,17 @@
-package io.lumeo.rest;
+package io.lumeo.rest.client;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.nbd.NbdClient;
+import io.lumeo.nbd.SocketAddresses;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.StatusView;
+import io.lumeo.rest.HealthView;
+import io.lumeo.rest.LinkView;
+import io.lumeo.rest.Problem;
+import io.lumeo.rest.RestServer;
+import io.lumeo.rest.Token;
 import io.lumeo.storage.InvalidJson;
-import io.lumeo.storage.Json;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
@@ -31,10 +36,7 @@ import org.jspecify.annotations.Nullable;
 /// A silent server gets periodic liveness checks, which it answers at once even when busy. While it
 /// does, work is awaited without limit.
 public final class ServerClient {
-  /// Stands in a path for the served pool and its system, whatever the server calls them.
-  public static final String OWN = "_own";
-
-  static final String SYSTEM = "/api/v1/systems/" + OWN;
+  static final String SYSTEM = "/api/v1/systems/" + RestServer.OWN;
 
   /// How much of a long list is asked for at once.
   static final int PAGE = 5000;
@@ -79,12 +81,18 @@ public final class ServerClient {
   static HealthView health(InetSocketAddress address, Duration limit) throws IOException {
     var response =
         new HttpClient(address, null).send("GET", "/health", null, ReadTimeout.of(limit));
-    return Records.fromTree(Json.read(response.body()), HealthView.class);
+    return Records.fromTree(response.body(), HealthView.class);
+  }
+
+  /// The URL of a new link that signs the server's owner in to the console.
+  public String signInLink() throws StorageFailure {
+    var path = ask("/api/v1/links", null, LinkView.class).path();
+    return "http://" + SocketAddresses.toText(server.rest()) + path;
   }
 
   /// The kernel's status line of the pool.
   public StatusView status() throws StorageFailure {
-    return one(get(SYSTEM + "/pools/" + OWN + "/status"), StatusView.class);
+    return get(SYSTEM + "/pools/" + RestServer.OWN + "/status", StatusView.class);
   }
 
   /// What is served over NBD, and to whom.
@@ -92,8 +100,7 @@ public final class ServerClient {
     var all = new ArrayList<ExportView>();
     for (var after = ""; ; after = all.getLast().name()) {
       var page =
-          many(
-              get(SYSTEM + "/exports?limit=" + PAGE + "&after=" + encode(after)), ExportView.class);
+          list(SYSTEM + "/exports?limit=" + PAGE + "&after=" + encode(after), ExportView.class);
       all.addAll(page);
       if (page.size() < PAGE) {
         return all;
@@ -130,45 +137,52 @@ public final class ServerClient {
 
   // --- requests
 
-  @Nullable Object get(String path) throws StorageFailure {
-    return tree(false, () -> http.send("GET", path, null, looking));
+  <T> T get(String path, Class<T> type) throws StorageFailure {
+    return exchange(
+        false, () -> Records.fromTree(body(http.send("GET", path, null, looking)), type));
   }
 
-  /// Posts what changes nothing and is soon answered.
-  @Nullable Object ask(String path, Object body) throws StorageFailure {
-    return tree(false, () -> http.send("POST", path, body, looking));
+  <T> List<T> list(String path, Class<T> type) throws StorageFailure {
+    return exchange(
+        false, () -> Records.listFromTree(body(http.send("GET", path, null, looking)), type));
+  }
+
+  /// Posts what is soon answered.
+  <T> T ask(String path, @Nullable Object body, Class<T> type) throws StorageFailure {
+    return exchange(
+        false, () -> Records.fromTree(body(http.send("POST", path, body, looking)), type));
   }
 
   /// Posts what may take long. When `progress` cancels it, the server stops at its next safe point.
-  @Nullable Object work(String path, @Nullable Object body, String what, Progress progress)
+  <T> T work(String path, @Nullable Object body, Class<T> type, String what, Progress progress)
       throws StorageFailure {
     if (progress.isCancelled()) {
       throw new StorageFailure.Cancelled("stopped before it could " + what);
     }
-    io.lumeo.thin.Progress watcher =
-        (done, total) -> {
-          progress.report(what, done, total);
-          return !progress.isCancelled();
-        };
-    return tree(true, () -> http.watch("POST", path, body, watcher, working));
+    return exchange(
+        true, () -> Records.fromTree(body(http.watch(path, body, what, progress, working)), type));
   }
 
   static String encode(String name) {
     return URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
   }
 
-  private interface Exchange {
-    HttpClient.Response run() throws IOException;
+  private static @Nullable Object body(HttpClient.Response response)
+      throws StorageFailure, InvalidJson {
+    if (response.status() >= 400) {
+      throw Records.fromTree(response.body(), Problem.class).toFailure();
+    }
+    return response.body();
   }
 
-  private static @Nullable Object tree(boolean isWork, Exchange exchange) throws StorageFailure {
+  private interface Exchange<T> {
+    T run() throws StorageFailure, IOException;
+  }
+
+  /// Runs a request, and turns what can go wrong on the way into the failure of a system.
+  private static <T> T exchange(boolean isWork, Exchange<T> exchange) throws StorageFailure {
     try {
-      var response = exchange.run();
-      var tree = Json.read(response.body());
-      if (response.status() >= 400) {
-        throw one(tree, Problem.class).toFailure();
-      }
-      return tree;
+      return exchange.run();
     } catch (InvalidJson e) {
       throw senseless(e);
     } catch (StorageException.Denied e) {
@@ -192,22 +206,6 @@ public final class ServerClient {
                 cause.getMessage(),
                 mayHaveWorked ? ", and what it has done before you ask again" : ""),
         cause);
-  }
-
-  static <T> T one(@Nullable Object tree, Class<T> type) throws StorageFailure {
-    try {
-      return Records.fromTree(tree, type);
-    } catch (InvalidJson e) {
-      throw senseless(e);
-    }
-  }
-
-  static <T> List<T> many(@Nullable Object tree, Class<T> type) throws StorageFailure {
-    try {
-      return Records.listFromTree(tree, type);
-    } catch (InvalidJson e) {
-      throw senseless(e);
-    }
   }
 
   /// The server is at fault, so the advice for clients is left out.

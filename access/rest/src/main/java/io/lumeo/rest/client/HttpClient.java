@@ -1,10 +1,11 @@
-package io.lumeo.rest;
+package io.lumeo.rest.client;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.nbd.SocketAddresses;
+import io.lumeo.rest.ProgressLines;
+import io.lumeo.rest.Token;
 import io.lumeo.storage.Json;
-import io.lumeo.thin.Progress;
-import java.io.BufferedInputStream;
+import io.lumeo.storage.Progress;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -26,20 +27,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The token is shown only to a server that has proved to know it; any other is refused with
 /// [StorageException.Denied].
-final class HttpClient {
+record HttpClient(InetSocketAddress address, @Nullable Token token) {
   private static final int MAX_BODY_BYTES = 256 << 20;
 
-  private final InetSocketAddress address;
-  private final @Nullable Token token;
-
-  HttpClient(InetSocketAddress address, @Nullable Token token) {
-    this.address = address;
-    this.token = token;
-  }
-
-  /// A response. Never compared, so the array does no harm.
-  @SuppressWarnings("ArrayRecordComponent")
-  record Response(int status, byte[] body) {}
+  /// A response, with the JSON tree of its body.
+  record Response(int status, @Nullable Object body) {}
 
   /// Sends one request; `body` is a record, a list of records, or null for none.
   ///
@@ -48,25 +40,24 @@ final class HttpClient {
       throws IOException {
     try (var socket = connect(timeout)) {
       var in = ask(socket, request(method, path, body, "application/json"), timeout);
-      var head = head(in);
-      return new Response(head.status(), content(head, in));
+      return whole(head(in), in);
     }
   }
 
-  /// Sends a long-running request and reports its progress. If `progress` cancels, it disconnects;
+  /// Posts a long-running request and reports its progress. If `progress` cancels, it disconnects;
   /// the server notices and stops.
   ///
   /// @throws ConnectException if nothing was sent
   /// @throws InterruptedIOException if `progress` stopped it
   Response watch(
-      String method, String path, @Nullable Object body, Progress progress, ReadTimeout timeout)
+      String path, @Nullable Object body, String what, Progress progress, ReadTimeout timeout)
       throws IOException {
     try (var socket = connect(timeout)) {
-      var in = ask(socket, request(method, path, body, ProgressLines.MEDIA_TYPE), timeout);
+      var in = ask(socket, request("POST", path, body, ProgressLines.MEDIA_TYPE), timeout);
       var head = head(in);
       return head.header("content-type").startsWith(ProgressLines.MEDIA_TYPE)
-          ? lastLine(new ChunkedInput(in), progress)
-          : new Response(head.status(), content(head, in));
+          ? lastLine(in, what, progress)
+          : whole(head, in);
     }
   }
 
@@ -90,7 +81,7 @@ final class HttpClient {
 
   /// Sends a request, and returns the stream of its answer.
   private InputStream ask(Socket socket, byte[] request, ReadTimeout timeout) throws IOException {
-    var in = new BufferedInputStream(new TimedInput(socket, timeout));
+    var in = timeout.input(socket);
     if (token != null) {
       requireProof(token, socket, in);
     }
@@ -159,55 +150,73 @@ final class HttpClient {
     return new Head(Integer.parseInt(status[1]), headers);
   }
 
-  private static byte[] content(Head head, InputStream in) throws IOException {
-    var announced = head.header("content-length");
-    int lengthBytes = announced.isEmpty() ? 0 : (int) length(announced);
-    var body = in.readNBytes(lengthBytes);
-    if (body.length < lengthBytes) {
-      throw new EOFException("the server closed the connection within its answer");
+  private static Response whole(Head head, InputStream in) throws IOException {
+    var length = head.headers().getOrDefault("content-length", "0");
+    if (!length.matches("\\d{1,9}")) {
+      throw new IOException("the server announces an answer of %s bytes".formatted(length));
     }
-    return body;
+    return new Response(head.status(), Json.read(bytes(in, Long.parseLong(length))));
   }
 
-  /// Tells `progress` what the lines say; the last one is the answer.
-  private static Response lastLine(InputStream lines, Progress progress) throws IOException {
-    while (true) {
-      if (!(Json.read(longLine(lines)) instanceof Map<?, ?> line)) {
-        throw new IOException("the server sends a line that is no object");
+  /// Reports each line of a chunked body to `progress`; the last one is the answer.
+  private static Response lastLine(InputStream in, String what, Progress progress)
+      throws IOException {
+    var text = new ByteArrayOutputStream();
+    while (text.size() <= MAX_BODY_BYTES) {
+      for (byte octet : chunk(in)) {
+        text.write(octet);
+        if (octet == '\n') {
+          var last = handleLine(Json.read(text.toByteArray()), what, progress);
+          if (last != null) {
+            return last;
+          }
+          text.reset();
+        }
       }
-      if (line.get("problem") instanceof Map<?, ?> problem) {
-        return new Response(
-            problem.get("status") instanceof Long status ? status.intValue() : 500,
-            Json.write(problem));
-      }
-      if (line.containsKey("result")) {
-        var result = line.get("result");
-        return new Response(200, result == null ? new byte[0] : Json.write(result));
-      }
-      if (line.get("done") instanceof Long done
-          && line.get("total") instanceof Long total
-          && !progress.update(done, total)) {
+      line(in); // the line break that ends a chunk
+    }
+    throw new IOException("the server sends a line that has no end");
+  }
+
+  /// Returns the answer, or null for a line of progress.
+  private static @Nullable Response handleLine(
+      @Nullable Object tree, String what, Progress progress) throws IOException {
+    if (!(tree instanceof Map<?, ?> line)) {
+      throw new IOException("the server sends a line that is no object");
+    }
+    if (line.get("problem") instanceof Map<?, ?> problem) {
+      return new Response(
+          problem.get("status") instanceof Long code ? code.intValue() : 500, problem);
+    }
+    if (line.get("done") instanceof Long done && line.get("total") instanceof Long total) {
+      progress.report(what, done, total);
+      if (progress.isCancelled()) {
         throw new InterruptedIOException("stopped; what was done so far stays");
       }
     }
+    return line.containsKey("result") ? new Response(200, line.get("result")) : null;
   }
 
-  private static byte[] longLine(InputStream in) throws IOException {
-    var line = new ByteArrayOutputStream();
-    for (int octet = in.read(); octet != '\n'; octet = in.read()) {
-      if (octet < 0 || line.size() > MAX_BODY_BYTES) {
-        throw new EOFException("the server closed the connection before the work was done");
-      }
-      line.write(octet);
+  private static byte[] chunk(InputStream in) throws IOException {
+    var size = line(in).split(";", 2)[0].strip();
+    if (!size.matches("[0-9A-Fa-f]{1,8}")) {
+      throw new IOException("the server sends a chunk of '%s' bytes".formatted(size));
     }
-    return line.toByteArray();
+    if (Long.parseLong(size, 16) == 0) {
+      throw new EOFException("the server closed the connection before the work was done");
+    }
+    return bytes(in, Long.parseLong(size, 16));
   }
 
-  private static long length(String text) throws IOException {
-    if (!text.matches("\\d{1,9}") || Long.parseLong(text) > MAX_BODY_BYTES) {
-      throw new IOException("the server announces an answer of " + text + " bytes");
+  private static byte[] bytes(InputStream in, long lengthBytes) throws IOException {
+    if (lengthBytes > MAX_BODY_BYTES) {
+      throw new IOException("the server announces an answer of %s bytes".formatted(lengthBytes));
     }
-    return Long.parseLong(text);
+    var bytes = in.readNBytes((int) lengthBytes);
+    if (bytes.length < lengthBytes) {
+      throw new EOFException("the server closed the connection within its answer");
+    }
+    return bytes;
   }
 
   private static String line(InputStream in) throws IOException {

@@ -1,4 +1,4 @@
-package io.lumeo.rest;
+package io.lumeo.rest.client;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.pools.FileSystemInspector;

@@ -1,10 +1,12 @@
-package io.lumeo.rest;
+package io.lumeo.rest.client;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.rest.RestServer;
+import io.lumeo.rest.Token;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;

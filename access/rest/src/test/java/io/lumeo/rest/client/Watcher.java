@@ -1,17 +1,17 @@
-package io.lumeo.rest;
+package io.lumeo.rest.client;
 
 import io.lumeo.storage.Progress;
 import java.util.ArrayList;
 import java.util.List;
 
 /// Notes the progress that is reported, and cancels once so much is done.
-final class Watcher implements Progress {
-  final List<String> told = new ArrayList<>();
+public final class Watcher implements Progress {
+  public final List<String> told = new ArrayList<>();
 
   private final long enough;
   private boolean isCancelled;
 
-  Watcher(long enough) {
+  public Watcher(long enough) {
     this.enough = enough;
   }
 

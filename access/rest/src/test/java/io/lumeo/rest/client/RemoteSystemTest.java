@@ -1,9 +1,12 @@
-package io.lumeo.rest;
+package io.lumeo.rest.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.pools.PoolSystem;
+import io.lumeo.rest.NetworkNamespace;
+import io.lumeo.rest.Problem;
+import io.lumeo.rest.Token;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Outcome;
@@ -96,7 +99,8 @@ class RemoteSystemTest {
             null,
             null,
             "0.1.0",
-            Instant.EPOCH);
+            Instant.EPOCH,
+            NetworkNamespace.OWN);
     var local =
         new PoolSystem(
             "pool",

@@ -1,18 +1,16 @@
-package io.lumeo.rest;
+package io.lumeo.rest.client;
 
-import static io.lumeo.rest.ServerClient.SYSTEM;
-import static io.lumeo.rest.ServerClient.encode;
-import static io.lumeo.rest.ServerClient.many;
-import static io.lumeo.rest.ServerClient.one;
+import static io.lumeo.rest.client.ServerClient.SYSTEM;
+import static io.lumeo.rest.client.ServerClient.encode;
 
 import io.lumeo.pools.ChangedExtent;
 import io.lumeo.pools.PoolFailures;
 import io.lumeo.pools.PoolInspections;
 import io.lumeo.pools.PoolParts;
-import io.lumeo.rest.DriverBodies.Details;
-import io.lumeo.rest.DriverBodies.UnfinishedPlans;
-import io.lumeo.rest.DriverBodies.UsageRequest;
-import io.lumeo.rest.DriverBodies.UsageView;
+import io.lumeo.rest.client.DriverBodies.Details;
+import io.lumeo.rest.client.DriverBodies.UnfinishedPlans;
+import io.lumeo.rest.client.DriverBodies.UsageRequest;
+import io.lumeo.rest.client.DriverBodies.UsageView;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Delta;
 import io.lumeo.storage.Extent;
@@ -48,7 +46,11 @@ import org.jspecify.annotations.Nullable;
 /// The pool of a running server as a [StorageSystem]: it is asked over HTTP, and read and written
 /// over NBD. The server plans, makes and records each change. Inspections run here, where the
 /// caller may be root and the server is not.
-final class RemoteSystem implements StorageSystem {
+///
+/// @param name the caller's name for it; the server may have another
+record RemoteSystem(
+    String name, ServerClient server, Function<StorageSystem, PoolInspections> inspections)
+    implements StorageSystem {
   private static final String PLANS = SYSTEM + "/plans";
 
   /// How often a pool that changes between two pages is read again.
@@ -59,23 +61,6 @@ final class RemoteSystem implements StorageSystem {
 
   /// So many characters fit a request line however they are encoded.
   private static final int LONGEST_REASON = 600;
-
-  private final String name;
-  private final ServerClient server;
-  private final Function<StorageSystem, PoolInspections> inspections;
-
-  /// @param name that the caller has for it; the server may have another
-  RemoteSystem(
-      String name, ServerClient server, Function<StorageSystem, PoolInspections> inspections) {
-    this.name = name;
-    this.server = server;
-    this.inspections = inspections;
-  }
-
-  @Override
-  public String name() {
-    return name;
-  }
 
   /// Consistent unless others change the pool all the time; then each volume is right by itself.
   @Override
@@ -96,8 +81,8 @@ final class RemoteSystem implements StorageSystem {
   }
 
   private Inventory page(String after) throws StorageFailure {
-    return one(
-        server.get(SYSTEM + "/inventory?limit=" + ServerClient.PAGE + "&after=" + encode(after)),
+    return server.get(
+        SYSTEM + "/inventory?limit=" + ServerClient.PAGE + "&after=" + encode(after),
         Inventory.class);
   }
 
@@ -108,7 +93,7 @@ final class RemoteSystem implements StorageSystem {
   @Override
   public Map<String, @Nullable Object> details(String uuid) throws StorageFailure {
     var details = new LinkedHashMap<String, @Nullable Object>();
-    if (one(server.get(SYSTEM + "/inventory/" + encode(uuid)), Details.class).fields()
+    if (server.get(SYSTEM + "/inventory/" + encode(uuid), Details.class).fields()
         instanceof Map<?, ?> fields) {
       fields.forEach((field, value) -> details.put(field.toString(), value));
     }
@@ -145,10 +130,11 @@ final class RemoteSystem implements StorageSystem {
       throws StorageFailure {
     var bytes = new HashMap<String, Long>();
     for (var batch : volumes.stream().gather(Gatherers.windowFixed(MOST_COUNTED)).toList()) {
-      var answer =
+      var request = new UsageRequest(batch);
+      var counted =
           server.work(
-              SYSTEM + "/usage", new UsageRequest(batch), "count what deleting frees", progress);
-      bytes.putAll(one(answer, UsageView.class).exclusiveBytes());
+              SYSTEM + "/usage", request, UsageView.class, "count what deleting frees", progress);
+      bytes.putAll(counted.exclusiveBytes());
     }
     return bytes;
   }
@@ -161,17 +147,12 @@ final class RemoteSystem implements StorageSystem {
   @Override
   public Delta delta(String snapshot, @Nullable String base, long begin, int limit)
       throws StorageFailure {
-    var path =
-        SYSTEM
-            + "/snapshots/"
-            + encode(snapshot)
-            + "/changes?"
-            + (base == null ? "" : "since=" + encode(base) + "&");
+    var since = base == null ? "" : "since=" + encode(base) + "&";
+    var path = SYSTEM + "/snapshots/" + encode(snapshot) + "/changes?" + since;
     var all = new ArrayList<ChangedExtent>();
     for (long after = begin; ; after = all.getLast().end()) {
       int wanted = Math.min(ServerClient.PAGE, limit - all.size());
-      var page =
-          many(server.get(path + "limit=" + wanted + "&after=" + after), ChangedExtent.class);
+      var page = server.list(path + "limit=" + wanted + "&after=" + after, ChangedExtent.class);
       all.addAll(page);
       if (page.size() < wanted || all.size() >= limit) {
         return ChangedExtent.delta(all);
@@ -201,7 +182,7 @@ final class RemoteSystem implements StorageSystem {
 
   @Override
   public Plan plan(Change change) throws StorageFailure {
-    return named(one(server.ask(PLANS, change), Plan.class));
+    return named(server.ask(PLANS, change, Plan.class));
   }
 
   /// The server plans from its last read, so it is quick to ask.
@@ -239,16 +220,15 @@ final class RemoteSystem implements StorageSystem {
   /// Only the plan's id is sent: the server does what it has planned itself, and nothing else.
   private Outcome run(Plan plan, String verb, Progress progress) throws StorageFailure {
     var what = plan.steps().stream().map(Plan.Step::title).collect(Collectors.joining(", "));
-    return one(
-        server.work(PLANS + "/" + encode(plan.id()) + "/" + verb, null, what, progress),
-        Outcome.class);
+    var path = PLANS + "/" + encode(plan.id()) + "/" + verb;
+    return server.work(path, null, Outcome.class, what, progress);
   }
 
   /// What inspections have left is judged and removed here, where it may still be mounted.
   @Override
   public List<UnfinishedPlan> unfinished() throws StorageFailure {
     var begun =
-        one(server.get(PLANS), UnfinishedPlans.class).unfinished().stream()
+        server.get(PLANS, UnfinishedPlans.class).unfinished().stream()
             .filter(half -> !PoolInspections.isLeftover(half))
             .map(half -> new UnfinishedPlan(named(half.plan()), half.begunAt(), half.stepsDone()));
     return Stream.concat(begun, inspections.apply(this).leftovers().stream()).toList();

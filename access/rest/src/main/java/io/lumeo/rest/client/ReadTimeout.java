@@ -1,6 +1,10 @@
-package io.lumeo.rest;
+package io.lumeo.rest.client;
 
+import java.io.BufferedInputStream;
+import java.io.FilterInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +27,26 @@ record ReadTimeout(Duration step, @Nullable Duration limit, Probe probe) {
   /// Waits so long and asks nobody.
   static ReadTimeout of(Duration limit) {
     return new ReadTimeout(limit, limit, () -> {});
+  }
+
+  /// The input of a socket, with this timeout on each read.
+  InputStream input(Socket socket) throws IOException {
+    socket.setSoTimeout(Math.toIntExact(step.toMillis()));
+    // A buffered stream reads only arrays from its source.
+    return new BufferedInputStream(
+        new FilterInputStream(socket.getInputStream()) {
+          @Override
+          public int read(byte[] target, int from, int lengthBytes) throws IOException {
+            long begunNanos = System.nanoTime();
+            while (true) {
+              try {
+                return in.read(target, from, lengthBytes);
+              } catch (SocketTimeoutException _) {
+                bear(Duration.ofNanos(System.nanoTime() - begunNanos));
+              }
+            }
+          }
+        });
   }
 
   /// Returns if there is reason to go on waiting.
