@@ -116,6 +116,7 @@ class LayersTest {
                       "cli.lvm",
                       "cli.pools",
                       "cli.storage",
+                      "rest",
                       "rest.client",
                       "pools",
                       "block",
