@@ -25,11 +25,13 @@ import org.junit.jupiter.api.io.TempDir;
 /// says.
 class EveryOperationTest {
   /// What a pool of Lumeo's own, which is asked here, says that it has not. `HostChangesApiTest`
-  /// asks a host.
+  /// asks a host. There is no second pool or file system either: `ThirdSystemTest` has them.
   private static final Set<String> OF_HOSTS =
       Set.of(
           "POST /api/v1/systems/{system}/volumes/{volume}/lock",
-          "POST /api/v1/systems/{system}/volumes/{volume}/unlock");
+          "POST /api/v1/systems/{system}/volumes/{volume}/unlock",
+          "POST /api/v1/systems/{system}/snapshots/{snapshot}/copy",
+          "POST /api/v1/systems/{system}/snapshots/{snapshot}/download");
 
   /// Things are looked at first, then made and changed, and removed in the end.
   private static final List<String> METHODS = List.of("GET", "POST", "PUT", "PATCH", "DELETE");

@@ -1,6 +1,7 @@
 package io.lumeo.server;
 
 import static io.lumeo.server.ApiClient.object;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.LIST;
 import static org.awaitility.Awaitility.await;
@@ -17,6 +18,7 @@ import io.lumeo.testing.FakeDriver;
 import io.lumeo.testing.MemorySystem;
 import io.lumeo.testing.ScriptedCommands;
 import java.io.IOException;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -145,6 +147,66 @@ class ThirdSystemTest {
     var copy = rack().contents().volumes().getLast();
     assertThat(rack().contents().nameOf(copy)).startsWith("lower/");
     assertThat(rack().holdsSame(copy.uuid(), rack(), maps)).isTrue();
+  }
+
+  @Test
+  void restCopiesASnapshotToASystemThatTheTokenIsFor() throws Exception {
+    serve("  - {name: own, kind: pool, folder: %s/pool}\n".formatted(folder));
+    rack().overwrite(books(), new Extent(0, MIB));
+    api.ask(
+        "POST",
+        RACK + "/snapshots",
+        "{\"name\": \"monday\", \"origin\": \"books\", \"readOnly\": true}");
+    var copy = RACK + "/snapshots/monday/copy";
+    var own = "{\"system\": \"own\"}";
+
+    assertThat(withToken("systems/rack", copy, own).statusCode()).isEqualTo(403);
+    api.refused(404, "there is no system", "POST", copy, "{\"system\": \"/tmp/backup\"}");
+    api.refused(422, "several pools", "POST", copy, "{\"system\": \"rack\"}");
+    assertThat(api.ask("POST", copy + "?dryRun=true", own)).containsEntry("result", "would");
+    assertThat(api.list("/systems/own/snapshots")).isEmpty();
+
+    var task = "/tasks/" + api.ask("POST", copy, own, "Prefer", "respond-async").get("id");
+    await().until(() -> !"running".equals(api.ask("GET", task, "").get("state")));
+    assertThat(api.ask("GET", task, "")).containsEntry("state", "done").containsEntry("total", MIB);
+    assertThat(api.ask("GET", "/systems/own/snapshots/monday", "")).containsEntry("usedBytes", MIB);
+    assertThat(api.ask("GET", RACK + "/snapshots/monday", ""))
+        .containsEntry("held", List.of("copy-to-own"));
+    assertThat(api.list("/audit?verb=snapshot.copy&result=done&actor=owner")).hasSize(1);
+  }
+
+  @Test
+  void restGivesAFileOfASnapshotOnlyAsARecordedAttachment() throws Exception {
+    serve("");
+    api.ask("POST", RACK + "/snapshots", "{\"name\": \"monday\", \"origin\": \"books\"}");
+    var download = RACK + "/snapshots/monday/download";
+    var page = "{\"path\": \"/www/a\\\";\\r\\n b.html\"}";
+
+    assertThat(withToken("systems/rack/volumes", download, page).statusCode()).isEqualTo(403);
+    var response = withToken("systems/rack/snapshots/monday", download, page);
+    assertThat(response.body()).isEqualTo("/www/a\";\r\n b.html");
+    assertThat(response.headers().map())
+        .containsEntry("content-type", List.of("application/octet-stream"))
+        .containsEntry("x-content-type-options", List.of("nosniff"))
+        .containsEntry(
+            "content-disposition", List.of("attachment; filename*=UTF-8''a%22%3B%0D%0A%20b.html"));
+    assertThat(api.list("/audit?verb=snapshot.copy-out&result=done"))
+        .singleElement()
+        .satisfies(line -> assertThat((String) line.get("actor")).startsWith("token:"));
+    assertThat(rack().inspections().getLast().downloadTo()).doesNotExist();
+
+    rack()
+        .setRaw(
+            (String) requireNonNull(api.ask("GET", RACK + "/snapshots/monday", "").get("uuid")));
+    api.refused(422, "nothing that Lumeo knows", "POST", download, page);
+    api.refused(400, "not the path of a file", "POST", download, "{\"path\": \"\"}");
+  }
+
+  /// Posts as an operator whose token has this scope.
+  private HttpResponse<String> withToken(String scope, String path, String body) throws Exception {
+    var wanted = "{\"name\": \"script\", \"role\": \"operator\", \"scopes\": [\"%s\"]}";
+    var secret = api.ask("POST", "/tokens", wanted.formatted(scope)).get("secret");
+    return api.send("POST", path, body, "Authorization", "Bearer " + secret);
   }
 
   @Test

@@ -24,7 +24,6 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// Checks the file systems and files on one device: a writable temporary clone, or a read-only
 /// snapshot.
@@ -66,7 +65,7 @@ final class ContentInspection {
     request.sentinels().forEach(this::sentinel);
     new TreeMap<>(request.checksums()).forEach(this::checksum);
     for (var path : request.copyOut()) {
-      copyOut(path, request.copyTo());
+      copyOut(path, request);
     }
     return new Inspection(List.copyOf(findings), List.copyOf(copied));
   }
@@ -137,9 +136,11 @@ final class ContentInspection {
     }
   }
 
-  private void copyOut(String path, @Nullable Path target) throws StorageFailure {
+  private void copyOut(String path, InspectionRequest request) throws StorageFailure {
     var check = "copy " + Words.printable(path);
     step(check);
+    var download = request.downloadTo();
+    var target = download == null ? request.copyTo() : download;
     if (target == null || !target.isAbsolute()) {
       throw new Refused("a folder to copy to is needed, with its whole path");
     }
@@ -148,6 +149,8 @@ final class ContentInspection {
       findings.add(notFound(check, path));
     } else if (matches.size() > 1) {
       failed(check, "it is in several partitions; name one: " + choices(matches));
+    } else if (download != null) {
+      download(check, matches.getFirst(), download);
     } else {
       copyOut(check, matches.getFirst(), target);
     }
@@ -185,6 +188,18 @@ final class ContentInspection {
       } catch (NotMounted e) {
         findings.add(e.as(check));
       }
+    }
+  }
+
+  private void download(String check, Match match, Path target) throws StorageFailure {
+    try {
+      var problem = match.files().download(match.node(), target);
+      findings.add(new Finding(check, problem.isEmpty(), problem.orElse(target.toString())));
+      if (problem.isEmpty()) {
+        copied.add(target.toString());
+      }
+    } catch (NotMounted e) {
+      findings.add(e.as(check));
     }
   }
 

@@ -7,6 +7,7 @@ import io.lumeo.storage.Inspection.Finding;
 import io.lumeo.storage.Inspection.Verdict;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Words;
+import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -57,13 +58,19 @@ final class PrivateMount implements AutoCloseable {
 
   /// Mounts a file system and unmounts it again. That replays its log, if it may be written to.
   void mountOnce(DiskContent content, Duration deadline) throws StorageFailure, NotMounted {
-    run(content, options(content) + (content.writeable() ? "" : ",ro"), deadline, NOTHING);
+    run(content, options(content) + (content.writeable() ? "" : ",ro"), deadline, NOTHING, null);
   }
 
   /// Runs a program at the root of a file system, which is mounted read-only.
-  CommandResult read(DiskContent content, Duration deadline, List<String> program)
+  ///
+  /// @param sink receives its output, or null to keep that in the result
+  CommandResult read(
+      DiskContent content,
+      Duration deadline,
+      List<String> program,
+      @Nullable WritableByteChannel sink)
       throws StorageFailure, NotMounted {
-    return run(content, options(content) + ",ro", deadline, program);
+    return run(content, options(content) + ",ro", deadline, program, sink);
   }
 
   private String options(DiskContent content) throws StorageFailure {
@@ -84,10 +91,15 @@ final class PrivateMount implements AutoCloseable {
   }
 
   private CommandResult run(
-      DiskContent content, String options, Duration deadline, List<String> program)
+      DiskContent content,
+      String options,
+      Duration deadline,
+      List<String> program,
+      @Nullable WritableByteChannel sink)
       throws StorageFailure, NotMounted {
     var confined = MountSandbox.inMount(content.type(), options, content.path(), folder, program);
-    var result = host.run(content.command(confined).within(deadline));
+    var command = content.command(confined).within(deadline);
+    var result = host.run(sink == null ? command : command.to(sink));
     if (isHostAtFault(result)) {
       throw new NotMounted(
           Verdict.NOT_VERIFIABLE, "%s cannot mount it: %s".formatted(host.host(), reason(result)));

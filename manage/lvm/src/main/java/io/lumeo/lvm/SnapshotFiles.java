@@ -2,10 +2,15 @@ package io.lumeo.lvm;
 
 import io.lumeo.commands.CommandResult;
 import io.lumeo.lvm.PrivateMount.NotMounted;
+import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Cancelled;
+import io.lumeo.storage.Words;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -170,11 +175,39 @@ final class SnapshotFiles {
     return run(List.of("cp", "-a", "--", file.path(), folder.toString()));
   }
 
+  /// Streams a regular file into a file of this process's machine.
+  ///
+  /// @return why it was not copied whole; empty if it was
+  Optional<String> download(Node file, Path target) throws StorageFailure, NotMounted {
+    if (!file.isRegular()) {
+      return Optional.of("it is not a regular file");
+    }
+    var stat = run(List.of("stat", "-c", "%s", "--", file.path()));
+    var size = stat.stdout().strip();
+    if (!size.matches("\\d{1,18}")) {
+      return Optional.of(Words.printable(stat.complaint()));
+    }
+    if (Long.parseLong(size) > InspectionRequest.LARGEST_DOWNLOAD_BYTES) {
+      return Optional.of(
+          "it is larger than %s".formatted(Words.bytes(InspectionRequest.LARGEST_DOWNLOAD_BYTES)));
+    }
+    try (var sink = FileChannel.open(target, StandardOpenOption.WRITE)) {
+      var head = List.of("head", "-c", size, "--", file.path());
+      mount.read(content, progress.atMost(Step.LONG), head, sink);
+      // Neither a read error nor a full disk here leaves the right size.
+      return sink.size() == Long.parseLong(size)
+          ? Optional.empty()
+          : Optional.of("only %d of its %s bytes could be copied".formatted(sink.size(), size));
+    } catch (IOException e) {
+      return Optional.of("%s cannot be written: %s".formatted(target, e.getMessage()));
+    }
+  }
+
   private CommandResult run(List<String> program) throws StorageFailure, NotMounted {
     if (progress.isCancelled()) {
       throw new Cancelled("the inspection was stopped before it had read all files");
     }
-    return mount.read(content, progress.atMost(Step.LONG), program);
+    return mount.read(content, progress.atMost(Step.LONG), program, null);
   }
 
   private static List<List<String>> batches(Collection<String> paths) {

@@ -21,6 +21,8 @@ import io.lumeo.storage.PlanId;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.UnfinishedPlan;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -108,6 +110,29 @@ class InspectionTest {
             "it is neither a regular file nor a folder");
     assertThat(inside.lines("sha256sum").getFirst())
         .endsWith("-- ./etc/there ./leads/rotten ./etc/other");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "etc, 0, it is not a regular file",
+    "leads/device, 0, it is not a regular file",
+    "leads/out, 0, it is not there",
+    "etc/../etc/there, 0, a path inside has no .. in it",
+    "etc/there, 268435457, it is larger than 256 MiB",
+    "etc/there, 5, only 0 of its 5 bytes could be copied"
+  })
+  void onlyAWholeRegularFileOfBoundedSizeIsDownloaded(String path, String size, String problem)
+      throws StorageFailure, IOException {
+    inside.answer("stat -c %s", new CommandResult(0, size + "\n", "", Duration.ZERO, false));
+    inside.answer("head -c", new CommandResult(0, "", "", Duration.ZERO, false));
+    var target = Files.createFile(folder.resolve("download"));
+    var request =
+        new InspectionRequest(
+            thinSnapshot("ext4").uuid, false, List.of(), Map.of(), List.of(path), null, target);
+    var found = system().inspect(request, Progress.none());
+    assertThat(found.findings()).extracting(Finding::detail).containsExactly(problem);
+    assertThat(found.copied()).isEmpty();
+    nothingIsLeft();
   }
 
   @Test

@@ -16,10 +16,27 @@ import org.jspecify.annotations.Nullable;
 /// @param checksums path inside → the SHA-256 it must have, in hex
 /// @param copyOut files and folders inside to copy to `copyTo`, for restoring single files
 /// @param copyTo an existing folder of the host's, or null when nothing is to be copied
+/// @param downloadTo an existing file of this process's machine, or null. It receives the one
+///   regular file that `copyOut` names, and nothing is written on the host
 public record InspectionRequest(
     String snapshot,
     boolean checkFileSystem,
     List<String> sentinels,
     Map<String, String> checksums,
     List<String> copyOut,
-    @Nullable Path copyTo) {}
+    @Nullable Path copyTo,
+    @Nullable Path downloadTo) {
+  /// A guest chooses the sizes of its files, and must not fill this machine's disk with one.
+  public static final long LARGEST_DOWNLOAD_BYTES = 256L << 20;
+
+  /// A request without a download.
+  public InspectionRequest(
+      String snapshot,
+      boolean checkFileSystem,
+      List<String> sentinels,
+      Map<String, String> checksums,
+      List<String> copyOut,
+      @Nullable Path copyTo) {
+    this(snapshot, checkFileSystem, sentinels, checksums, copyOut, copyTo, null);
+  }
+}

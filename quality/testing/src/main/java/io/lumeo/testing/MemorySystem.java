@@ -19,6 +19,10 @@ import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.VolumeParts;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -574,11 +578,22 @@ public final class MemorySystem implements StorageSystem {
     var copied = new ArrayList<String>();
     for (var path : request.copyOut()) {
       findings.add(new Inspection.Finding("copy " + path, snapshot.readable, path));
-      if (snapshot.readable) {
+      if (snapshot.readable && request.downloadTo() != null) {
+        copied.add(download(path, request.downloadTo()));
+      } else if (snapshot.readable) {
         copied.add(request.copyTo() + "/" + path.substring(path.lastIndexOf('/') + 1));
       }
     }
     return new Inspection(findings, copied);
+  }
+
+  /// Every file holds its own path.
+  private static String download(String path, Path target) {
+    try {
+      return Files.writeString(target, path).toString();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /// Its volumes share no blocks, so each frees all that it holds.

@@ -1,6 +1,7 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.runs.CopyRun;
 import io.lumeo.agent.runs.CopyTarget;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.PoolLocation;
@@ -19,8 +20,6 @@ import java.util.Optional;
 /// @param system the SYSTEM of its addresses
 /// @param pool empty for the only thin pool there
 record CopyDestination(String system, Optional<String> pool) {
-  private static final int LONGEST_HOLDER = 64;
-
   /// Reads it, and refuses with the commands to use what cannot hold copies as it is.
   ///
   /// @param source the address of what is copied, quoted
@@ -108,11 +107,9 @@ record CopyDestination(String system, Optional<String> pool) {
   /// The name of the hold on the last copied snapshot. Disks that rotate at one mount point each
   /// need their own, so a folder's ends with its pool's id.
   String holder(CopyTarget target) {
-    var name =
+    return CopyRun.holder(
         Address.folderOf(system).isPresent()
             ? "pool-" + target.pool().uuid().substring(0, 8)
-            : system;
-    var holder = "copy-to-" + name.replaceAll("[^A-Za-z0-9_+.-]", "_");
-    return holder.substring(0, Math.min(holder.length(), LONGEST_HOLDER));
+            : system);
   }
 }

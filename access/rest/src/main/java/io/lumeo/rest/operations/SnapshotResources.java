@@ -1,10 +1,16 @@
 package io.lumeo.rest.operations;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.lumeo.accounts.Caller;
+import io.lumeo.accounts.Role;
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.runs.CopyRun;
+import io.lumeo.agent.runs.CopyTarget;
 import io.lumeo.agent.runs.SnapshotOperations;
 import io.lumeo.agent.runs.VerificationRun;
+import io.lumeo.block.StorageException;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
 import io.lumeo.rest.Problem;
@@ -15,20 +21,31 @@ import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.net.URLEncoder;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/// Holds and verification of snapshots. They need an agent: its policies heed the holds, and its
-/// record keeps the proofs.
+/// The routes that hold, verify and copy snapshots, and download files from them. They need an
+/// agent: its policies heed the holds, and its audit log records the rest.
 final class SnapshotResources implements ResourceGroup {
   private static final String SNAPSHOT = SystemResources.SYSTEM + "/snapshots/{snapshot}";
+  private static final String BYTES = "application/octet-stream";
+  private static final int LONGEST_PATH = 4095;
 
   private final ManagedSystems managed;
   private final ServedSystems systems;
+
+  /// The volume and target pool of each running copy: two would write to the same partial copy.
+  private final Set<String> copying = ConcurrentHashMap.newKeySet();
 
   SnapshotResources(ManagedSystems managed, ServedSystems systems) {
     this.managed = managed;
@@ -38,15 +55,44 @@ final class SnapshotResources implements ResourceGroup {
   /// In whose name a snapshot is held.
   public record HoldRequest(String by) {}
 
+  /// The file to download.
+  ///
+  /// @param path from the root of the snapshot's file system; `2:/etc/fstab` names a partition
+  public record DownloadRequest(String path) {}
+
+  /// The destination of a copy.
+  ///
+  /// @param system a configured one
+  /// @param pool a thin pool of it; null for the only one
+  public record CopyRequest(String system, @Nullable String pool) {}
+
   @Override
   public List<Route> routes() {
-    return Stream.of(
-            Route.of("POST", SNAPSHOT + "/holds", "holds a snapshot in somebody's name", this::hold)
-                .taking(Shape.one(HoldRequest.class)),
-            Route.of("DELETE", SNAPSHOT + "/holds/{by}", "releases a hold", this::release),
-            Route.of("POST", SNAPSHOT + "/verify", "proves that it can be read", this::verify))
-        .map(route -> route.giving(Shape.one(RunView.class)).changingStorage())
-        .toList();
+    var run = Shape.one(RunView.class);
+    return List.of(
+        Route.of("POST", SNAPSHOT + "/holds", "holds a snapshot in somebody's name", this::hold)
+            .taking(Shape.one(HoldRequest.class))
+            .giving(run)
+            .changingStorage(),
+        Route.of("DELETE", SNAPSHOT + "/holds/{by}", "releases a hold", this::release)
+            .giving(run)
+            .changingStorage(),
+        Route.of("POST", SNAPSHOT + "/verify", "proves that it can be read", this::verify)
+            .giving(run)
+            .changingStorage(),
+        Route.of("POST", SNAPSHOT + "/copy", "copies it to another system", this::copy)
+            .asking(Route.DRY_RUN, "boolean")
+            .taking(Shape.one(CopyRequest.class))
+            .giving(run)
+            .changingStorage(),
+        // A POST, so that no link starts it. As a computation it is never a task or replayed, an
+        // account has two at most, and the response ends when the caller loses access.
+        Route.of("POST", SNAPSHOT + "/download", "gives one file that it holds", this::download)
+            .harmless()
+            .needs(Role.OPERATOR)
+            .within(Route.LONG_DEADLINE)
+            .taking(Shape.one(DownloadRequest.class))
+            .giving(Shape.other(BYTES)));
   }
 
   /// A snapshot as it is found before something is done with it.
@@ -110,6 +156,114 @@ final class SnapshotResources implements ResourceGroup {
           }
           return result;
         });
+  }
+
+  private Answer copy(Call call) throws IOException {
+    var wanted = call.body(CopyRequest.class);
+    if (!call.caller().reaches(List.of("systems", wanted.system()))) {
+      throw new StorageException.Denied(
+          "the token of %s is not for systems/%s, which a copy changes; ask an administrator for one that is"
+              .formatted(call.caller().name(), Words.printable(wanted.system())));
+    }
+    var found = find(call);
+    var host = systems.member(wanted.system()).setup();
+    try {
+      var there = CopyTarget.on(host, Optional.ofNullable(wanted.pool()));
+      var name = there.freeName(found.snapshot().name());
+      var holder = CopyRun.holder(host.name());
+      return Answer.ok(
+          copy(
+              call,
+              CopyRun.Job.of(
+                  found.host(),
+                  found.inventory(),
+                  found.snapshot(),
+                  there,
+                  name,
+                  new TreeSet<>(),
+                  holder),
+              found.snapshot().origin() + " " + there.pool().uuid()));
+    } catch (StorageFailure failure) {
+      throw Problem.exception(failure);
+    }
+  }
+
+  private RunView copy(Call call, CopyRun.Job job, String key) throws StorageFailure, IOException {
+    var state = managed.state();
+    var run = new CopyRun(state.changes(), state.ledger(), ManagedSystems.author(call.caller()));
+    var from = job.from().name();
+    if (call.flag(Route.DRY_RUN)) {
+      var words = CopyRun.words(run.rehearse(job));
+      return new RunView(from, "snapshot.copy", job.name(), RunView.Result.WOULD, words, List.of());
+    }
+    if (!copying.add(key)) {
+      throw new StorageFailure.Busy(
+          "a snapshot of the same volume is being copied to %s; wait until that has ended"
+              .formatted(job.to().host().name()));
+    }
+    try {
+      call.markRecorded(true);
+      var words = CopyRun.words(job, run.copy(job, new CallProgress(call)));
+      return new RunView(from, "snapshot.copy", job.name(), RunView.Result.DONE, words, List.of());
+    } finally {
+      copying.remove(key);
+      managed.refresh(from, call);
+      managed.refresh(job.to().host().name(), call);
+    }
+  }
+
+  /// The file is copied to a private temporary file first, so that a failure has a status, a cut
+  /// response shows by its length, and a slow client keeps nothing mounted.
+  private Answer download(Call call) throws IOException {
+    var path = call.body(DownloadRequest.class).path();
+    if (path.isEmpty() || path.length() > LONGEST_PATH || !UTF_8.newEncoder().canEncode(path)) {
+      throw new StorageException.InvalidArgument(
+          "'path' is not the path of a file; give one such as /etc/fstab");
+    }
+    var found = find(call);
+    var file = Files.createTempFile("lumeo-download-", "").toAbsolutePath();
+    try {
+      download(call, found, path, file);
+      var content = Files.newInputStream(file); // stays readable when the file is deleted
+      var name = URLEncoder.encode(path.substring(path.lastIndexOf('/') + 1), UTF_8);
+      return Answer.flowing(
+              BYTES,
+              out -> {
+                try (content) {
+                  content.transferTo(out);
+                }
+              })
+          .with("Content-Length", Long.toString(Files.size(file)))
+          .with(
+              "Content-Disposition",
+              "attachment; filename*=UTF-8''" + name.replace("+", "%20").replace("*", "%2A"))
+          .with("Content-Security-Policy", "sandbox; default-src 'none'");
+    } finally {
+      Files.delete(file);
+    }
+  }
+
+  private void download(Call call, Found found, String path, Path file) throws IOException {
+    try {
+      if (found.host().throughHelper()) {
+        throw new StorageFailure.Denied("root's helper hands out nothing that volumes hold");
+      }
+      var inspection =
+          restores(call.caller())
+              .download(found.host(), found.snapshot(), path, file, new CallProgress(call));
+      if (inspection.copied().isEmpty()) {
+        throw new StorageFailure.Refused(
+            "%s of %s cannot be downloaded: %s; check the path, or use 'lumeo snapshot restore'"
+                .formatted(
+                    Words.printable(path), found.name(), inspection.findings().getLast().detail()));
+      }
+    } catch (StorageFailure.Denied | StorageFailure.CommandFailed failure) {
+      throw new StorageException.Unsupported(
+          "this server cannot mount %s, which takes root: %s; use 'lumeo snapshot restore' as root"
+              .formatted(found.name(), failure.getMessage()));
+    } catch (StorageFailure failure) {
+      throw Problem.exception(failure);
+    }
   }
 
   @FunctionalInterface

@@ -28,6 +28,7 @@ import java.util.TreeSet;
 /// between the copy's intent and outcome lines.
 public final class CopyRun {
   private static final String VERB = "snapshot.copy";
+  private static final int LONGEST_HOLDER = 64;
 
   private final Ledger ledger;
   private final ChangeService changes;
@@ -82,6 +83,12 @@ public final class CopyRun {
     private String title() {
       return "%s to %s".formatted(name, to.host().name());
     }
+  }
+
+  /// The name of the hold on the last snapshot that was copied to a destination by hand.
+  public static String holder(String destination) {
+    var holder = "copy-to-" + destination.replaceAll("[^A-Za-z0-9_+.-]", "_");
+    return holder.substring(0, Math.min(holder.length(), LONGEST_HOLDER));
   }
 
   /// A dry run: says what copying would take, and refuses what the copy would.

@@ -96,19 +96,34 @@ public final class SnapshotOperations {
   public Inspection files(
       HostSetup host, Volume snapshot, List<String> files, Path folder, Progress progress)
       throws StorageFailure, IOException {
-    var intent = intent(host, "snapshot.copy-out", List.of(snapshot.uuid()));
+    var request = new InspectionRequest(snapshot.uuid(), false, List.of(), Map.of(), files, folder);
     var what = "%s out of %s to %s".formatted(String.join(", ", files), snapshot.name(), folder);
+    return copyOut(host, request, what, progress);
+  }
+
+  /// Copies one regular file out of a snapshot into `target`, an existing file of this machine.
+  /// Fails as [#files] does.
+  public Inspection download(
+      HostSetup host, Volume snapshot, String file, Path target, Progress progress)
+      throws StorageFailure, IOException {
+    var request =
+        new InspectionRequest(
+            snapshot.uuid(), false, List.of(), Map.of(), List.of(file), null, target);
+    return copyOut(
+        host, request, "%s out of %s as a download".formatted(file, snapshot.name()), progress);
+  }
+
+  private Inspection copyOut(
+      HostSetup host, InspectionRequest request, String what, Progress progress)
+      throws StorageFailure, IOException {
+    var intent = intent(host, "snapshot.copy-out", List.of(request.snapshot()));
     if (changes.isDry()) {
       ledger.note(intent, AuditResult.DRY_RUN, what);
       return new Inspection(List.of(), List.of());
     }
     var pending = ledger.announce(intent, what);
     try {
-      var inspection =
-          host.system()
-              .inspect(
-                  new InspectionRequest(snapshot.uuid(), false, List.of(), Map.of(), files, folder),
-                  progress);
+      var inspection = host.system().inspect(request, progress);
       var result = inspection.passed() ? AuditResult.DONE : AuditResult.PARTIAL;
       var words = "%s: %d copied".formatted(what, inspection.copied().size());
       pending.end(List.of(ledger.line(intent, result, words)));
