@@ -1,21 +1,18 @@
 package io.lumeo.cli;
 
+import io.lumeo.storage.Units;
 import io.lumeo.storage.Words;
 import java.math.BigDecimal;
-import java.util.Map;
+import java.util.Locale;
+import java.util.OptionalLong;
 import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /// A number of bytes as people write it: `10G`, `10GiB`, `1.5T`, `512MiB`, `64K`, `65536`, and
 /// `4096s` for sectors of 512 bytes. Units are powers of 1024; the `iB` may be left out.
-///
-/// Decimal units (`GB`) are refused: half of those who write them mean binary ones, and a disk that
-/// is 7 % too small is noticed late.
 public record Size(long bytes) {
   private static final Pattern TEXT = Pattern.compile("([0-9]+(?:\\.[0-9]+)?)\\s*([A-Za-z]*)");
-  private static final Map<Character, Integer> SHIFTS =
-      Map.of('k', 10, 'm', 20, 'g', 30, 't', 40, 'p', 50, 'e', 60);
   private static final int SECTOR = 512;
   private static final int SMALLEST_BLOCK = 64 << 10;
 
@@ -29,39 +26,23 @@ public record Size(long bytes) {
           "'%s' is not a size; write it as 10G, 512MiB, 64K, 65536 or 4096s".formatted(text));
     }
     var number = new BigDecimal(matcher.group(1));
-    var bytes = number.multiply(BigDecimal.valueOf(unitBytes(text, matcher.group(2))));
-    if (bytes.stripTrailingZeros().scale() > 0) {
+    var unit = matcher.group(2);
+    OptionalLong bytes;
+    try {
+      bytes =
+          unit.equalsIgnoreCase("s")
+              ? Units.bytes(number.multiply(BigDecimal.valueOf(SECTOR)), "B")
+              : Units.bytes(
+                  number, unit.isEmpty() ? "B" : unit.toUpperCase(Locale.ROOT).replace('I', 'i'));
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException("'%s' %s".formatted(text, e.getMessage()), e);
+    }
+    if (bytes.isEmpty()) {
       throw new IllegalArgumentException(
-          "'%s' is not a whole number of bytes; use a smaller unit".formatted(text));
+          "'%s' has the unknown unit '%s'; use K, M, G, T, P or E, or s for sectors"
+              .formatted(text, unit));
     }
-    if (bytes.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) > 0) {
-      throw new IllegalArgumentException(
-          "'%s' is too large; the largest size is just below 8EiB".formatted(text));
-    }
-    return new Size(bytes.longValueExact());
-  }
-
-  private static long unitBytes(String text, String unit) {
-    var lower = unit.toLowerCase(java.util.Locale.ROOT);
-    if (lower.isEmpty() || lower.equals("b")) {
-      return 1;
-    }
-    if (lower.equals("s")) {
-      return SECTOR;
-    }
-    var shift = SHIFTS.get(lower.charAt(0));
-    var rest = lower.substring(1);
-    if (shift != null && (rest.isEmpty() || rest.equals("ib"))) {
-      return 1L << shift;
-    }
-    if (shift != null && rest.equals("b")) {
-      throw new IllegalArgumentException(
-          "'%s' has a decimal unit; write %siB for powers of 1024"
-              .formatted(text, unit.substring(0, 1).toUpperCase(java.util.Locale.ROOT)));
-    }
-    throw new IllegalArgumentException(
-        "'%s' has the unknown unit '%s'; use K, M, G, T, P or E, or s for sectors"
-            .formatted(text, unit));
+    return new Size(bytes.getAsLong());
   }
 
   /// For people: the largest unit that leaves at least 1, with at most two decimals.

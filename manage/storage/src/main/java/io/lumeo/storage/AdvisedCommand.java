@@ -1,7 +1,5 @@
 package io.lumeo.storage;
 
-import java.time.Duration;
-import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -15,12 +13,12 @@ record AdvisedCommand(Inventory inventory, String system) {
   String of(Change change) {
     return switch (change) {
       case Change.ExtendPoolData(var pool, var bytes) ->
-          line(change, pool, size(bytes), "lumeo pool extend {name} --data {value}");
+          line(change, pool, Units.text(bytes), "lumeo pool extend {name} --data {value}");
       case Change.ExtendPoolMetadata(var pool, var bytes) ->
-          line(change, pool, size(bytes), "lumeo pool extend {name} --metadata {value}");
+          line(change, pool, Units.text(bytes), "lumeo pool extend {name} --metadata {value}");
       case Change.ExtendVolume(var volume, var bytes, var with)
           when with == Change.WithFileSystem.GROW ->
-          line(change, volume, size(bytes), "lumeo volume resize {name} {value}");
+          line(change, volume, Units.text(bytes), "lumeo volume resize {name} {value}");
       case Change.GrowFileSystem(var volume) ->
           line(change, volume, "", "lumeo volume resize {name}");
       case Change.SetDiscards(var pool, var mode) ->
@@ -36,7 +34,7 @@ record AdvisedCommand(Inventory inventory, String system) {
           line(
               change,
               trash.volume(),
-              span(trash.timeToLive()),
+              Units.text(trash.timeToLive()),
               "lumeo {noun} delete {name} --keep-for {value}");
       case Change.Trim(var volume) -> line(change, volume, "", "lumeo volume trim {name}");
       case Change.Delete(var volume, _)
@@ -46,7 +44,7 @@ record AdvisedCommand(Inventory inventory, String system) {
           line(change, volume, "", "lumeo {noun} delete {name} --now");
       case Change.Purge purge -> line(change, purge.volume(), "", "lumeo trash purge {name}");
       case Change.ExtendSnapshotStore(var snapshot, var bytes) ->
-          line(change, snapshot, size(bytes), null);
+          line(change, snapshot, Units.text(bytes), null);
       case Change.AddDevices(var pool, var devices) ->
           line(
               change,
@@ -78,16 +76,5 @@ record AdvisedCommand(Inventory inventory, String system) {
 
   private static IllegalArgumentException notAdvised(Change change) {
     return new IllegalArgumentException("no advice is to " + change.kind());
-  }
-
-  /// In the largest unit that gives a whole number.
-  private static String size(long bytes) {
-    int unit = Math.min(4, Long.numberOfTrailingZeros(bytes) / 10);
-    return (bytes >> (10 * unit)) + List.of("", "K", "M", "G", "T").get(unit);
-  }
-
-  private static String span(Duration time) {
-    boolean wholeDays = time.isPositive() && time.equals(Duration.ofDays(time.toDays()));
-    return wholeDays ? time.toDays() + "d" : time.toSeconds() + "s";
   }
 }

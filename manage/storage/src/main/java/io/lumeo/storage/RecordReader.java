@@ -50,7 +50,11 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
     for (var component : type.components().values()) {
       arguments[i++] = argument(fields, component.declaration());
     }
-    return type.construct(arguments);
+    try {
+      return type.construct(arguments);
+    } catch (IllegalArgumentException refused) {
+      throw new InvalidJson(String.valueOf(refused.getMessage()));
+    }
   }
 
   private static Class<?> subtype(Map<?, ?> fields, Class<?> sealed) throws InvalidJson {

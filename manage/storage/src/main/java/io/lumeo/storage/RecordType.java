@@ -43,13 +43,13 @@ record RecordType(
 
   /// Calls the canonical constructor.
   ///
-  /// @throws InvalidJson with the constructor's message if it refuses the arguments
-  Object construct(@Nullable Object[] arguments) throws InvalidJson {
+  /// @throws IllegalArgumentException if it refuses the arguments
+  Object construct(@Nullable Object[] arguments) {
     try {
       return constructor.newInstance(arguments);
     } catch (InvocationTargetException e) {
       if (e.getCause() instanceof IllegalArgumentException refused) {
-        throw new InvalidJson(String.valueOf(refused.getMessage()));
+        throw refused;
       }
       throw new IllegalStateException(constructor + " failed", e.getCause());
     } catch (ReflectiveOperationException e) {

@@ -12,7 +12,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The object mapper: binds records to and from the trees of [Json], by reflection. Journals,
@@ -92,6 +94,31 @@ public final class Records {
   /// of preconditions is damaged, and must not be read as having none.
   public static <T> T fromStoredTree(@Nullable Object tree, Class<T> type) throws InvalidJson {
     return type.cast(new RecordReader(true, Object.class).object(tree, type));
+  }
+
+  /// Creates a record from a value for each of its components.
+  ///
+  /// @throws IllegalArgumentException if a value is of another type, or the record refuses it
+  public static <T extends Record> T create(
+      Class<T> type, Function<RecordComponent, @Nullable Object> values) {
+    var shape = RecordType.of(type);
+    return type.cast(
+        shape.construct(
+            shape.components().values().stream()
+                .map(part -> values.apply(part.declaration()))
+                .toArray()));
+  }
+
+  /// A copy of a record with another value for one component.
+  public static <T extends Record> T with(T item, String component, @Nullable Object value) {
+    var type = RecordType.of(item.getClass());
+    var changed = Objects.requireNonNull(type.components().get(component), component);
+    var arguments =
+        type.components().values().stream()
+            .map(part -> part.equals(changed) ? value : part.of(item));
+    @SuppressWarnings("unchecked") // made by the constructor of its own class
+    var copy = (T) type.construct(arguments.toArray());
+    return copy;
   }
 
   /// How an enum constant is written everywhere: `OUT_OF_DATA_SPACE` is `out-of-data-space`.

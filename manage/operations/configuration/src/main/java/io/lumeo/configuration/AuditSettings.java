@@ -5,9 +5,23 @@ import java.time.Duration;
 import java.util.Optional;
 
 /// The settings of the audit log.
-///
-/// @param anchor a second file that gets each record's hash, best on other storage
-/// @param rotateAtBytes the size at which the log is rotated
-/// @param indexed how long the state file knows each record, for a quick search
 public record AuditSettings(
-    Path file, Optional<Path> anchor, long rotateAtBytes, Duration indexed) {}
+    Path file, Optional<Path> anchor, long rotateAtBytes, Duration indexed) {
+  static final Section<AuditSettings> SECTION =
+      Section.of(AuditSettings.class, "audit", "Where what was done is recorded")
+          .defaulting("file", Scalars.PATH, "/var/log/lumeo/audit.jsonl", "the record")
+          .optional(
+              "anchor",
+              Scalars.PATH,
+              "a second file that is told where the record ends, best on other storage")
+          .defaulting(
+              "rotateAt",
+              Scalars.SIZE.where(bytes -> bytes >= 1 << 20, "is less than 1MiB"),
+              "64MiB",
+              "when the record goes on in a new file")
+          .defaulting(
+              "indexed",
+              Scalars.duration("1d", "3650d"),
+              "400d",
+              "how long records are found at once; older ones are looked for in the files");
+}

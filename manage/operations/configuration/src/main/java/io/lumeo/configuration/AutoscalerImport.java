@@ -55,7 +55,7 @@ public final class AutoscalerImport {
     var conversion = new AutoscalerImport();
     YamlText.parseAny(source, conversion.mistakes).ifPresent(conversion::collect);
     if (conversion.targets.isEmpty() && conversion.mistakes.isEmpty()) {
-      conversion.mistake(new Place(source.file(), 1, 1), "has no entry with an lv_path");
+      conversion.mistake(Place.start(source.file()), "has no entry with an lv_path");
     }
     return new Imported(conversion.write(source), conversion.mistakes.stream().sorted().toList());
   }
@@ -63,7 +63,7 @@ public final class AutoscalerImport {
   private void collect(Yaml yaml) {
     switch (yaml) {
       case Yaml.Sequence sequence -> sequence.items().forEach(this::collect);
-      case Yaml.Mapping mapping when get(mapping, "lv_path").isPresent() -> target(mapping);
+      case Yaml.Mapping mapping when mapping.get("lv_path").isPresent() -> target(mapping);
       case Yaml.Mapping mapping -> {
         for (var entry : mapping.entries()) {
           if (entry.value() instanceof Yaml.Scalar scalar) {
@@ -89,25 +89,27 @@ public final class AutoscalerImport {
 
   private void target(Yaml.Mapping entry) {
     var before = mistakes.size();
-    var path = get(entry, "lv_path").orElseThrow();
+    var path = entry.get("lv_path").orElseThrow();
     List<String> name =
         path instanceof Yaml.Scalar scalar ? groupAndVolume(scalar.text()) : List.of();
     if (name.size() != 2) {
       mistake(path.place(), "lv_path is not of the form /dev/vg0/home");
     }
-    var mountPoint = get(entry, "mount_point").flatMap(this::mountPoint);
+    var mountPoint = entry.get("mount_point").flatMap(this::mountPoint);
     var threshold =
-        get(entry, "threshold_percent")
+        entry
+            .get("threshold_percent")
             .flatMap(value -> number(value, "threshold_percent", 1, 99))
             .orElse(BigDecimal.valueOf(80));
     var step =
-        get(entry, "increment_gb")
+        entry
+            .get("increment_gb")
             .flatMap(value -> number(value, "increment_gb", 0, 1 << 20))
             .orElse(BigDecimal.valueOf(1));
     if (step.signum() == 0) {
       mistake(entry.place(), "increment_gb is 0; it would never grow");
     }
-    get(entry, "interval_seconds").ifPresent(this::interval);
+    entry.get("interval_seconds").ifPresent(this::interval);
     var others =
         entry.entries().stream()
             .map(Yaml.Entry::key)
@@ -251,14 +253,7 @@ public final class AutoscalerImport {
     return "'" + text.replace("'", "''") + "'";
   }
 
-  private static Optional<Yaml> get(Yaml.Mapping mapping, String key) {
-    return mapping.entries().stream()
-        .filter(entry -> entry.key().equals(key))
-        .map(Yaml.Entry::value)
-        .findFirst();
-  }
-
   private void mistake(Place place, String message) {
-    mistakes.add(new Mistake(place.file(), place.line(), place.column(), "", message));
+    mistakes.add(place.mistake("", message));
   }
 }

@@ -3,6 +3,7 @@ package io.lumeo.configuration;
 import io.lumeo.state.StateLocation;
 import io.lumeo.state.StateLocation.PostgresDatabase;
 import io.lumeo.state.StateLocation.SqliteFile;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import java.nio.file.Path;
 import java.util.List;
@@ -32,27 +33,72 @@ public record Configuration(
     List<ReportSettings> reports,
     MetricsSettings metrics,
     ServerSettings server) {
+  static final Section<Configuration> SECTION =
+      Section.of(Configuration.class, "configuration", "What lumeo's agent and server are told")
+          .defaulting(
+              "state", Scalars.PATH, "/var/lib/lumeo", "the folder that operations remember in")
+          .optional(
+              "database",
+              DatabaseSettings.ADDRESS,
+              "a database of PostgreSQL to remember in, in place of the SQLite file in the folder; from the next start on")
+          .secret(
+              "databasePassword",
+              Scalars.SECRET,
+              "its password (default: that of PGPASSFILE or ~/.pgpass)",
+              "a file with its password")
+          .section(
+              "audit",
+              AuditSettings.SECTION,
+              "in /var/log/lumeo",
+              "where what was done is recorded")
+          .list("hosts", HostSettings.SHAPE, "the storage to be looked after")
+          .list("policies", PolicySettings.SECTION, "snapshots, by schedules")
+          .section(
+              "trash",
+              TrashSettings.SECTION,
+              "thin ones 1d, classic ones 10m",
+              "how long what a policy no longer keeps can be taken back")
+          .list(
+              "growth",
+              GrowthSettings.SECTION,
+              "what grows before it is full; the first rule that matches holds")
+          .section(
+              "overProvisioning",
+              OverProvisioningSettings.SECTION,
+              "twice as much, and told of beyond",
+              "how much more thin pools may promise than they have")
+          .list("trim", TrimSettings.SECTION, "when freed blocks return to their pools")
+          .section(
+              "monitors", MonitorSettings.SECTION, "see there", "how closely things are watched")
+          .section(
+              "alerts",
+              AlertKeys.SECTION,
+              "see there",
+              "what is worth telling, to whom, and when not")
+          .list("channels", ChannelKeys.SHAPE, "ways to tell somebody")
+          .list("reports", ReportSettings.SECTION, "reports, by schedules")
+          .section(
+              "metrics",
+              MetricsSettings.SECTION,
+              "port 9846",
+              "where Prometheus fetches what is measured")
+          .section(
+              "server",
+              ServerSettings.SECTION,
+              "at 127.0.0.1:9000, without a pool of its own",
+              "what 'lumeo serve' serves, and where")
+          .computed("database", DatabaseSettings::of)
+          .computed("policies", Configuration::policiesOf)
+          .checked(DatabaseSettings::check);
 
   /// The defaults, without hosts, for a system that no file covers.
   ///
   /// @param state the folder of the state file and of the audit record
   public static Configuration standard(Path state) {
-    return new Configuration(
-        state,
-        Optional.empty(),
-        ConfigurationKeys.standardAudit(state),
-        List.of(),
-        List.of(),
-        TrashSettings.standard(),
-        List.of(),
-        OverProvisioningSettings.standard(),
-        List.of(),
-        MonitorKeys.STANDARD,
-        AlertKeys.STANDARD,
-        List.of(),
-        List.of(),
-        new MetricsSettings(0),
-        ServerKeys.STANDARD);
+    var defaults = SECTION.defaults();
+    var audit = Records.with(defaults.audit, "file", state.resolve("audit.jsonl"));
+    var inFolder = Records.with(Records.with(defaults, "state", state), "audit", audit);
+    return Records.with(inFolder, "metrics", new MetricsSettings(0));
   }
 
   /// All owners of snapshots: the policies, and the derived policies of their copies.
@@ -112,5 +158,13 @@ public record Configuration(
                         : Optional.empty(),
                 file))
         .orElseGet(() -> new SqliteFile(file));
+  }
+
+  /// Each policy carries the limits that hold for all pools.
+  private static List<PolicySettings> policiesOf(Values values) {
+    var limits = values.get("overProvisioning", OverProvisioningSettings.class);
+    return values.list("policies", PolicySettings.class).stream()
+        .map(policy -> Records.with(policy, "overProvisioning", limits))
+        .toList();
   }
 }

@@ -1,14 +1,14 @@
 package io.lumeo.configuration;
 
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /// Parses and validates a [Configuration]. Reports up to a thousand mistakes at once, each with its
 /// position. Reads only its input. Safe for use by several threads.
 public final class ConfigurationReader {
-
   public ConfigurationReader() {}
 
   /// Reads a configuration from its files, in this order: lists of several files are one after the
@@ -20,22 +20,45 @@ public final class ConfigurationReader {
   /// The same, refused as soon as `cancelled` says so.
   public ReadResult read(List<SourceText> sources, BooleanSupplier cancelled) {
     var mistakes = new ArrayList<Mistake>();
-    var merge = new Merge(mistakes);
-    for (var source : sources) {
-      YamlText.parse(source, mistakes).ifPresent(merge::add);
-    }
+    var whole =
+        sources.stream()
+            .flatMap(source -> YamlText.parse(source, mistakes).stream())
+            .reduce((first, second) -> merge(first, second, mistakes))
+            .orElse(Yaml.Mapping.EMPTY);
     var reading = new Reading(mistakes, cancelled);
-    var configuration = Optional.<Configuration>empty();
     try {
-      configuration = ConfigurationKeys.SHAPE.read(merge.whole(), "", reading);
+      var configuration = Configuration.SECTION.read(whole, "", reading);
       reading.end();
+      if (mistakes.isEmpty()) {
+        return new ReadResult.Valid(configuration.orElseThrow());
+      }
     } catch (Reading.Abandoned e) {
-      var place = merge.whole().place();
-      mistakes.add(new Mistake(place.file(), 1, 1, "", String.valueOf(e.getMessage())));
+      mistakes.add(Place.start(whole.place().file()).mistake("", String.valueOf(e.getMessage())));
     }
-    return configuration
-        .filter(any -> mistakes.isEmpty())
-        .<ReadResult>map(ReadResult.Valid::new)
-        .orElseGet(() -> new ReadResult.Refused(mistakes.stream().distinct().sorted().toList()));
+    return new ReadResult.Refused(mistakes.stream().distinct().sorted().toList());
+  }
+
+  private static Yaml.Mapping merge(
+      Yaml.Mapping first, Yaml.Mapping second, List<Mistake> mistakes) {
+    var entries = new LinkedHashMap<String, Yaml.Entry>();
+    Stream.concat(first.entries().stream(), second.entries().stream())
+        .forEach(entry -> entries.merge(entry.key(), entry, (a, b) -> merge(a, b, mistakes)));
+    return new Yaml.Mapping(first.place(), List.copyOf(entries.values()));
+  }
+
+  private static Yaml.Entry merge(Yaml.Entry first, Yaml.Entry second, List<Mistake> mistakes) {
+    var value = first.value();
+    if (value instanceof Yaml.Sequence head && second.value() instanceof Yaml.Sequence tail) {
+      var items = Stream.concat(head.items().stream(), tail.items().stream());
+      value = new Yaml.Sequence(head.place(), items.toList());
+    } else if (value instanceof Yaml.Mapping one && second.value() instanceof Yaml.Mapping other) {
+      value = merge(one, other, mistakes);
+    } else {
+      var key = Words.shown(second.key());
+      var message =
+          "the key '%s' is already at %s; remove one of the two".formatted(key, first.place());
+      mistakes.add(second.place().mistake(key, message));
+    }
+    return new Yaml.Entry(first.place(), first.key(), value);
   }
 }

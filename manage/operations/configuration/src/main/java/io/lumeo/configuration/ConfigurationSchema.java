@@ -16,7 +16,7 @@ public final class ConfigurationSchema {
 
   private static Map<String, Object> tree() {
     var definitions = new LinkedHashMap<String, Object>();
-    var root = ConfigurationKeys.SHAPE.definition(definitions);
+    var root = Configuration.SECTION.definition(definitions);
     var schema = new LinkedHashMap<String, Object>();
     schema.put("$schema", "https://json-schema.org/draft/2020-12/schema");
     schema.put("title", "Lumeo");

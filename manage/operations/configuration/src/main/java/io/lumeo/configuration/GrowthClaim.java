@@ -1,40 +1,47 @@
 package io.lumeo.configuration;
 
+import io.lumeo.storage.Records;
 import java.util.List;
 
 /// The objects that a growth rule targets, for conflict checks. Rules may overlap (the first wins),
 /// but not with different modes.
-record GrowthClaim(
-    Glob host, String key, Glob object, GrowthSettings.Mode mode, Place place, String path) {
-
-  static void contradictions(List<GrowthClaim> claims, Reading reading) {
-    for (int i = 0; i < claims.size(); i++) {
-      for (var earlier : claims.subList(0, i)) {
-        reading.checkpoint();
-        claims.get(i).contradict(earlier, reading);
-      }
+///
+/// @param key `pool`, `volume` or `store`
+record GrowthClaim(Values rule, String key, Glob host, Glob object, GrowthSettings.Mode mode) {
+  /// Compares the targets of a rule with those of the rules before it.
+  static void check(Values rule) {
+    var host = rule.find("host", Glob.class).orElse(Glob.ANY);
+    var mode = rule.find("mode", GrowthSettings.Mode.class).orElse(GrowthSettings.Mode.MANAGED);
+    for (var key : List.of("pool", "volume", "store")) {
+      rule.find(key, Glob.class)
+          .ifPresent(object -> new GrowthClaim(rule, key, host, object, mode).register());
     }
   }
 
-  private void contradict(GrowthClaim earlier, Reading reading) {
+  private void register() {
+    var claims = rule.reading().growth;
+    int before = claims.size();
+    rule.reading().defer(() -> claims.subList(0, before).forEach(this::compare));
+    claims.add(this);
+  }
+
+  private void compare(GrowthClaim earlier) {
     if (!key.equals(earlier.key)
         || !host.overlaps(earlier.host)
         || !object.overlapsPath(earlier.object)) {
       return;
     }
+    var there = earlier.rule.place(key);
     if (mode != earlier.mode) {
-      reading.mistake(
-          place,
-          path,
+      rule.mistake(
+          key,
           "%s %s is grown in mode %s here and in mode %s at %s; only one can extend it"
-              .formatted(
-                  key, object, Scalars.word(mode), Scalars.word(earlier.mode), earlier.place));
+              .formatted(key, object, Records.word(mode), Records.word(earlier.mode), there));
     } else if (host.equals(earlier.host) && object.equals(earlier.object)) {
-      reading.mistake(
-          place,
-          path,
+      rule.mistake(
+          key,
           "%s %s has a rule already, at %s, which would always hold instead"
-              .formatted(key, object, earlier.place));
+              .formatted(key, object, there));
     }
   }
 }

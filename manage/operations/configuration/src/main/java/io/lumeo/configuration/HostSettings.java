@@ -3,13 +3,16 @@ package io.lumeo.configuration;
 import io.lumeo.storage.StorageDriver;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.ServiceLoader;
+import java.util.TreeMap;
 
 /// The settings of a managed storage system.
-///
-/// @param name what the other sections call it
 public record HostSettings(String name, Location location) {
+  static final Shape<HostSettings> SHAPE = kinds();
 
   /// What it is and how it is reached.
   ///
@@ -124,5 +127,66 @@ public record HostSettings(String name, Location location) {
     public String where() {
       return driver.kind();
     }
+  }
+
+  private static Choice<HostSettings> kinds() {
+    var sections = new LinkedHashMap<String, Section<? extends HostSettings>>();
+    sections.put(
+        "lvm",
+        section("lvm", "The volume groups of a machine")
+            .optional(
+                "ssh",
+                Scalars.SSH_DESTINATION,
+                "the host as one gives it to ssh; without it, this machine")
+            .defaulting(
+                "deadline", Scalars.duration("1s", "1d"), "2m", "how long one command may take")
+            .defaulting(
+                "sudo",
+                Scalars.TRUTH,
+                "false",
+                "whether its commands are run through 'sudo -n', whose rule must allow env")
+            .computed("destination", values -> values.get("ssh", String.class))
+            .computed(
+                "location",
+                values ->
+                    values.has("ssh")
+                        ? values.bind(RemoteLvm.class)
+                        : values.bind(LocalLvm.class)));
+    sections.put(
+        "pool",
+        section("pool", "A pool of Lumeo's own")
+            .required("folder", Scalars.PATH, "the folder of the pool's files")
+            .computed("location", values -> values.bind(LumeoPool.class)));
+    for (var driver : ServiceLoader.load(StorageDriver.class)) {
+      if (sections.putIfAbsent(driver.kind(), section(driver)) != null) {
+        throw new IllegalStateException(
+            "two drivers are of kind '%s'; remove one".formatted(driver.kind()));
+      }
+    }
+    return new Choice<>(sections);
+  }
+
+  private static Section<HostSettings> section(String kind, String about) {
+    return Section.of(HostSettings.class, kind + "Host", about)
+        .required(
+            "name",
+            Scalars.naming(Reading.Names.HOST, Scalars.NAME),
+            "what the other sections call it")
+        .required("kind", Scalars.kind(kind), "what it is");
+  }
+
+  private static Section<HostSettings> section(StorageDriver driver) {
+    var section = section(driver.kind(), "A system of kind " + driver.kind());
+    var options = new TreeMap<>(driver.options());
+    options.forEach((key, about) -> section.optional(key, Scalars.PROSE, about));
+    return section.computed(
+        "location",
+        values -> {
+          var given = new HashMap<String, String>();
+          options.keySet().stream()
+              .filter(values::has)
+              .forEach(key -> given.put(key, values.get(key, String.class)));
+          return new Provided(driver, Map.copyOf(given));
+        });
   }
 }

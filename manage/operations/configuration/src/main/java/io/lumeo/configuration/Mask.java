@@ -38,7 +38,7 @@ final class Mask {
     var found = new ArrayList<Yaml.Scalar>();
     // Mistakes are ignored: the second pass handles what cannot be parsed.
     YamlText.parse(source, new ArrayList<>())
-        .ifPresent(root -> ConfigurationKeys.SHAPE.findConfidential(root, found::add));
+        .ifPresent(root -> Configuration.SECTION.findConfidential(root, found::add));
     return replace(source.text(), found);
   }
 

@@ -1,12 +1,27 @@
 package io.lumeo.configuration;
 
 /// The over-provisioning limits of thin pools.
-///
-/// @param promisedPercent the limit of a pool's volume sizes without snapshots, relative to the
-///   size it can be extended to
-/// @param freePercent what of a pool is free when another volume or snapshot is made in it
-/// @param action what becomes of one for which that is not so
 public record OverProvisioningSettings(int promisedPercent, int freePercent, Action action) {
+  static final Section<OverProvisioningSettings> SECTION =
+      Section.of(
+              OverProvisioningSettings.class,
+              "overProvisioning",
+              "How much more thin pools may promise to their volumes than they have")
+          .defaulting(
+              "promised",
+              Scalars.share(100, 9999),
+              "200%",
+              "what the volumes of a pool may come to, without snapshots, of what it can be extended to")
+          .defaulting(
+              "free",
+              Scalars.share(0, 100),
+              "20%",
+              "what of a pool must be free, or what a day may take if that is more")
+          .defaulting(
+              "action",
+              Scalars.oneOf(Action.class),
+              "warn",
+              "what becomes of a thin volume or snapshot for which that is not so");
 
   /// The action when a limit is exceeded; both are recorded.
   public enum Action {
@@ -18,6 +33,6 @@ public record OverProvisioningSettings(int promisedPercent, int freePercent, Act
 
   /// The defaults.
   public static OverProvisioningSettings standard() {
-    return new OverProvisioningSettings(200, 20, Action.WARN);
+    return SECTION.defaults();
   }
 }

@@ -3,6 +3,14 @@ package io.lumeo.configuration;
 /// A line and column in a file, counted from 1:1.
 record Place(String file, int line, int column) {
 
+  static Place start(String file) {
+    return new Place(file, 1, 1);
+  }
+
+  Mistake mistake(String path, String message) {
+    return new Mistake(file, line, column, path, message);
+  }
+
   Place shiftedBy(int columns) {
     return new Place(file, line, column + columns);
   }

@@ -96,7 +96,7 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
         wanted.keep() == null && wanted.retention().isEmpty()
             ? USUALLY_KEPT.get(schedule)
             : wanted.keep();
-    var retention = retention(keep, wanted, PolicyKeys.STANDARD);
+    var retention = retention(keep, wanted, RetentionSettings.SECTION.defaults());
     if (!retention.isEmpty()) {
       policy.put("retention", retention);
     }

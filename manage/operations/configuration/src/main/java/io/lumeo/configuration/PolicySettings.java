@@ -1,5 +1,6 @@
 package io.lumeo.configuration;
 
+import io.lumeo.policies.Amount;
 import io.lumeo.policies.MinimumFree;
 import java.util.List;
 import java.util.Optional;
@@ -8,11 +9,7 @@ import java.util.Optional;
 ///
 /// @param id what its snapshots belong to: another id is another policy, whose snapshots these are
 ///   not
-/// @param volumes what any of these selects
-/// @param except what is not meant after all
-/// @param together whether the volumes of a run are one group: all of them or none
 /// @param overProvisioning the limits for a thin snapshot if the policy has no minimum of its own
-/// @param copies where else the snapshots are to be
 /// @param ping a dead man's switch URL, called at each run
 public record PolicySettings(
     String id,
@@ -31,27 +28,61 @@ public record PolicySettings(
     Optional<VerificationSettings> verification,
     List<CopySettings> copies,
     Optional<SecretSource> ping) {
+  private static final Section<MinimumFree> MINIMUM_FREE =
+      Section.of(
+              MinimumFree.class,
+              "minimumFree",
+              "What must be free in a pool before a snapshot is made in it")
+          .required("amount", Scalars.AMOUNT, "what must be free, as a size or a share of the pool")
+          .defaulting(
+              "action",
+              Scalars.oneOf(MinimumFree.Action.class),
+              "refuse",
+              "what happens when it is not")
+          .computed("free", values -> values.get("amount", Amount.class));
 
-  /// The same by the limits that hold for all pools.
-  PolicySettings within(OverProvisioningSettings limits) {
-    return new PolicySettings(
-        id,
-        title,
-        enabled,
-        volumes,
-        except,
-        together,
-        timetable,
-        retention,
-        snapshot,
-        minimumFree,
-        limits,
-        before,
-        after,
-        verification,
-        copies,
-        ping);
-  }
+  static final Section<PolicySettings> SECTION =
+      Section.of(PolicySettings.class, "policy", "Snapshots of some volumes, by a schedule")
+          .required(
+              "id",
+              Scalars.naming(Reading.Names.POLICY, Scalars.ID),
+              "what its snapshots belong to; never change it")
+          .defaulting("title", Scalars.PROSE, "", "''", "what people call it")
+          .defaulting("enabled", Scalars.TRUTH, "true", "whether it runs")
+          .required("volumes", Listing.atLeastOne(Selector.SECTION), "what any of these selects")
+          .list("except", Selector.SECTION, "what is not meant after all")
+          .defaulting(
+              "together",
+              Scalars.TRUTH,
+              "false",
+              "whether the volumes of a run are one group, all of them or none")
+          .inline("timetable", TimetableSettings.SECTION)
+          .section(
+              "retention",
+              RetentionSettings.SECTION,
+              RetentionSettings.DEFAULTS,
+              "which snapshots are kept")
+          .section(
+              "snapshot", SnapshotSettings.SECTION, "auto, read-only", "how snapshots are made")
+          .optional(
+              "minimumFree",
+              MINIMUM_FREE,
+              "what must be free in a pool before a snapshot is made in it")
+          .list("before", Hook.SECTION, "commands to run before; if one fails, no snapshot is made")
+          .list("after", Hook.SECTION, "commands to run after, whatever happened")
+          .optional(
+              "verification",
+              VerificationSettings.SECTION,
+              "how it is proven that snapshots can be read")
+          .list("copies", CopySettings.SECTION, "other hosts that are to have the snapshots too")
+          .secret(
+              "ping",
+              Scalars.SECRET_ADDRESS,
+              "an address that is told of each run, so that silence is noticed",
+              "a file with that address")
+          .computed("overProvisioning", _ -> OverProvisioningSettings.standard())
+          .computed("copies", CopySettings::of)
+          .checked(CopySettings::check);
 
   /// The derived policy of the copies on their host: it selects and creates nothing, but has its
   /// own retention and verification.

@@ -2,9 +2,11 @@ package io.lumeo.configuration;
 
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
@@ -16,12 +18,14 @@ final class Reading {
 
   private final List<Mistake> mistakes;
   private final BooleanSupplier cancelled;
-  private final Map<Names, Map<String, Place>> given = new EnumMap<>(Names.class);
-  private final List<Reference> references = new ArrayList<>();
-  private final List<GrowthClaim> growth = new ArrayList<>();
-  private final Map<String, String> withoutReports = new LinkedHashMap<>();
-  private final List<Carrier> carriers = new ArrayList<>();
-  private final List<Copies> copies = new ArrayList<>();
+  private final Map<Names, Map<String, Place>> declared = new EnumMap<>(Names.class);
+  private final List<Runnable> deferred = new ArrayList<>();
+
+  /// The growth rules so far, which a later one must not contradict.
+  final List<GrowthClaim> growth = new ArrayList<>();
+
+  /// The names of the channels that are Alertmanagers, which take no reports.
+  final Set<String> alertmanagers = new HashSet<>();
 
   /// The kinds of names that can be referred to.
   enum Names {
@@ -38,13 +42,6 @@ final class Reading {
       this.word = word;
     }
   }
-
-  private record Reference(
-      Names names, String text, Predicate<String> matches, Place place, String path) {}
-
-  private record Copies(List<Selector> volumes, List<CopyClaim> claims) {}
-
-  private record Carrier(String channel, Place place, String path) {}
 
   /// Ends a reading early; the message says why.
   static final class Abandoned extends RuntimeException {
@@ -74,7 +71,7 @@ final class Reading {
 
   void mistake(Place place, String path, String message) {
     checkpoint();
-    mistakes.add(new Mistake(place.file(), place.line(), place.column(), path, message));
+    mistakes.add(place.mistake(path, message));
   }
 
   int mistakeCount() {
@@ -82,8 +79,9 @@ final class Reading {
   }
 
   /// Declares `name`, which must be unique within its kind.
-  void give(Names names, String name, Place place, String path) {
-    var first = given.computeIfAbsent(names, any -> new LinkedHashMap<>()).putIfAbsent(name, place);
+  void declare(Names names, String name, Place place, String path) {
+    var first =
+        declared.computeIfAbsent(names, any -> new LinkedHashMap<>()).putIfAbsent(name, place);
     if (first != null) {
       mistake(
           place,
@@ -93,56 +91,36 @@ final class Reading {
     }
   }
 
-  /// Notes that `text` must match at least one name that is given somewhere.
+  /// The names of a kind that have been declared so far.
+  Set<String> declared(Names names) {
+    return declared.getOrDefault(names, Map.of()).keySet();
+  }
+
+  /// Checks at the end that `text` matches at least one declared name.
   void refer(Names names, String text, Predicate<String> matches, Place place, String path) {
-    references.add(new Reference(names, text, matches, place, path));
+    defer(() -> {
+      var known = declared(names);
+      if (known.stream().noneMatch(matches)) {
+        mistake(
+            place,
+            path,
+            "there is no %s '%s'%s"
+                .formatted(names.word, Words.shown(text), Words.suggestion(text, known)));
+      }
+    });
   }
 
-  void claim(GrowthClaim claim) {
-    growth.add(claim);
+  /// Adds a check that needs the whole configuration.
+  void defer(Runnable check) {
+    deferred.add(check);
   }
 
-  /// Notes that a report is to go to `channel`.
-  void carryReports(String channel, Place place, String path) {
-    carriers.add(new Carrier(channel, place, path));
-  }
-
-  void cannotCarryReports(String channel, String why) {
-    withoutReports.put(channel, why);
-  }
-
-  /// Notes that snapshots of `volumes` are to be elsewhere too.
-  void copy(List<Selector> volumes, List<CopyClaim> claims) {
-    copies.add(new Copies(volumes, claims));
-  }
-
-  /// Runs the checks that need the whole configuration.
+  /// Runs the deferred checks.
   void end() {
     checkpoint();
-    for (var reference : references) {
+    for (var check : deferred) {
       checkpoint();
-      var known = given.getOrDefault(reference.names(), Map.of()).keySet();
-      if (known.stream().noneMatch(reference.matches())) {
-        mistake(
-            reference.place(),
-            reference.path(),
-            "there is no %s '%s'%s"
-                .formatted(
-                    reference.names().word,
-                    Words.shown(reference.text()),
-                    Words.suggestion(reference.text(), known)));
-      }
-    }
-    for (var carrier : carriers) {
-      var why = withoutReports.get(carrier.channel());
-      if (why != null) {
-        mistake(carrier.place(), carrier.path(), why);
-      }
-    }
-    GrowthClaim.contradictions(growth, this);
-    var hosts = given.getOrDefault(Names.HOST, Map.of()).keySet();
-    for (var wanted : copies) {
-      wanted.claims().forEach(claim -> claim.check(wanted.volumes(), hosts, this));
+      check.run();
     }
   }
 }

@@ -1,11 +1,11 @@
 package io.lumeo.configuration;
 
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
 /// The settings of a scheduled report.
-///
-/// @param channels who gets it; it is also kept with the state
 public record ReportSettings(
     String name,
     TimetableSettings timetable,
@@ -13,6 +13,32 @@ public record ReportSettings(
     Set<Content> content,
     List<Glob> hosts,
     List<String> channels) {
+  private static final Scalar<String> CHANNEL =
+      Scalars.reference(Reading.Names.CHANNEL).meaning(ReportSettings::checkChannel);
+
+  static final Section<ReportSettings> SECTION =
+      Section.of(ReportSettings.class, "report", "A report that is made by a schedule")
+          .required(
+              "name", Scalars.naming(Reading.Names.REPORT, Scalars.ID), "what its files are called")
+          .inline("timetable", TimetableSettings.SECTION)
+          .defaulting("format", Scalars.oneOf(Format.class), "html", "as what")
+          .defaulting(
+              "content",
+              Listing.atLeastOne(Scalars.oneOf(Content.class)),
+              List.of(Content.values()),
+              "everything",
+              "what is in it")
+          .defaulting(
+              "hosts",
+              Listing.atLeastOne(Scalars.HOSTS),
+              List.of(Glob.ANY),
+              "['*']",
+              "which hosts, by name")
+          .list(
+              "channels",
+              CHANNEL,
+              "who gets it, by name of channel; it is also kept with the state")
+          .computed("content", ReportSettings::contentOf);
 
   /// The format.
   public enum Format {
@@ -29,5 +55,17 @@ public record ReportSettings(
     FORECASTS,
     PERFORMANCE,
     ACTIONS
+  }
+
+  private static Set<Content> contentOf(Values values) {
+    return Collections.unmodifiableSet(new LinkedHashSet<>(values.list("content", Content.class)));
+  }
+
+  private static void checkChannel(String name, Yaml.Scalar yaml, String path, Reading reading) {
+    reading.defer(() -> {
+      if (reading.alertmanagers.contains(name)) {
+        reading.mistake(yaml.place(), path, "an Alertmanager takes alerts, not reports");
+      }
+    });
   }
 }

@@ -1,17 +1,13 @@
 package io.lumeo.configuration;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 
 /// The retention settings; a snapshot is kept if any rule keeps it. Each count is a number of
 /// buckets that have a snapshot; 0 turns the rule off.
-///
-/// @param last how many of the latest
-/// @param within everything younger
-/// @param minKeep never fewer than this
-/// @param ceiling the count at which no more are made
-/// @param clockLimit when the clock has jumped by more, nothing is deleted
-/// @param keep which one of a bucket
 public record RetentionSettings(
     int hourly,
     int daily,
@@ -29,9 +25,76 @@ public record RetentionSettings(
   /// The most that any of the counts can be.
   public static final int MAX_KEPT = 100_000;
 
+  private static final Scalar<Integer> COUNT = Scalars.whole(0, MAX_KEPT);
+  private static final String PERIODS = "one of each of the last so many %s that have any";
+  private static final List<String> RULES =
+      List.of("last", "hourly", "daily", "weekly", "monthly", "quarterly", "yearly");
+
+  static final Section<RetentionSettings> SECTION =
+      Section.of(
+              RetentionSettings.class,
+              "retention",
+              "Which snapshots are kept: what any of the rules keeps")
+          .defaulting("hourly", COUNT, "0", PERIODS.formatted("hours"))
+          .defaulting("daily", COUNT, "7", PERIODS.formatted("days"))
+          .defaulting("weekly", COUNT, "4", PERIODS.formatted("ISO weeks"))
+          .defaulting("monthly", COUNT, "12", PERIODS.formatted("months"))
+          .defaulting("quarterly", COUNT, "0", PERIODS.formatted("quarters"))
+          .defaulting("yearly", COUNT, "0", PERIODS.formatted("years"))
+          .defaulting("last", COUNT, "0", "so many of the latest, whatever their age")
+          .optional("within", Scalars.DURATION, "everything that is younger")
+          .defaulting(
+              "minKeep", Scalars.whole(1, MAX_KEPT), "2", "never fewer than this, however old")
+          .defaulting(
+              "ceiling", Scalars.whole(1, MAX_KEPT), "1000", "with so many no more are made")
+          .defaulting(
+              "clockLimit",
+              Scalars.duration("1m", "365d"),
+              "6h",
+              "when the clock has jumped by more, nothing is deleted")
+          .defaulting(
+              "keep",
+              Scalars.oneOf(Keep.class),
+              "newest",
+              "which snapshot of an hour, day, week … is kept")
+          .checked(RetentionSettings::check);
+
+  /// Its defaults in words.
+  static final String DEFAULTS = "7 daily, 4 weekly, 12 monthly, at least 2";
+
   /// Which snapshot of a bucket is kept.
   public enum Keep {
     NEWEST,
     OLDEST
+  }
+
+  private static void check(Values values) {
+    values.find("ceiling", Integer.class).ifPresent(ceiling -> checkCeiling(values, ceiling));
+    if (!values.has("within") && RULES.stream().allMatch(key -> values.is(key, 0))) {
+      values.mistake("keeps nothing but the minimum; give hourly to yearly, last, or within");
+    }
+  }
+
+  /// A policy stops at its ceiling, so it must keep fewer. Rules that keep different snapshots add
+  /// up.
+  private static void checkCeiling(Values values, int ceiling) {
+    ToIntFunction<String> count = key -> values.find(key, Integer.class).orElse(0);
+    var tooHigh =
+        Stream.concat(Stream.of("minKeep"), RULES.stream())
+            .filter(key -> count.applyAsInt(key) >= ceiling)
+            .toList();
+    for (var key : tooHigh) {
+      values.mistake(
+          values.has(key) ? key : "ceiling",
+          "%s keeps %d, but no more than the ceiling of %d are made; raise the ceiling"
+              .formatted(key, count.applyAsInt(key), ceiling));
+    }
+    int most = RULES.stream().mapToInt(count).sum();
+    if (tooHigh.isEmpty() && most >= ceiling) {
+      values.mistake(
+          "ceiling",
+          "the rules keep up to %d together, but no more than the ceiling of %d are made; raise the ceiling above %d"
+              .formatted(most, ceiling, most));
+    }
   }
 }

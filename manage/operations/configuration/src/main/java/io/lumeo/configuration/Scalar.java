@@ -6,6 +6,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
 /// The shape of a scalar value: a kind of text, an integer or a boolean.
 ///
@@ -37,13 +40,18 @@ record Scalar<T>(
     void note(T value, Yaml.Scalar yaml, String path, Reading reading) throws WrongValue;
   }
 
+  static <T> Scalar<T> of(
+      String what, Yaml.Type type, Map<String, Object> schema, Parser<T> parser) {
+    return new Scalar<>(what, type, schema, parser, List.of(), false, false);
+  }
+
   static <T> Scalar<T> text(String what, Map<String, Object> schema, Parser<T> parser) {
-    return new Scalar<>(what, Yaml.Type.TEXT, schema, parser, List.of(), false, false);
+    return of(what, Yaml.Type.TEXT, schema, parser);
   }
 
   /// Text of the form `pattern`, which the schema knows as well.
   static <T> Scalar<T> matching(String what, String pattern, Parser<T> parser) {
-    var compiled = java.util.regex.Pattern.compile(pattern);
+    var compiled = Pattern.compile(pattern);
     return text(
         what,
         Map.of("pattern", pattern),
@@ -53,6 +61,26 @@ record Scalar<T>(
           }
           return parser.parse(text);
         });
+  }
+
+  /// The same for text that is its own value.
+  static Scalar<String> matching(String what, String pattern) {
+    return matching(what, pattern, text -> text);
+  }
+
+  /// The same text, with its value converted. Its meanings are dropped.
+  <U> Scalar<U> map(Function<T, U> function) {
+    Parser<U> mapped = text -> function.apply(parser.parse(text));
+    return new Scalar<>(what, type, schema, mapped, List.of(), confidential, hasUnit);
+  }
+
+  /// The same, where a value that fails `test` is a mistake.
+  Scalar<T> where(Predicate<T> test, String problem) {
+    return meaning((value, _, _, _) -> {
+      if (!test.test(value)) {
+        throw new WrongValue(problem);
+      }
+    });
   }
 
   Scalar<T> meaning(Meaning<T> meaning) {

@@ -4,7 +4,8 @@ import io.lumeo.alerts.Secret;
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.CronSchedule;
 import io.lumeo.policies.CronSyntaxException;
-import io.lumeo.storage.Suggestions;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.Units;
 import java.math.BigDecimal;
 import java.net.InetAddress;
 import java.net.URI;
@@ -18,39 +19,27 @@ import java.time.ZoneId;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /// The scalar types of the configuration.
 final class Scalars {
   private static final String ENVIRONMENT = "env:";
   private static final Pattern SIZE_PARTS = Pattern.compile("([0-9]+(?:\\.[0-9]+)?) ?([A-Za-z]*)");
-  private static final Pattern DURATION_PART = Pattern.compile("([0-9]+)(ms|[smhdw])");
   private static final Pattern ENVIRONMENT_NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_]*");
 
   static final Scalar<Boolean> TRUTH =
-      new Scalar<>(
-          "true or false",
-          Yaml.Type.TRUTH,
-          Map.of(),
-          Boolean::parseBoolean,
-          List.of(),
-          false,
-          false);
+      Scalar.of("true or false", Yaml.Type.TRUTH, Map.of(), Boolean::parseBoolean);
 
   /// A name; also usable as a label, a tag or in a file name.
   static final Scalar<String> NAME =
       Scalar.matching(
           "a name (letters, digits and . _ - +, a letter or digit first)",
-          "^[A-Za-z0-9][A-Za-z0-9._+-]{0,62}$",
-          text -> text);
+          "^[A-Za-z0-9][A-Za-z0-9._+-]{0,62}$");
 
   /// A permanent id, which snapshots carry in a tag.
   static final Scalar<String> ID =
       Scalar.matching(
-          "an id (a-z, digits and . _ -, a letter or digit first)",
-          "^[a-z0-9][a-z0-9._-]{0,62}$",
-          text -> text);
+          "an id (a-z, digits and . _ -, a letter or digit first)", "^[a-z0-9][a-z0-9._-]{0,62}$");
 
   static final Scalar<Glob> GLOB =
       Scalar.matching(
@@ -67,7 +56,7 @@ final class Scalars {
 
   /// Free text.
   static final Scalar<String> PROSE =
-      Scalar.matching("a text on one line", "^[^\\r\\n\\t]{1,500}$", text -> text);
+      Scalar.matching("a text on one line", "^[^\\r\\n\\t]{1,500}$");
 
   static final Scalar<Duration> DURATION =
       Scalar.<Duration>matching(
@@ -93,8 +82,6 @@ final class Scalars {
                       : new Amount.Bytes(size(text)))
           .withUnit();
 
-  static final Scalar<Integer> PERCENT = share(0, 100);
-
   static final Scalar<ZoneId> ZONE =
       Scalar.text("a time zone such as Europe/Berlin or UTC", Map.of(), Scalars::zone);
 
@@ -115,12 +102,10 @@ final class Scalars {
   static final Scalar<String> SSH_DESTINATION =
       Scalar.matching(
           "a host as ssh knows it: backup@db1.example.com, or a Host of ssh_config",
-          "^([A-Za-z0-9_][A-Za-z0-9._-]*@)?[A-Za-z0-9\\[][A-Za-z0-9._:%\\]-]*$",
-          text -> text);
+          "^([A-Za-z0-9_][A-Za-z0-9._-]*@)?[A-Za-z0-9\\[][A-Za-z0-9._:%\\]-]*$");
 
   static final Scalar<String> HOST_NAME =
-      Scalar.matching(
-          "a host name or address", "^[A-Za-z0-9\\[][A-Za-z0-9.:%\\]_-]{0,252}$", text -> text);
+      Scalar.matching("a host name or address", "^[A-Za-z0-9\\[][A-Za-z0-9.:%\\]_-]{0,252}$");
 
   /// An IP address, not a host name.
   static final Scalar<InetAddress> IP_ADDRESS =
@@ -130,12 +115,11 @@ final class Scalars {
   static final Scalar<String> MAIL_ADDRESS =
       Scalar.matching(
           "a mail address such as ops@example.com",
-          "^[A-Za-z0-9.!#$%&'*+/=?^_`{|}~-]+@[A-Za-z0-9.-]+$",
-          text -> text);
+          "^[A-Za-z0-9.!#$%&'*+/=?^_`{|}~-]+@[A-Za-z0-9.-]+$");
 
   /// An argument of a command.
   static final Scalar<String> ARGUMENT =
-      Scalar.matching("an argument (text, in quotes if need be)", "^[^\\x00]*$", text -> text);
+      Scalar.matching("an argument (text, in quotes if need be)", "^[^\\x00]*$");
 
   static final Scalar<URI> ADDRESS =
       Scalar.text(
@@ -163,9 +147,12 @@ final class Scalars {
               Scalars::inEnvironment)
           .asConfidential();
 
-  static final Scalar<SecretSource> SECRET_FILE =
-      Scalar.matching(
-          "an absolute path", "^/[^\\x00-\\x1f]*$", text -> new SecretSource.InFile(path(text)));
+  static final Scalar<SecretSource> SECRET_FILE = PATH.map(SecretSource.InFile::new);
+
+  /// A pattern that must match the name of some host.
+  static final Scalar<Glob> HOSTS =
+      GLOB.meaning((glob, yaml, path, reading) ->
+          reading.refer(Reading.Names.HOST, glob.text(), glob::matches, yaml.place(), path));
 
   private Scalars() {}
 
@@ -173,14 +160,8 @@ final class Scalars {
     var schema = new LinkedHashMap<String, Object>();
     schema.put("minimum", minimum);
     schema.put("maximum", maximum);
-    return new Scalar<>(
-        "a whole number from %d to %d".formatted(minimum, maximum),
-        Yaml.Type.WHOLE,
-        schema,
-        text -> whole(text, minimum, maximum),
-        List.of(),
-        false,
-        false);
+    var what = "a whole number from %d to %d".formatted(minimum, maximum);
+    return Scalar.of(what, Yaml.Type.WHOLE, schema, text -> whole(text, minimum, maximum));
   }
 
   private static int whole(String text, int minimum, int maximum) throws WrongValue {
@@ -220,68 +201,40 @@ final class Scalars {
     return percent;
   }
 
-  static Scalar<String> constant(String value) {
-    return Scalar.text(
-        "'" + value + "'",
-        Map.of("const", value),
-        text -> {
-          if (!text.equals(value)) {
-            throw new WrongValue("is not '" + value + "'");
-          }
-          return text;
-        });
+  /// The `kind` of one section of a [Choice], which has matched it already.
+  static Scalar<String> kind(String value) {
+    return Scalar.text("'" + value + "'", Map.of("const", value), text -> text);
   }
 
-  /// One of a few words: the constants of an enum, in lower case with `-`.
+  /// One of the constants of an enum, in lower case with `-`.
   static <E extends Enum<E>> Scalar<E> oneOf(Class<E> type) {
-    var words = new LinkedHashMap<String, E>();
-    for (var value : type.getEnumConstants()) {
-      words.put(word(value), value);
-    }
-    return oneOf(words);
-  }
-
-  static String word(Enum<?> value) {
-    return value.name().toLowerCase(java.util.Locale.ROOT).replace('_', '-');
-  }
-
-  static <V> Scalar<V> oneOf(Map<String, V> words) {
-    var names = List.copyOf(words.keySet());
+    var constants = List.of(type.getEnumConstants());
+    var words = constants.stream().map(Records::word).toList();
+    var what = "one of " + String.join(", ", words);
     return Scalar.text(
-        "one of " + String.join(", ", names),
-        Map.of("enum", names),
+        what,
+        Map.of("enum", words),
         text -> {
-          var value = words.get(text);
-          if (value == null) {
-            throw new WrongValue(
-                "is not one of %s%s"
-                    .formatted(
-                        String.join(", ", names),
-                        Suggestions.meant(text, names)
-                            .map("; did you mean '%s'?"::formatted)
-                            .orElse("")));
+          if (!words.contains(text)) {
+            throw new WrongValue("is not " + what + Words.meant(text, words).orElse(""));
           }
-          return value;
+          return constants.get(words.indexOf(text));
         });
   }
 
-  /// A duration within bounds.
-  static Scalar<Duration> duration(Duration minimum, Duration maximum) {
-    return DURATION.meaning((duration, yaml, path, reading) -> {
-      if (duration.compareTo(minimum) < 0 || duration.compareTo(maximum) > 0) {
-        throw new WrongValue("is not from %s to %s".formatted(text(minimum), text(maximum)));
-      }
-    });
+  /// A duration within bounds, which are given as they are written: `1s`.
+  static Scalar<Duration> duration(String minimum, String maximum) {
+    var least = Units.duration(minimum);
+    var most = Units.duration(maximum);
+    return DURATION.where(
+        value -> value.compareTo(least) >= 0 && value.compareTo(most) <= 0,
+        "is not from %s to %s".formatted(minimum, maximum));
   }
 
-  /// Gives a name that others refer to.
-  static Scalar<String> naming(Reading.Names names) {
-    return naming(names, NAME);
-  }
-
+  /// Declares a name that others refer to.
   static Scalar<String> naming(Reading.Names names, Scalar<String> form) {
     return form.meaning(
-        (name, yaml, path, reading) -> reading.give(names, name, yaml.place(), path));
+        (name, yaml, path, reading) -> reading.declare(names, name, yaml.place(), path));
   }
 
   /// Refers to a name.
@@ -290,58 +243,12 @@ final class Scalars {
         reading.refer(names, name, name::equals, yaml.place(), path));
   }
 
-  /// Refers to at least one name by a pattern.
-  static Scalar<Glob> references(Reading.Names names) {
-    return GLOB.meaning((glob, yaml, path, reading) ->
-        reading.refer(names, glob.text(), glob::matches, yaml.place(), path));
-  }
-
-  static <T, U> Scalar<U> map(Scalar<T> scalar, Function<T, U> function) {
-    return new Scalar<>(
-        scalar.what(),
-        scalar.type(),
-        scalar.schema(),
-        text -> function.apply(scalar.parser().parse(text)),
-        List.of(),
-        scalar.confidential(),
-        scalar.hasUnit());
-  }
-
   static Duration duration(String text) throws WrongValue {
-    var total = Duration.ZERO;
-    var parts = DURATION_PART.matcher(text);
-    while (parts.find()) {
-      var count = Long.parseLong(parts.group(1));
-      total =
-          total.plus(
-              switch (parts.group(2)) {
-                case "ms" -> Duration.ofMillis(count);
-                case "s" -> Duration.ofSeconds(count);
-                case "m" -> Duration.ofMinutes(count);
-                case "h" -> Duration.ofHours(count);
-                case "d" -> Duration.ofDays(count);
-                default -> Duration.ofDays(Math.multiplyExact(count, 7));
-              });
-    }
+    var total = Units.duration(text);
     if (total.compareTo(Duration.ofDays(36_525)) > 0) {
       throw new WrongValue("is longer than a century");
     }
     return total;
-  }
-
-  /// A duration as one writes it, in its largest whole unit.
-  static String text(Duration duration) {
-    var millis = duration.toMillis();
-    if (millis % 1000 != 0) {
-      return millis + "ms";
-    }
-    var seconds = millis / 1000;
-    if (seconds == 0 || seconds % 60 != 0) {
-      return seconds + "s";
-    } else if (seconds % 3600 != 0) {
-      return seconds / 60 + "m";
-    }
-    return seconds % 86_400 != 0 ? seconds / 3600 + "h" : seconds / 86_400 + "d";
   }
 
   static long size(String text) throws WrongValue {
@@ -349,36 +256,21 @@ final class Scalars {
     if (!parts.matches()) {
       throw new WrongValue("is not a size such as 512MiB, 10GiB or 1.5TiB");
     }
-    var bytes = new BigDecimal(parts.group(1)).multiply(BigDecimal.valueOf(unit(parts.group(2))));
-    if (bytes.stripTrailingZeros().scale() > 0) {
-      throw new WrongValue("is not a whole number of bytes; use a smaller unit");
-    }
-    if (bytes.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) > 0) {
-      throw new WrongValue("is too large; the largest size is just below 8EiB");
-    }
-    return bytes.longValueExact();
-  }
-
-  private static long unit(String unit) throws WrongValue {
+    var unit = parts.group(2);
     if (unit.isEmpty()) {
       throw new WrongValue("has no unit; write B, KiB, MiB, GiB, TiB, PiB or EiB after it");
     }
-    if (unit.equals("B")) {
-      return 1;
+    try {
+      var bytes = Units.bytes(new BigDecimal(parts.group(1)), unit);
+      if (bytes.isEmpty()) {
+        throw new WrongValue(
+            "has the unknown unit '%s'; use B, KiB, MiB, GiB, TiB, PiB or EiB"
+                .formatted(Words.shown(unit)));
+      }
+      return bytes.getAsLong();
+    } catch (IllegalArgumentException e) {
+      throw new WrongValue(String.valueOf(e.getMessage()));
     }
-    var power = "KMGTPE".indexOf(unit.charAt(0)) + 1;
-    var rest = unit.substring(1);
-    if (power > 0 && (rest.isEmpty() || rest.equals("iB"))) {
-      return 1L << (10 * power);
-    }
-    if (power > 0 && rest.equals("B")) {
-      // Ambiguous, so rejected: half of their users mean the binary units.
-      throw new WrongValue(
-          "has a decimal unit; write %siB for powers of 1024".formatted(unit.substring(0, 1)));
-    }
-    throw new WrongValue(
-        "has the unknown unit '%s'; use B, KiB, MiB, GiB, TiB, PiB or EiB"
-            .formatted(Words.shown(unit)));
   }
 
   /// Keeps the text, since `H` cannot be resolved before the owner is known.
@@ -404,12 +296,9 @@ final class Scalars {
     if (ZoneId.getAvailableZoneIds().contains(text)) {
       return ZoneId.of(text);
     }
+    var hint = Words.meant(text, ZoneId.getAvailableZoneIds());
     throw new WrongValue(
-        "is not a time zone of the IANA list%s"
-            .formatted(
-                Suggestions.meant(text, ZoneId.getAvailableZoneIds())
-                    .map("; did you mean '%s'?"::formatted)
-                    .orElse(", such as Europe/Berlin or UTC")));
+        "is not a time zone of the IANA list" + hint.orElse(", such as Europe/Berlin or UTC"));
   }
 
   private static Instant moment(String text) throws WrongValue {

@@ -1,6 +1,7 @@
 package io.lumeo.configuration;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -8,83 +9,144 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/// A YAML mapping with known keys, parsed into a value.
+/// A YAML mapping with known keys, bound to a record. It is the one description of its settings:
+/// the parser, the defaults, the JSON Schema and the masking of secrets all follow from it.
 ///
-/// @param name of its own among all sections: the name of its definition in the schema
-/// @param together which of the keys go together, and which do not
-/// @param checks what else must hold between the keys
-/// @param make builds the value; only called when nothing in the block is wrong
-record Section<T>(
-    String name,
-    String about,
-    List<Key<?>> keys,
-    List<Together> together,
-    List<Check> checks,
-    Function<Values, T> make)
-    implements Shape<T> {
+/// A component takes the value of the key with its name, without the unit: `maximumBytes` that of
+/// `maximum`. Any other is [#computed].
+///
+/// A section is built once, in a static initializer, and is then safe for use by several threads.
+final class Section<T> implements Shape<T> {
+  private final String name;
+  private final String about;
+  private final Function<Values, T> make;
+  private final Map<String, Key> keys = new LinkedHashMap<>();
+  private final Map<String, Function<Values, ?>> computed = new HashMap<>();
+  private final List<Alternatives> alternatives = new ArrayList<>();
+  private final List<Consumer<Values>> checks = new ArrayList<>();
 
-  /// A constraint between keys. It runs even if some are invalid, so that all mistakes are found at
-  /// once.
-  interface Check {
-    void check(Values values, Reading reading);
-  }
-
-  /// One of `keys`, and only one.
+  /// One key.
   ///
-  /// @param required whether there must be one at all
-  record Together(List<Key<?>> keys, boolean required) {
-    private String names() {
-      return String.join(", ", keys.stream().map(key -> "'" + key.name() + "'").toList());
-    }
+  /// @param about what it is for, without a full stop: for the schema and for messages
+  /// @param fallback its default, if it has one
+  record Key(Shape<?> shape, String about, boolean required, Optional<?> fallback) {}
 
-    private void check(Values values, Reading reading) {
-      var written = keys.stream().filter(values::isWritten).toList();
+  /// Keys that exclude each other.
+  ///
+  /// @param required whether one of them must be given
+  private record Alternatives(List<String> keys, boolean required) {
+    void check(Values values) {
+      var names = "'" + String.join("', '", keys) + "'";
+      var written = keys.stream().filter(values::has).toList();
       if (written.isEmpty() && required) {
-        reading.mistake(values.place(), values.path(), "needs one of " + names());
+        values.mistake("needs one of " + names);
       }
-      for (var extra : written.subList(Math.min(1, written.size()), written.size())) {
-        reading.mistake(
-            values.place(extra),
-            join(values.path(), extra.name()),
-            "only one of %s can be given; '%s' is already"
-                .formatted(names(), written.getFirst().name()));
+      for (var extra : written.stream().skip(1).toList()) {
+        values.mistake(
+            extra,
+            "only one of %s can be given; '%s' is already".formatted(names, written.getFirst()));
       }
     }
 
-    private List<Map<String, Object>> schemas() {
-      var alternatives = new ArrayList<Map<String, Object>>();
-      for (var key : keys) {
-        alternatives.add(Map.of("required", List.of(key.name())));
-      }
+    Map<String, Object> schema() {
+      var schemas = new ArrayList<Map<String, Object>>();
+      keys.forEach(key -> schemas.add(Map.of("required", List.of(key))));
       if (!required) {
-        alternatives.add(Map.of("not", Map.of("anyOf", List.copyOf(alternatives))));
+        schemas.add(Map.of("not", Map.of("anyOf", List.copyOf(schemas))));
       }
-      return alternatives;
+      return Map.of("oneOf", schemas);
     }
   }
 
-  static <T> Section<T> of(String name, String about, List<Key<?>> keys, Function<Values, T> make) {
-    return new Section<>(name, about, List.copyOf(keys), List.of(), List.of(), make);
+  /// @param name of its definition in the schema, unique among all sections
+  /// @param make builds the value; only called when nothing in the mapping is wrong
+  Section(String name, String about, Function<Values, T> make) {
+    this.name = name;
+    this.about = about;
+    this.make = make;
   }
 
-  Section<T> exactlyOneOf(Key<?>... alternatives) {
-    return with(new Together(List.of(alternatives), true));
+  /// A section that is bound to a record.
+  static <T extends Record> Section<T> of(Class<T> type, String name, String about) {
+    return new Section<>(name, about, values -> values.bind(type));
   }
 
-  Section<T> atMostOneOf(Key<?>... alternatives) {
-    return with(new Together(List.of(alternatives), false));
+  Section<T> required(String key, Shape<?> shape, String about) {
+    return add(key, new Key(shape, about, true, Optional.empty()));
   }
 
-  private Section<T> with(Together more) {
-    var all = new ArrayList<>(together);
-    all.add(more);
-    return new Section<>(name, about, keys, List.copyOf(all), checks, make);
+  Section<T> optional(String key, Shape<?> shape, String about) {
+    return add(key, new Key(shape, about, false, Optional.empty()));
   }
 
-  Section<T> checked(Check check) {
-    var all = new ArrayList<>(checks);
-    all.add(check);
-    return new Section<>(name, about, keys, together, List.copyOf(all), make);
+  /// A key with a default, which is given as it is written in a file.
+  Section<T> defaulting(String key, Scalar<?> scalar, String text, String about) {
+    try {
+      return defaulting(key, scalar, scalar.parser().parse(text.replace("'", "")), text, about);
+    } catch (WrongValue wrong) {
+      throw new AssertionError(
+          "the default of %s, %s, %s".formatted(key, text, wrong.message()), wrong);
+    }
+  }
+
+  /// A key with a default that `text` describes.
+  Section<T> defaulting(String key, Shape<?> shape, Object fallback, String text, String about) {
+    return add(
+        key,
+        new Key(shape, "%s (default: %s)".formatted(about, text), false, Optional.of(fallback)));
+  }
+
+  /// A nested section that has its own defaults when it is left out; `text` describes them.
+  Section<T> section(String key, Section<?> section, String text, String about) {
+    return defaulting(key, section, section.defaults(), text, about);
+  }
+
+  /// A list that is empty by default.
+  Section<T> list(String key, Shape<?> item, String about) {
+    return defaulting(key, Listing.of(item), List.of(), "[]", about);
+  }
+
+  /// An optional [secret][Values#secret]: `key`, or `keyFile` for a file that holds it.
+  Section<T> secret(String key, Scalar<SecretSource> scalar, String about, String aboutFile) {
+    alternatives.add(new Alternatives(List.of(key, key + "File"), false));
+    return optional(key, scalar, about)
+        .optional(key + "File", Scalars.SECRET_FILE, aboutFile)
+        .computed(key, values -> values.secret(key));
+  }
+
+  /// Adds the keys and checks of another section here; its value becomes `component`.
+  Section<T> inline(String component, Section<?> other) {
+    keys.putAll(other.keys);
+    checks.addAll(other.checks);
+    return computed(component, other.make);
+  }
+
+  /// Says how a component is made that is not simply the value of a key.
+  Section<T> computed(String component, Function<Values, ?> value) {
+    computed.put(component, value);
+    return this;
+  }
+
+  Section<T> exactlyOneOf(String... keys) {
+    alternatives.add(new Alternatives(List.of(keys), true));
+    return this;
+  }
+
+  /// Adds a constraint between keys. It runs even if some of them are invalid, so that all mistakes
+  /// are found at once.
+  Section<T> checked(Consumer<Values> check) {
+    checks.add(check);
+    return this;
+  }
+
+  private Section<T> add(String name, Key key) {
+    keys.put(name, key);
+    return this;
+  }
+
+  /// The value of an empty mapping. No key may be required.
+  T defaults() {
+    return read(Yaml.Mapping.EMPTY, "", new Reading(new ArrayList<>(), () -> false)).orElseThrow();
   }
 
   @Override
@@ -93,53 +155,21 @@ record Section<T>(
       reading.mistake(
           yaml.place(),
           path,
-          "expected keys (%s) and found %s".formatted(String.join(", ", names()), yaml.kind()));
+          "expected keys (%s) and found %s"
+              .formatted(String.join(", ", keys.keySet()), yaml.kind()));
       return Optional.empty();
     }
     var before = reading.mistakeCount();
-    var values = new Values(mapping.place(), path);
-    for (var entry : mapping.entries()) {
-      readEntry(entry, values, reading);
-    }
-    for (var key : keys) {
-      if (key.required() && !values.isWritten(key)) {
-        reading.mistake(
-            mapping.place(),
-            path,
-            "the key '%s' is missing: %s".formatted(key.name(), key.about()));
+    var values = new Values(keys, computed, mapping.place(), path, reading);
+    mapping.entries().forEach(values::read);
+    keys.forEach((name, key) -> {
+      if (key.required() && !values.has(name)) {
+        values.mistake("the key '%s' is missing: %s".formatted(name, key.about()));
       }
-    }
-    together.forEach(rule -> rule.check(values, reading));
-    checks.forEach(check -> check.check(values, reading));
+    });
+    alternatives.forEach(rule -> rule.check(values));
+    checks.forEach(check -> check.accept(values));
     return reading.mistakeCount() == before ? Optional.of(make.apply(values)) : Optional.empty();
-  }
-
-  private void readEntry(Yaml.Entry entry, Values values, Reading reading) {
-    var key = keys.stream().filter(known -> known.name().equals(entry.key())).findFirst();
-    if (key.isPresent()) {
-      values.written(key.get(), entry.place());
-      readValue(key.get(), entry, values, reading);
-    } else {
-      // The value is not shown: an unknown key may be a misspelt password.
-      reading.mistake(
-          entry.place(),
-          join(values.path(), Words.shown(entry.key())),
-          "there is no such key here" + Words.suggestion(entry.key(), names()));
-    }
-  }
-
-  private static <V> void readValue(Key<V> key, Yaml.Entry entry, Values values, Reading reading) {
-    key.shape()
-        .read(entry.value(), join(values.path(), key.name()), reading)
-        .ifPresent(value -> values.put(key, value));
-  }
-
-  static String join(String path, String key) {
-    return path.isEmpty() ? key : path + "." + key;
-  }
-
-  private List<String> names() {
-    return keys.stream().<String>map(Key::name).toList();
   }
 
   @Override
@@ -151,43 +181,32 @@ record Section<T>(
     return Map.of("$ref", "#/$defs/" + name);
   }
 
-  /// The section itself, not a reference to it.
+  /// The schema of the section itself, not a reference to it.
   Map<String, Object> definition(Map<String, Object> definitions) {
     var schema = new LinkedHashMap<String, Object>();
     schema.put("description", about);
     schema.put("type", "object");
     schema.put("additionalProperties", false);
-    var required = keys.stream().filter(Key::required).map(Key::name).toList();
+    var required = keys.entrySet().stream().filter(key -> key.getValue().required()).toList();
     if (!required.isEmpty()) {
-      schema.put("required", required);
+      schema.put("required", required.stream().map(Map.Entry::getKey).toList());
     }
-    var rules = together.stream().map(rule -> Map.of("oneOf", rule.schemas())).toList();
-    if (!rules.isEmpty()) {
-      schema.put("allOf", rules);
+    if (!alternatives.isEmpty()) {
+      schema.put("allOf", alternatives.stream().map(Alternatives::schema).toList());
     }
     var properties = new LinkedHashMap<String, Object>();
-    for (var key : keys) {
-      var property = new LinkedHashMap<String, Object>();
-      property.put(
-          "description",
-          key.missingText().isEmpty()
-              ? key.about()
-              : key.about() + " (default: " + key.missingText() + ")");
+    keys.forEach((name, key) -> {
+      var property = new LinkedHashMap<String, Object>(Map.of("description", key.about()));
       property.putAll(key.shape().schema(definitions));
-      properties.put(key.name(), property);
-    }
+      properties.put(name, property);
+    });
     schema.put("properties", properties);
     return schema;
   }
 
   @Override
   public void findConfidential(Yaml yaml, Consumer<Yaml.Scalar> mask) {
-    if (yaml instanceof Yaml.Mapping mapping) {
-      for (var entry : mapping.entries()) {
-        keys.stream()
-            .filter(key -> key.name().equals(entry.key()))
-            .forEach(key -> key.shape().findConfidential(entry.value(), mask));
-      }
-    }
+    keys.forEach((name, key) ->
+        yaml.get(name).ifPresent(value -> key.shape().findConfidential(value, mask)));
   }
 }

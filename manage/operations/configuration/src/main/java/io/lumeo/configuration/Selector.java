@@ -4,9 +4,17 @@ import java.util.List;
 import java.util.Set;
 
 /// A volume selector; all its conditions must match.
-///
-/// @param tags all of which a volume must have
 public record Selector(Glob host, Glob pool, Glob name, List<String> tags) {
+  static final Section<Selector> SECTION =
+      Section.of(Selector.class, "selector", "Volumes that match in every respect")
+          .defaulting("host", Scalars.HOSTS, "'*'", "which hosts, by name")
+          .defaulting(
+              "pool",
+              Scalars.PATH_GLOB,
+              "'*'",
+              "which pools, by name: volume groups, thin pools (thin, or vg0/thin of one group), Lumeo pools")
+          .defaulting("name", Scalars.GLOB, "'*'", "which volumes, by name")
+          .list("tags", Scalars.NAME, "tags that a volume must have, all");
 
   /// Whether a volume is meant.
   ///

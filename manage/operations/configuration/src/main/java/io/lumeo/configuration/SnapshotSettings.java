@@ -1,14 +1,12 @@
 package io.lumeo.configuration;
 
 import io.lumeo.policies.Amount;
+import java.util.List;
 import java.util.Optional;
 
 /// The kind, store size and limits of a policy's snapshots.
 ///
-/// @param store how large the store of a classic snapshot is made; empty for a size that follows
-///   the change rate seen
 /// @param storeMaximum what it never exceeds, of the origin or in bytes
-/// @param perOrigin how many classic snapshots one origin may have: each costs every write
 public record SnapshotSettings(
     Kind kind,
     Optional<Amount> store,
@@ -16,6 +14,26 @@ public record SnapshotSettings(
     int perOrigin,
     boolean active,
     boolean readOnly) {
+  static final Section<SnapshotSettings> SECTION =
+      Section.of(SnapshotSettings.class, "snapshot", "How snapshots are made")
+          .defaulting(
+              "kind",
+              Scalars.oneOf(Kind.class),
+              "auto",
+              "thin, classic, or whichever the volume allows")
+          .optional(
+              "store",
+              Scalars.AMOUNT,
+              "the size of a classic snapshot's store (default: by the change rate seen)")
+          .optional("storeMaximum", Scalars.AMOUNT, "what the store never exceeds")
+          .defaulting(
+              "perOrigin",
+              Scalars.whole(1, 64),
+              "2",
+              "how many classic snapshots a volume may have: each costs every write")
+          .defaulting("active", Scalars.TRUTH, "false", "whether it can be read at once")
+          .defaulting("readOnly", Scalars.TRUTH, "true", "whether it cannot be written")
+          .checked(SnapshotSettings::checkStore);
 
   /// Which kind of snapshot.
   public enum Kind {
@@ -23,5 +41,22 @@ public record SnapshotSettings(
     AUTO,
     THIN,
     CLASSIC
+  }
+
+  private static void checkStore(Values values) {
+    if (values.is("kind", Kind.THIN)) {
+      values.forbid(
+          List.of("store", "storeMaximum"),
+          "a thin snapshot has no store; remove the key or make the kind classic");
+    }
+    var store = values.find("store", Amount.class).orElse(null);
+    var maximum = values.find("storeMaximum", Amount.class).orElse(null);
+    // A size and a share cannot be compared.
+    if (store != null
+        && maximum != null
+        && store.getClass() == maximum.getClass()
+        && store.of(100) > maximum.of(100)) {
+      values.mistake("storeMaximum", "is less than the store itself");
+    }
   }
 }

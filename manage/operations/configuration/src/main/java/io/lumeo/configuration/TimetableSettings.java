@@ -9,11 +9,24 @@ import java.util.Optional;
 /// The settings of a schedule: a timetable without its owner's id.
 ///
 /// @param schedule an expression that [CronSchedule] takes; its `H` is drawn from the owner's id
-/// @param zone whose clock the schedule means
-/// @param jitter by how much a run may be late, so that not all begin at once
-/// @param catchUp how late a missed run is still made; empty for one period of the schedule
 public record TimetableSettings(
     String schedule, ZoneId zone, Duration jitter, Optional<Duration> catchUp) {
+  /// Its keys stand among those of whatever has a schedule.
+  static final Section<TimetableSettings> SECTION =
+      Section.of(TimetableSettings.class, "timetable", "When something runs")
+          .required(
+              "schedule", Scalars.SCHEDULE, "when, as cron has it: minute hour day month weekday")
+          .defaulting(
+              "zone", Scalars.ZONE, ZoneId.of("UTC"), "UTC", "whose clock the schedule means")
+          .defaulting(
+              "jitter",
+              Scalars.duration("0s", "1d"),
+              "0s",
+              "by how much a run may be late, so that not all begin at once")
+          .optional(
+              "catchUp",
+              Scalars.DURATION,
+              "how late a missed run is still made (default: one period of the schedule)");
 
   /// The timetable of what is known by `id`.
   ///

@@ -8,9 +8,20 @@ import java.time.Duration;
 /// @param classic for classic ones, each of which costs every write to its origin until it is gone,
 ///   and counts against the limit of its policy
 public record TrashSettings(Duration thin, Duration classic) {
+  static final Section<TrashSettings> SECTION =
+      Section.of(
+              TrashSettings.class,
+              "trash",
+              "How long what a policy no longer keeps can be taken back; 0s for not at all")
+          .defaulting("thin", Scalars.duration("0s", "365d"), "1d", "of a thin snapshot")
+          .defaulting(
+              "classic",
+              Scalars.duration("0s", "365d"),
+              "10m",
+              "of a classic one, which costs every write to its origin until it is gone");
 
   /// The defaults.
   public static TrashSettings standard() {
-    return new TrashSettings(Duration.ofDays(1), Duration.ofMinutes(10));
+    return SECTION.defaults();
   }
 }

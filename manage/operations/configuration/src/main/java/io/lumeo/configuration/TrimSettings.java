@@ -4,7 +4,16 @@ import java.time.Duration;
 import java.util.List;
 
 /// The settings of a scheduled trim, which returns freed blocks to their pools.
-///
-/// @param deadline how long one volume may take
 public record TrimSettings(
-    String name, List<Selector> volumes, TimetableSettings timetable, Duration deadline) {}
+    String name, List<Selector> volumes, TimetableSettings timetable, Duration deadline) {
+  static final Section<TrimSettings> SECTION =
+      Section.of(
+              TrimSettings.class,
+              "trim",
+              "When the blocks that file systems have freed return to their pools")
+          .required("name", Scalars.naming(Reading.Names.TRIM, Scalars.ID), "what messages call it")
+          .required("volumes", Listing.atLeastOne(Selector.SECTION), "what any of these selects")
+          .inline("timetable", TimetableSettings.SECTION)
+          .defaulting(
+              "deadline", Scalars.duration("1s", "7d"), "1h", "how long one volume may take");
+}

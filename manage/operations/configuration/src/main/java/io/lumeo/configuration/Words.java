@@ -2,6 +2,7 @@ package io.lumeo.configuration;
 
 import io.lumeo.storage.Suggestions;
 import java.util.Collection;
+import java.util.Optional;
 
 /// Text for error messages: spelling suggestions, and safe quoting of untrusted input.
 final class Words {
@@ -10,14 +11,16 @@ final class Words {
 
   private Words() {}
 
-  /// `; did you mean 'x'?`, or which there are.
+  /// `; did you mean 'x'?`, if one of `known` is close.
+  static Optional<String> meant(String word, Collection<String> known) {
+    return Suggestions.meant(word, known).map("; did you mean '%s'?"::formatted);
+  }
+
+  /// The same, or else which there are.
   static String suggestion(String word, Collection<String> known) {
-    return Suggestions.meant(word, known)
-        .map("; did you mean '%s'?"::formatted)
-        .orElseGet(() ->
-            known.isEmpty() || known.size() > LISTED_NAMES
-                ? ""
-                : "; there are: " + String.join(", ", known));
+    boolean isListed = !known.isEmpty() && known.size() <= LISTED_NAMES;
+    return meant(word, known)
+        .orElseGet(() -> isListed ? "; there are: " + String.join(", ", known) : "");
   }
 
   /// Makes text safe to show: one line, shortened, without control characters or URL secrets.

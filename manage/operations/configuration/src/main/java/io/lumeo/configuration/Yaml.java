@@ -1,6 +1,7 @@
 package io.lumeo.configuration;
 
 import java.util.List;
+import java.util.Optional;
 
 /// A YAML node with its position.
 sealed interface Yaml {
@@ -8,6 +9,11 @@ sealed interface Yaml {
 
   /// Its description for messages: `a list`, `the number 5`.
   String kind();
+
+  /// The value of a key, if this is a mapping that has it.
+  default Optional<Yaml> get(String key) {
+    return Optional.empty();
+  }
 
   /// A single value.
   ///
@@ -53,9 +59,16 @@ sealed interface Yaml {
   }
 
   record Mapping(Place place, List<Entry> entries) implements Yaml {
+    static final Mapping EMPTY = new Mapping(Place.start(""), List.of());
+
     @Override
     public String kind() {
       return "a block of keys";
+    }
+
+    @Override
+    public Optional<Yaml> get(String key) {
+      return entries.stream().filter(e -> e.key().equals(key)).map(Entry::value).findFirst();
     }
   }
 

@@ -45,10 +45,16 @@ final class YamlText {
 
   /// The keys of a file, or empty if it has none; what is wrong with it is added to `mistakes`.
   static Optional<Yaml.Mapping> parse(SourceText source, List<Mistake> mistakes) {
-    return new YamlText(source.file(), mistakes)
-        .value(source.text())
-        .filter(YamlText::isSomething)
-        .flatMap(root -> asMapping(root, mistakes));
+    var root = parseAny(source, mistakes).orElse(null);
+    if (root instanceof Yaml.Mapping mapping) {
+      return Optional.of(mapping);
+    }
+    if (root != null
+        && !(root instanceof Yaml.Scalar scalar && scalar.type() == Yaml.Type.NOTHING)) {
+      mistakes.add(
+          root.place().mistake("", "expected keys such as 'hosts:' and found " + root.kind()));
+    }
+    return Optional.empty();
   }
 
   /// Parses a file of a foreign format, with any root.
@@ -56,22 +62,10 @@ final class YamlText {
     return new YamlText(source.file(), mistakes).value(source.text());
   }
 
-  private static boolean isSomething(Yaml root) {
-    return !(root instanceof Yaml.Scalar scalar && scalar.type() == Yaml.Type.NOTHING);
-  }
-
-  private static Optional<Yaml.Mapping> asMapping(Yaml root, List<Mistake> mistakes) {
-    if (root instanceof Yaml.Mapping mapping) {
-      return Optional.of(mapping);
-    }
-    mistakes.add(
-        at(root.place(), "expected keys such as 'hosts:' and found %s".formatted(root.kind())));
-    return Optional.empty();
-  }
-
   private Optional<Yaml> value(String text) {
     if (text.length() > MAX_CHARACTERS) {
       refuse(
+          Place.start(file),
           "is larger than %d characters; split it into files in conf.d".formatted(MAX_CHARACTERS));
       return Optional.empty();
     }
@@ -92,12 +86,9 @@ final class YamlText {
           : Optional.empty();
     } catch (MarkedYamlEngineException e) {
       var mark = e.getProblemMark().or(e::getContextMark);
-      mistakes.add(
-          at(
-              mark.map(this::place).orElse(new Place(file, 1, 1)),
-              "is not YAML: " + Words.shown(problem(e))));
+      refuse(place(mark), "is not YAML: " + Words.shown(problem(e)));
     } catch (YamlEngineException e) {
-      refuse("is not YAML: " + Words.shown(String.valueOf(e.getMessage())));
+      refuse(Place.start(file), "is not YAML: " + Words.shown(String.valueOf(e.getMessage())));
     }
     return Optional.empty();
   }
@@ -117,20 +108,18 @@ final class YamlText {
       switch (events.next()) {
         case CollectionStartEvent start -> {
           if (++depth > MAX_DEPTH) {
-            mistakes.add(
-                at(
-                    start.getStartMark().map(this::place).orElse(new Place(file, 1, 1)),
-                    "is nested deeper than %d levels".formatted(MAX_DEPTH)));
+            refuse(
+                place(start.getStartMark()),
+                "is nested deeper than %d levels".formatted(MAX_DEPTH));
             return false;
           }
         }
         case CollectionEndEvent end -> depth--;
         case DocumentStartEvent start -> {
           if (++documents > 1) {
-            mistakes.add(
-                at(
-                    start.getStartMark().map(this::place).orElse(new Place(file, 1, 1)),
-                    "is a second document; put it into a file of its own in conf.d"));
+            refuse(
+                place(start.getStartMark()),
+                "is a second document; put it into a file of its own in conf.d");
             return false;
           }
         }
@@ -150,7 +139,9 @@ final class YamlText {
     }
     if (++values > MAX_VALUES || characters > MAX_EXPANDED_CHARACTERS || depth > MAX_DEPTH) {
       if (values <= MAX_VALUES + 1) {
-        mistakes.add(at(place(node), "has more values than we take; are its aliases in a circle?"));
+        refuse(
+            place(node.getStartMark()),
+            "has more values than we take; are its aliases in a circle?");
         values = MAX_VALUES + 1;
       }
       return Optional.empty();
@@ -171,25 +162,24 @@ final class YamlText {
         break;
       }
       if (!(tuple.getKeyNode() instanceof ScalarNode keyNode)) {
-        mistakes.add(at(place(tuple.getKeyNode()), "a key is a word here"));
+        refuse(place(tuple.getKeyNode().getStartMark()), "a key is a word here");
         continue;
       }
       var key = keyNode.getValue();
       characters += key.length();
-      var place = place(keyNode);
+      var place = place(keyNode.getStartMark());
       var first = seen.putIfAbsent(key, place);
       if (first != null) {
-        mistakes.add(
-            at(
-                place,
-                "the key '%s' is already in line %d; remove one of the two"
-                    .formatted(Words.shown(key), first.line())));
+        refuse(
+            place,
+            "the key '%s' is already in line %d; remove one of the two"
+                .formatted(Words.shown(key), first.line()));
         continue;
       }
       convert(tuple.getValueNode(), depth + 1)
           .ifPresent(value -> entries.add(new Yaml.Entry(place, key, value)));
     }
-    return new Yaml.Mapping(place(node), List.copyOf(entries));
+    return new Yaml.Mapping(place(node.getStartMark()), List.copyOf(entries));
   }
 
   private Yaml.Sequence sequence(SequenceNode node, int depth) {
@@ -200,7 +190,7 @@ final class YamlText {
       }
       convert(item, depth + 1).ifPresent(items::add);
     }
-    return new Yaml.Sequence(place(node), List.copyOf(items));
+    return new Yaml.Sequence(place(node.getStartMark()), List.copyOf(items));
   }
 
   /// The file is refused by now, and each alias would repeat its mistakes.
@@ -214,7 +204,12 @@ final class YamlText {
     var length = node.getValue().codePointCount(0, node.getValue().length());
     var quotes = node.getScalarStyle() == ScalarStyle.PLAIN ? 0 : 2;
     return new Yaml.Scalar(
-        place(node), node.getValue(), type(node), end - start == length + quotes, start, end);
+        place(node.getStartMark()),
+        node.getValue(),
+        type(node),
+        end - start == length + quotes,
+        start,
+        end);
   }
 
   private Yaml.Type type(ScalarNode node) {
@@ -230,24 +225,18 @@ final class YamlText {
     } else if (tag.equals(Tag.NULL)) {
       return Yaml.Type.NOTHING;
     }
-    mistakes.add(
-        at(place(node), "the tag '%s' means nothing here".formatted(Words.shown(tag.getValue()))));
+    refuse(
+        place(node.getStartMark()),
+        "the tag '%s' means nothing here".formatted(Words.shown(tag.getValue())));
     return Yaml.Type.TEXT;
   }
 
-  private Place place(Node node) {
-    return node.getStartMark().map(this::place).orElse(new Place(file, 1, 1));
+  private Place place(Optional<Mark> mark) {
+    return mark.map(at -> new Place(file, at.getLine() + 1, at.getColumn() + 1))
+        .orElse(Place.start(file));
   }
 
-  private Place place(Mark mark) {
-    return new Place(file, mark.getLine() + 1, mark.getColumn() + 1);
-  }
-
-  private void refuse(String message) {
-    mistakes.add(at(new Place(file, 1, 1), message));
-  }
-
-  private static Mistake at(Place place, String message) {
-    return new Mistake(place.file(), place.line(), place.column(), "", message);
+  private void refuse(Place place, String message) {
+    mistakes.add(place.mistake("", message));
   }
 }

@@ -9,6 +9,7 @@ import io.lumeo.policies.MinimumFree;
 import io.lumeo.state.StateLocation.PostgresDatabase;
 import io.lumeo.state.StateLocation.SqliteFile;
 import io.lumeo.storage.Trouble;
+import io.lumeo.storage.Units;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -414,8 +415,16 @@ class ConfigurationReaderTest {
 
   @Test
   void theServerIsAtHomeUnlessItIsToldOtherwise() {
-    assertThat(Sample.valid("").server()).isEqualTo(ServerKeys.STANDARD);
-    assertThat(Sample.valid("server: {}").server()).isEqualTo(ServerKeys.STANDARD);
+    assertThat(Sample.valid("").server())
+        .isEqualTo(
+            new ServerSettings(
+                new ListenAddress("127.0.0.1", 9000),
+                List.of(),
+                List.of(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty()));
+    assertThat(Sample.valid("server: {}").server()).isEqualTo(Sample.valid("").server());
     var told =
         Sample.valid(
                 """
@@ -626,7 +635,7 @@ class ConfigurationReaderTest {
     assertThat(Scalars.duration("2w")).isEqualTo(Duration.ofDays(14));
     assertThat(Scalars.duration("250ms")).isEqualTo(Duration.ofMillis(250));
     for (var duration : List.of("0s", "90s", "2m", "3h", "4d", "1500ms")) {
-      assertThat(Scalars.text(Scalars.duration(duration))).isEqualTo(duration);
+      assertThat(Units.text(Scalars.duration(duration))).isEqualTo(duration);
     }
     for (var wrong : List.of("9E", "1.0000001B", "5X", "5XiB", "x", "9999999999EiB", "5")) {
       assertThat(Sample.mistakes("audit: {rotateAt: '%s'}".formatted(wrong)))
