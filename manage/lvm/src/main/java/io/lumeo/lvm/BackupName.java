@@ -16,11 +16,6 @@ record BackupName(String group, long sequence, String reason, PlanId plan) {
   private static final Pattern FORM =
       Pattern.compile("(.+)\\.([0-9]{8,})\\.([a-z-]+)\\.([0-9A-Z]{26})\\.vg");
 
-  static BackupName of(PlanContext context, String reason) {
-    return new BackupName(
-        context.groupName(), context.group().group().sequence(), reason, context.id());
-  }
-
   static Optional<BackupName> parse(String fileName) {
     var found = FORM.matcher(fileName);
     if (!found.matches() || !PlanId.isOne(found.group(4)) || found.group(2).length() > 18) {

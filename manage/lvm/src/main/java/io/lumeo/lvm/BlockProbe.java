@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.stream.Gatherers;
 
 /// Result of `blkid -p` for a device. It probes the device because blkid's cache is often stale.
 ///
@@ -26,7 +27,7 @@ record BlockProbe(Map<String, String> values, boolean ambivalent) {
   private static final List<String> QUICK_BLKID =
       List.of("blkid", "-p", "-n", "nozfs_member", "-o", "export", "--");
 
-  /// Devices per command, as the argument vector is limited.
+  /// Devices per command.
   private static final int BATCH = 100;
 
   static final BlockProbe NOTHING = new BlockProbe(Map.of(), false);
@@ -93,12 +94,9 @@ record BlockProbe(Map<String, String> values, boolean ambivalent) {
     return found;
   }
 
-  private static List<List<String>> batches(List<String> devices) {
-    var batches = new ArrayList<List<String>>();
-    for (int first = 0; first < devices.size(); first += BATCH) {
-      batches.add(devices.subList(first, Math.min(devices.size(), first + BATCH)));
-    }
-    return batches;
+  /// Splits the targets of a command, as the argument vector is limited.
+  static <T> List<List<T>> batches(List<T> targets) {
+    return targets.stream().gather(Gatherers.windowFixed(BATCH)).toList();
   }
 
   private static List<String> silent(List<String> devices, Map<String, BlockProbe> found) {

@@ -1,53 +1,58 @@
 package io.lumeo.lvm;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toMap;
+
 import io.lumeo.storage.Advice;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Change;
-import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 
-/// A [Checkup] with indexes, and the questions that its checks ask.
+/// A host's state and its inventory, indexed by uuid for the checks: it may have thousands of
+/// volumes.
 record CheckedHost(
     Advisor advisor,
-    Checkup lvm,
-    Map<String, Pool> poolsByUuid,
-    Map<String, Volume> volumesByUuid,
+    HostState state,
+    Map<String, VolumeRow> rows,
+    Map<String, Volume> volumes,
     Map<String, List<Volume>> volumesByPool) {
-
-  static CheckedHost of(Advisor advisor, Checkup lvm) {
-    var inventory = advisor.inventory();
+  static CheckedHost of(Advisor advisor, HostState state) {
+    // A copied group has the volume uuids of its original.
+    var volumes = advisor.inventory().volumes();
     return new CheckedHost(
         advisor,
-        lvm,
-        inventory.pools().stream()
-            .collect(Collectors.toMap(Pool::uuid, Function.identity(), (one, _) -> one)),
-        inventory.volumes().stream()
-            .collect(Collectors.toMap(Volume::uuid, Function.identity(), (one, _) -> one)),
-        inventory.volumes().stream().collect(Collectors.groupingBy(Volume::pool)));
+        state,
+        state.report().volumes().collect(toMap(VolumeRow::uuid, row -> row, (one, _) -> one)),
+        volumes.stream().collect(toMap(Volume::uuid, volume -> volume, (one, _) -> one)),
+        volumes.stream().collect(groupingBy(Volume::pool)));
   }
 
   Inventory inventory() {
     return advisor.inventory();
   }
 
-  /// The group that a thin pool lies in, or the pool itself when it lies in none.
-  Pool groupOf(Pool pool) {
-    return poolsByUuid.getOrDefault(String.valueOf(pool.parent()), pool);
+  /// LVM's report of a volume or thin pool of the inventory.
+  VolumeRow row(String uuid) {
+    return Objects.requireNonNull(rows.get(uuid), uuid);
   }
 
-  Optional<Pool> poolOf(Volume volume) {
-    return Optional.ofNullable(poolsByUuid.get(volume.pool()));
+  /// LVM's report of the group that a pool of the inventory is, or lies in.
+  LvmReport.Group group(Pool pool) {
+    return state.report().group(inventory().outermost(pool).uuid()).orElseThrow();
   }
 
-  Optional<Pool> groupOf(Volume volume) {
-    return poolOf(volume).map(this::groupOf);
+  /// The extent size of a volume's group; 0 if LVM does not tell it.
+  long extentBytes(Volume volume) {
+    return inventory()
+        .pool(volume.pool())
+        .map(pool -> inventory().outermost(pool).unitBytes())
+        .orElse(0L);
   }
 
   List<Volume> volumesIn(Pool pool) {
@@ -55,32 +60,7 @@ record CheckedHost(
   }
 
   Optional<Volume> originOf(Volume snapshot) {
-    return Optional.ofNullable(volumesByUuid.get(String.valueOf(snapshot.origin())));
-  }
-
-  Optional<Checkup.ThinPool> thinPool(Pool pool) {
-    return lvm.thinPool(pool.uuid());
-  }
-
-  Optional<Checkup.LogicalVolume> facts(Volume volume) {
-    return lvm.volume(volume.uuid());
-  }
-
-  /// `group/pool`, as LVM's commands take it; a group's own name.
-  String name(Pool pool) {
-    var group = groupOf(pool);
-    return group.uuid().equals(pool.uuid()) ? pool.name() : group.name() + "/" + pool.name();
-  }
-
-  /// `group/volume`, as LVM's commands take it.
-  String name(Volume volume) {
-    return groupOf(volume).map(group -> group.name() + "/").orElse("") + volume.name();
-  }
-
-  /// Whether something that cannot be mended by space is wrong with a volume.
-  static boolean isLost(Volume volume) {
-    return volume.health().state() == Health.State.INVALID
-        || volume.health().state() == Health.State.FAILED;
+    return Optional.ofNullable(volumes.get(String.valueOf(snapshot.origin())));
   }
 
   /// The advice to do a task for the group, pool or volume of that uuid.

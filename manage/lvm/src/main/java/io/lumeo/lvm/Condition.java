@@ -4,27 +4,19 @@ import io.lumeo.lvm.HostState.Content;
 import io.lumeo.lvm.LvmReport.Group;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Words;
+import java.util.Collections;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /// A predicate on host state: a precondition or postcondition of a plan step. After a restart they
-/// show how far a plan got.
+/// show how far a plan got. They are stored in the journal, by their names and components.
 ///
-/// Except for [Repeated], they test state only, never command output.
+/// `group`, `volume` and `pool` are uuids. Beside `group`, `name` finds the volume; elsewhere it is
+/// for people. Except for [Repeated], they test state only, never command output.
 sealed interface Condition {
-
-  boolean holds(HostState now);
-
-  /// A clause for people, such as `vg/data is at least 1 GiB`.
-  String words();
-
-  /// The uuid of the volume to probe before [#holds] can tell; empty if LVM's report suffices.
-  default Optional<String> volumeToProbe(LvmReport report) {
-    return Optional.empty();
-  }
-
   /// Kinds of volume created.
   enum Kind {
     /// Fully allocated.
@@ -46,117 +38,31 @@ sealed interface Condition {
 
   /// The group holds a volume of that name and kind which that plan made.
   record Made(String group, String name, String run, Kind kind) implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return find(now).filter(kind::isOne).isPresent();
-    }
-
     /// The volume so far, of any kind: a classic snapshot starts as a plain volume, and stays one
     /// if LVM is killed then.
     Optional<VolumeRow> find(HostState now) {
       return now.report()
-          .group(group)
-          .flatMap(g -> g.volume(name))
+          .volume(group, name)
           .filter(volume -> OwnTags.runIn(volume.tags()).filter(run::equals).isPresent());
     }
-
-    @Override
-    public String words() {
-      return "%s is there, made by this plan".formatted(name);
-    }
   }
 
-  /// The volume of that name is a thin pool.
-  record IsPool(String group, String name) implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return now.report()
-          .group(group)
-          .flatMap(g -> g.volume(name))
-          .filter(VolumeRow::isThinPool)
-          .isPresent();
-    }
-
-    @Override
-    public String words() {
-      return "%s is a thin pool".formatted(name);
-    }
-  }
+  record IsPool(String group, String name) implements Condition {}
 
   /// A volume of that name is in the group, whoever made it.
-  record Present(String group, String name) implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return now.report().group(group).flatMap(g -> g.volume(name)).isPresent();
-    }
-
-    @Override
-    public String words() {
-      return "%s is there".formatted(name);
-    }
-  }
+  record Present(String group, String name) implements Condition {}
 
   /// No volume of that name is in the group: it may be taken.
-  record NameFree(String group, String name) implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return now.report().group(group).filter(g -> g.volume(name).isEmpty()).isPresent();
-    }
-
-    @Override
-    public String words() {
-      return "no volume is called %s".formatted(name);
-    }
-  }
+  record NameFree(String group, String name) implements Condition {}
 
   /// The volume has that name, whatever was done to others.
-  record Named(String volume, String name) implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return now.report().volume(volume).filter(v -> v.name().equals(name)).isPresent();
-    }
+  record Named(String volume, String name) implements Condition {}
 
-    @Override
-    public String words() {
-      return "%s is the volume %s".formatted(name, volume);
-    }
-  }
+  record Gone(String volume, String name) implements Condition {}
 
-  record Gone(String volume, String name) implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return now.report().volume(volume).isEmpty();
-    }
+  record Sized(String volume, String name, long bytes) implements Condition {}
 
-    @Override
-    public String words() {
-      return "%s is gone".formatted(name);
-    }
-  }
-
-  record Sized(String volume, String name, long bytes) implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return now.report().volume(volume).filter(v -> v.sizeBytes() >= bytes).isPresent();
-    }
-
-    @Override
-    public String words() {
-      return "%s is at least %s".formatted(name, Words.bytes(bytes));
-    }
-  }
-
-  record MetadataSized(String pool, String name, long bytes) implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return now.report().volume(pool).filter(v -> v.metadataBytes() >= bytes).isPresent();
-    }
-
-    @Override
-    public String words() {
-      return "the metadata of %s are at least %s".formatted(name, Words.bytes(bytes));
-    }
-  }
+  record MetadataSized(String pool, String name, long bytes) implements Condition {}
 
   /// The file system fills its volume, except for a remainder too small for another block group.
   record FileSystemFills(String volume, String name) implements Condition {
@@ -166,322 +72,162 @@ sealed interface Condition {
     /// What xfs_growfs may leave: an allocation group under 64 blocks.
     private static final long XFS_REMAINDER_BYTES = 1 << 20;
 
-    @Override
-    public Optional<String> volumeToProbe(LvmReport report) {
-      return Optional.of(volume);
-    }
-
-    @Override
-    public boolean holds(HostState now) {
-      var size = now.report().volume(volume).map(VolumeRow::sizeBytes);
-      var content = now.content(volume);
-      return size.isPresent() && content.isPresent() && fills(content.get(), size.get());
-    }
-
-    static boolean fills(Content content, long volumeBytes) {
+    private static boolean fills(Content content, long volumeBytes) {
       var spanned = content.sizeBytes();
-      return spanned != null && volumeBytes - spanned < remainderBytes(content.type());
-    }
-
-    private static long remainderBytes(String type) {
-      return type.equals("xfs") ? XFS_REMAINDER_BYTES : EXT_REMAINDER_BYTES;
-    }
-
-    @Override
-    public String words() {
-      return "the file system fills %s".formatted(name);
+      long remainder = content.type().equals("xfs") ? XFS_REMAINDER_BYTES : EXT_REMAINDER_BYTES;
+      return spanned != null && volumeBytes - spanned < remainder;
     }
   }
 
   /// The dm-crypt mapping of an encrypted volume reaches the volume's end.
-  record ShowsAll(String volume, String name) implements Condition {
-    @Override
-    public Optional<String> volumeToProbe(LvmReport report) {
-      return Optional.of(volume);
-    }
-
-    @Override
-    public boolean holds(HostState now) {
-      var size = now.report().volume(volume).map(VolumeRow::sizeBytes);
-      var unlocked = now.content(volume).map(Content::unlocked);
-      return size.isPresent()
-          && unlocked.isPresent()
-          && unlocked.get().offsetBytes() + unlocked.get().sizeBytes() >= size.get();
-    }
-
-    @Override
-    public String words() {
-      return "all of %s is shown unlocked".formatted(name);
-    }
-  }
+  record ShowsAll(String volume, String name) implements Condition {}
 
   /// Nothing is recognised on the volume of that name, and nobody uses it.
-  record Blank(String group, String name) implements Condition {
-    @Override
-    public Optional<String> volumeToProbe(LvmReport report) {
-      return uuid(report, group, name);
-    }
+  record Blank(String group, String name) implements Condition {}
 
-    @Override
-    public boolean holds(HostState now) {
-      return volumeToProbe(now.report())
-          .flatMap(now::content)
-          .filter(content -> content.type().isEmpty() && !content.ambivalent())
-          .filter(content -> !content.mounted())
-          .isPresent();
-    }
-
-    @Override
-    public String words() {
-      return "nothing is on %s".formatted(name);
-    }
-  }
-
-  /// The volume of that name is encrypted.
-  record Encrypted(String group, String name) implements Condition {
-    @Override
-    public Optional<String> volumeToProbe(LvmReport report) {
-      return uuid(report, group, name);
-    }
-
-    @Override
-    public boolean holds(HostState now) {
-      return volumeToProbe(now.report())
-          .flatMap(now::content)
-          .filter(Content::isEncrypted)
-          .isPresent();
-    }
-
-    @Override
-    public String words() {
-      return "%s is encrypted".formatted(name);
-    }
-  }
+  record Encrypted(String group, String name) implements Condition {}
 
   /// The encrypted volume of that name is unlocked, or is not.
-  record Open(String group, String name, boolean open) implements Condition {
-    @Override
-    public Optional<String> volumeToProbe(LvmReport report) {
-      return uuid(report, group, name);
-    }
-
-    @Override
-    public boolean holds(HostState now) {
-      return volumeToProbe(now.report())
-          .flatMap(now::content)
-          .filter(content -> (content.unlocked() != null) == open)
-          .isPresent();
-    }
-
-    @Override
-    public String words() {
-      return "%s is %s".formatted(name, open ? "unlocked" : "locked");
-    }
-  }
-
-  private static Optional<String> uuid(LvmReport report, String group, String name) {
-    return report.group(group).flatMap(g -> g.volume(name)).map(VolumeRow::uuid);
-  }
+  record Open(String group, String name, boolean open) implements Condition {}
 
   record Tagged(String volume, String name, SortedSet<String> has, SortedSet<String> hasNot)
-      implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return now.report().volume(volume).filter(v -> agrees(v.tags())).isPresent();
-    }
-
-    private boolean agrees(Set<String> tags) {
-      return tags.containsAll(has) && hasNot.stream().noneMatch(tags::contains);
-    }
-
-    @Override
-    public String words() {
-      return "%s has the tags %s%s"
-          .formatted(name, has, hasNot.isEmpty() ? "" : " and not " + hasNot);
-    }
-  }
+      implements Condition {}
 
   /// The volume has exactly these tags, so no hold was added.
-  record TaggedOnly(String volume, String name, SortedSet<String> tags) implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return now.report().volume(volume).filter(v -> v.tags().equals(tags)).isPresent();
-    }
+  record TaggedOnly(String volume, String name, SortedSet<String> tags) implements Condition {}
 
-    @Override
-    public String words() {
-      return "%s has the tags %s and no others".formatted(name, tags);
-    }
-  }
+  record Active(String volume, String name, boolean active) implements Condition {}
 
-  record Active(String volume, String name, boolean active) implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return now.report().volume(volume).filter(v -> v.active() == active).isPresent();
-    }
+  record ReadOnly(String volume, String name) implements Condition {}
 
-    @Override
-    public String words() {
-      return "%s is %s".formatted(name, active ? "active" : "inactive");
-    }
-  }
-
-  record ReadOnly(String volume, String name) implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return now.report().volume(volume).filter(VolumeRow::readOnly).isPresent();
-    }
-
-    @Override
-    public String words() {
-      return "nobody can write to %s".formatted(name);
-    }
-  }
-
-  record NotInUse(String volume, String name) implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return now.report().volume(volume).filter(v -> !v.open().isYes()).isPresent();
-    }
-
-    @Override
-    public String words() {
-      return "%s is not in use".formatted(name);
-    }
-  }
+  record NotInUse(String volume, String name) implements Condition {}
 
   /// The snapshot of that name has been merged, or will be when its origin is next free.
-  record Merging(String group, String name) implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return visible(now).isEmpty() && now.report().group(group).isPresent();
-    }
+  record Merging(String group, String name) implements Condition {}
 
-    /// Whether LVM waits for the origin.
-    boolean isDelayed(HostState now) {
-      return visible(now).isEmpty()
-          && now.report().group(group).flatMap(g -> g.volume(name)).isPresent();
-    }
-
-    private Optional<VolumeRow> visible(HostState now) {
-      return now.report().group(group).flatMap(g -> g.volume(name)).filter(v -> !v.hidden());
-    }
-
-    @Override
-    public String words() {
-      return "%s is merged, or hidden until it can be".formatted(name);
-    }
-  }
-
-  record HasDevice(String group, String path) implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return now.report().group(group).stream()
-          .flatMap(g -> g.devices().stream())
-          .anyMatch(device -> device.path().equals(path) && !device.missing());
-    }
-
-    @Override
-    public String words() {
-      return "%s is in the group".formatted(path);
-    }
-  }
+  record HasDevice(String group, String path) implements Condition {}
 
   /// A physical volume has more than so many bytes.
-  record DeviceLarger(String group, String path, long thanBytes) implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return now.report().group(group).stream()
-          .flatMap(g -> g.devices().stream())
-          .anyMatch(device -> device.path().equals(path) && device.sizeBytes() > thanBytes);
-    }
+  record DeviceLarger(String group, String path, long thanBytes) implements Condition {}
 
-    @Override
-    public String words() {
-      return "the group uses more of %s".formatted(path);
-    }
-  }
+  record Discards(String pool, String name, String mode) implements Condition {}
 
-  record Discards(String pool, String name, String mode) implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return now.report().volume(pool).stream()
-          .flatMap(v -> v.segments().stream())
-          .anyMatch(segment -> segment.discards().equals(mode));
-    }
+  record ErrorsWhenFull(String pool, String name, boolean enabled) implements Condition {}
 
-    @Override
-    public String words() {
-      return "%s treats discards as %s".formatted(name, mode);
-    }
-  }
+  record HasProfile(String pool, String name, String profile) implements Condition {}
 
-  record ErrorsWhenFull(String pool, String name, boolean enabled) implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return now.report().volume(pool).filter(v -> v.errorsWhenFull() == enabled).isPresent();
-    }
-
-    @Override
-    public String words() {
-      return "writes that find %s full %s"
-          .formatted(name, enabled ? "fail at once" : "wait for space");
-    }
-  }
-
-  record HasProfile(String pool, String name, String profile) implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return now.report().volume(pool).filter(v -> v.profile().equals(profile)).isPresent();
-    }
-
-    @Override
-    public String words() {
-      return "%s follows the profile %s".formatted(name, profile);
-    }
-  }
-
-  record Monitored(String pool, String name) implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return now.report().volume(pool).stream()
-          .flatMap(v -> v.segments().stream())
-          .anyMatch(SegmentRow::monitored);
-    }
-
-    @Override
-    public String words() {
-      return "dmeventd watches %s".formatted(name);
-    }
-  }
+  record Monitored(String pool, String name) implements Condition {}
 
   /// The group holds exactly these volumes, by uuid.
-  record Holds(String group, SortedSet<String> volumes) implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return now.report().group(group).filter(g -> uuids(g).equals(volumes)).isPresent();
-    }
-
-    private static Set<String> uuids(Group group) {
-      return group.volumes().stream().map(VolumeRow::uuid).collect(Collectors.toSet());
-    }
-
-    @Override
-    public String words() {
-      return "the group holds the %d volumes of the backup".formatted(volumes.size());
-    }
-  }
+  record Holds(String group, SortedSet<String> volumes) implements Condition {}
 
   /// No observable state: the step is done when its command succeeds, and is idempotent.
-  record Repeated() implements Condition {
-    @Override
-    public boolean holds(HostState now) {
-      return true;
-    }
+  record Repeated() implements Condition {}
 
-    @Override
-    public String words() {
-      return "its command has succeeded";
-    }
+  /// A table, hence long.
+  default boolean holds(HostState now) {
+    var lvm = now.report();
+    var content = volumeToProbe(lvm).flatMap(now::content);
+    return switch (this) {
+      case Made c -> is(c.find(now), c.kind()::isOne);
+      case IsPool c -> is(lvm.volume(c.group(), c.name()), VolumeRow::isThinPool);
+      case Present c -> lvm.volume(c.group(), c.name()).isPresent();
+      case NameFree c -> is(lvm.group(c.group()), g -> g.volume(c.name()).isEmpty());
+      case Named c -> is(lvm.volume(c.volume()), v -> v.name().equals(c.name()));
+      case Gone c -> lvm.volume(c.volume()).isEmpty();
+      case Sized c -> is(lvm.volume(c.volume()), v -> v.sizeBytes() >= c.bytes());
+      case MetadataSized c -> is(lvm.volume(c.pool()), v -> v.metadataBytes() >= c.bytes());
+      case FileSystemFills c ->
+          is(
+              lvm.volume(c.volume()),
+              v -> is(content, seen -> FileSystemFills.fills(seen, v.sizeBytes())));
+      case ShowsAll c ->
+          is(
+              lvm.volume(c.volume()),
+              v -> is(content.map(Content::unlocked), crypt -> crypt.endBytes() >= v.sizeBytes()));
+      case Blank _ ->
+          is(content, seen -> seen.type().isEmpty() && !seen.ambivalent() && !seen.mounted());
+      case Encrypted _ -> is(content, Content::isEncrypted);
+      case Open c -> is(content, seen -> (seen.unlocked() != null) == c.open());
+      case Tagged c ->
+          is(
+              lvm.volume(c.volume()),
+              v -> v.tags().containsAll(c.has()) && Collections.disjoint(v.tags(), c.hasNot()));
+      case TaggedOnly c -> is(lvm.volume(c.volume()), v -> v.tags().equals(c.tags()));
+      case Active c -> is(lvm.volume(c.volume()), v -> v.active() == c.active());
+      case ReadOnly c -> is(lvm.volume(c.volume()), VolumeRow::readOnly);
+      case NotInUse c -> is(lvm.volume(c.volume()), v -> !v.open().isYes());
+      case Merging c ->
+          is(lvm.group(c.group()), g -> g.volume(c.name()).map(VolumeRow::hidden).orElse(true));
+      case HasDevice c ->
+          is(lvm.group(c.group()), g -> is(g.device(c.path()), device -> !device.missing()));
+      case DeviceLarger c ->
+          is(lvm.group(c.group()), g -> is(g.device(c.path()), d -> d.sizeBytes() > c.thanBytes()));
+      case Discards c -> is(lvm.volume(c.pool()), v -> v.discards().equals(c.mode()));
+      case ErrorsWhenFull c -> is(lvm.volume(c.pool()), v -> v.errorsWhenFull() == c.enabled());
+      case HasProfile c -> is(lvm.volume(c.pool()), v -> v.profile().equals(c.profile()));
+      case Monitored c -> is(lvm.volume(c.pool()), VolumeRow::monitored);
+      case Holds c -> is(lvm.group(c.group()), g -> uuids(g).equals(c.volumes()));
+      case Repeated _ -> true;
+    };
+  }
+
+  /// A clause for people, such as `vg/data is at least 1 GiB`. A table, hence long.
+  default String words() {
+    return switch (this) {
+      case Made c -> "%s is there, made by this plan".formatted(c.name());
+      case IsPool c -> "%s is a thin pool".formatted(c.name());
+      case Present c -> "%s is there".formatted(c.name());
+      case NameFree c -> "no volume is called %s".formatted(c.name());
+      case Named c -> "%s is the volume %s".formatted(c.name(), c.volume());
+      case Gone c -> "%s is gone".formatted(c.name());
+      case Sized c -> "%s is at least %s".formatted(c.name(), Words.bytes(c.bytes()));
+      case MetadataSized c ->
+          "the metadata of %s are at least %s".formatted(c.name(), Words.bytes(c.bytes()));
+      case FileSystemFills c -> "the file system fills %s".formatted(c.name());
+      case ShowsAll c -> "all of %s is shown unlocked".formatted(c.name());
+      case Blank c -> "nothing is on %s".formatted(c.name());
+      case Encrypted c -> "%s is encrypted".formatted(c.name());
+      case Open c -> "%s is %s".formatted(c.name(), c.open() ? "unlocked" : "locked");
+      case Tagged c ->
+          "%s has the tags %s%s"
+              .formatted(c.name(), c.has(), c.hasNot().isEmpty() ? "" : " and not " + c.hasNot());
+      case TaggedOnly c -> "%s has the tags %s and no others".formatted(c.name(), c.tags());
+      case Active c -> "%s is %s".formatted(c.name(), c.active() ? "active" : "inactive");
+      case ReadOnly c -> "nobody can write to %s".formatted(c.name());
+      case NotInUse c -> "%s is not in use".formatted(c.name());
+      case Merging c -> "%s is merged, or hidden until it can be".formatted(c.name());
+      case HasDevice c -> "%s is in the group".formatted(c.path());
+      case DeviceLarger c -> "the group uses more of %s".formatted(c.path());
+      case Discards c -> "%s treats discards as %s".formatted(c.name(), c.mode());
+      case ErrorsWhenFull c ->
+          "writes that find %s full %s"
+              .formatted(c.name(), c.enabled() ? "fail at once" : "wait for space");
+      case HasProfile c -> "%s follows the profile %s".formatted(c.name(), c.profile());
+      case Monitored c -> "dmeventd watches %s".formatted(c.name());
+      case Holds c -> "the group holds the %d volumes of the backup".formatted(c.volumes().size());
+      case Repeated _ -> "its command has succeeded";
+    };
+  }
+
+  /// The uuid of the volume to probe before [#holds] can tell; empty if LVM's report suffices.
+  default Optional<String> volumeToProbe(LvmReport report) {
+    return switch (this) {
+      case FileSystemFills c -> Optional.of(c.volume());
+      case ShowsAll c -> Optional.of(c.volume());
+      case Blank c -> report.volume(c.group(), c.name()).map(VolumeRow::uuid);
+      case Encrypted c -> report.volume(c.group(), c.name()).map(VolumeRow::uuid);
+      case Open c -> report.volume(c.group(), c.name()).map(VolumeRow::uuid);
+      default -> Optional.empty();
+    };
+  }
+
+  /// Whether it exists and passes the test.
+  private static <T> boolean is(Optional<T> found, Predicate<T> test) {
+    return found.filter(test).isPresent();
+  }
+
+  private static Set<String> uuids(Group group) {
+    return group.volumes().stream().map(VolumeRow::uuid).collect(Collectors.toSet());
   }
 }

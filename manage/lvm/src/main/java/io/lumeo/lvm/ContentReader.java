@@ -11,20 +11,15 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Probes the contents of a host's volumes: mounts by `findmnt`, signatures by `blkid`, sizes by
 /// each file system's tools. Unlocked encrypted volumes are probed through their dm-crypt mapping.
-final class ContentReader {
+record ContentReader(HostCommands host) {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
-
-  private final HostCommands host;
-
-  ContentReader(HostCommands host) {
-    this.host = host;
-  }
 
   /// Depth of a probe.
   ///
@@ -33,14 +28,10 @@ final class ContentReader {
   ///   signatures probed
   private record Detail(boolean identity, boolean decisive) {}
 
-  /// Type and mounts of each volume's content, without its size.
-  Map<String, Content> all(LvmReport report, List<String> warnings) throws StorageFailure {
-    return read(report, _ -> true, new Detail(true, false), warnings);
-  }
-
-  /// Full detail for each volume.
-  Map<String, Content> closely(LvmReport report, List<String> warnings) throws StorageFailure {
-    return read(report, _ -> true, new Detail(true, true), warnings);
+  /// Type and mounts of each volume's content; `closely`, also its size and all signatures.
+  Map<String, Content> all(LvmReport report, boolean closely, List<String> warnings)
+      throws StorageFailure {
+    return read(report, _ -> true, new Detail(true, closely), warnings);
   }
 
   /// Content and file system size of these volumes, for extending them.
@@ -56,10 +47,7 @@ final class ContentReader {
       LvmReport report, Predicate<VolumeRow> wanted, Detail detail, List<String> warnings)
       throws StorageFailure {
     var volumes =
-        report.groups().stream()
-            .flatMap(group -> group.volumes().stream())
-            .filter(volume -> canBeProbed(volume) && wanted.test(volume))
-            .toList();
+        report.volumes().filter(volume -> canBeProbed(volume) && wanted.test(volume)).toList();
     if (volumes.isEmpty()) {
       return Map.of();
     }
@@ -67,7 +55,8 @@ final class ContentReader {
     var mounts = new LinkedHashMap<String, List<Mount>>();
     for (var volume : volumes) {
       var device = device(volume);
-      mounts.put(device, table.of(number(volume), List.of(device, volume.deviceMapperPath())));
+      mounts.put(
+          device, table.of(volume.deviceNumber(), List.of(device, volume.deviceMapperPath())));
     }
     var byDevice = look(mounts, detail, warnings);
     var unlocked = unlocked(volumes, byDevice, detail, warnings);
@@ -81,7 +70,7 @@ final class ContentReader {
       var behind = unlocked.get(volume.uuid());
       var any = byDevice.get(behind == null ? device(volume) : behind.path());
       if (any != null) {
-        seen.put(volume.uuid(), any.behind(behind));
+        seen.put(volume.uuid(), new Seen(any.device(), any.probe(), any.mounts(), behind));
       }
     }
     return contents(seen, detail.decisive());
@@ -127,7 +116,7 @@ final class ContentReader {
     try {
       var all = encrypted.isEmpty() ? Map.<String, CryptMapping>of() : CryptMapping.all(host);
       for (var volume : encrypted) {
-        var device = all.get(number(volume));
+        var device = all.get(volume.deviceNumber());
         if (device != null) {
           unlocked.put(volume.uuid(), device);
         }
@@ -179,16 +168,7 @@ final class ContentReader {
   }
 
   private static String device(VolumeRow volume) {
-    var path = volume.path();
-    return path == null ? "" : path;
-  }
-
-  private static String number(VolumeRow volume) {
-    var major = volume.kernelMajor();
-    var minor = volume.kernelMinor();
-    return major.isPresent() && minor.isPresent()
-        ? major.getAsLong() + ":" + minor.getAsLong()
-        : "none";
+    return Objects.requireNonNullElse(volume.path(), "");
   }
 
   /// Probe result for a device, possibly still without its file system size.
@@ -196,9 +176,6 @@ final class ContentReader {
   /// @param unlocked the dm-crypt mapping, for an encrypted volume
   private record Seen(
       String device, BlockProbe probe, List<Mount> mounts, @Nullable CryptMapping unlocked) {
-    Seen behind(@Nullable CryptMapping newUnlocked) {
-      return new Seen(device, probe, mounts, newUnlocked);
-    }
 
     List<Query> queries() {
       // For a mounted file system, what blkid reads from disk may be stale.

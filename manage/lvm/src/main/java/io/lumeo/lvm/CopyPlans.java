@@ -16,11 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// Plans copies of snapshots from other systems. Each copy is its own thin volume that starts as a
 /// snapshot of the previous copy, so complete copies are never rewritten and an interrupted one
 /// damages no other.
-final class CopyPlans {
-  private CopyPlans() {}
+record CopyPlans(PlanContext context, PlanBuilder builder) {
 
-  static Draft<Step> begin(PlanContext context, PlanBuilder builder, BeginCopy change)
-      throws StorageFailure {
+  Draft<Step> begin(BeginCopy change) throws StorageFailure {
     var pool = context.volume(change.pool());
     Guards.isAPool(pool);
     Guards.poolAdmits(context, pool);
@@ -29,9 +27,7 @@ final class CopyPlans {
     Names.checkTagsOfNew(change.tags());
     builder.backUp();
     var base = change.base();
-    return base == null
-        ? empty(context, builder, change, pool)
-        : onBase(context, builder, change, base);
+    return base == null ? empty(change, pool) : onBase(change, base);
   }
 
   /// Only the snapshot's mapped ranges are written. Without zeroing, the rest of a new block would
@@ -44,22 +40,19 @@ final class CopyPlans {
     }
   }
 
-  private static Draft<Step> empty(
-      PlanContext context, PlanBuilder builder, BeginCopy change, VolumeRow pool) {
+  private Draft<Step> empty(BeginCopy change, VolumeRow pool) {
     long bytes = context.extents(change.sizeBytes()) * context.extentBytes();
     var arguments = new ArrayList<>(List.of("-T", "-V", bytes + "b", "-n", change.name()));
     arguments.addAll(SnapshotPlans.skippedAtBoot(true));
     arguments.addAll(SnapshotPlans.tagsOf(context, tagsOf(change, null), change.origin()));
     arguments.add(pool.fullName());
     return builder
-        .step(VolumePlans.made(context, change.name(), Condition.Kind.THIN, arguments))
+        .step(VolumePlans.creation(context, change.name(), Condition.Kind.THIN, arguments))
         .expect("an empty thin volume %s of %s", context.in(change.name()), Words.bytes(bytes))
         .build();
   }
 
-  private static Draft<Step> onBase(
-      PlanContext context, PlanBuilder builder, BeginCopy change, String uuid)
-      throws StorageFailure {
+  private Draft<Step> onBase(BeginCopy change, String uuid) throws StorageFailure {
     var base = context.volume(uuid);
     Guards.visible(base);
     Guards.settled(base);
@@ -95,8 +88,7 @@ final class CopyPlans {
   }
 
   /// The tag is removed last: it marks the copy as incomplete.
-  static Draft<Step> complete(PlanContext context, PlanBuilder builder, CompleteCopy change)
-      throws StorageFailure {
+  Draft<Step> complete(CompleteCopy change) throws StorageFailure {
     var volume = context.volume(change.volume());
     var name = volume.fullName();
     Guards.visible(volume);
@@ -112,11 +104,11 @@ final class CopyPlans {
     }
     if (!volume.readOnly()) {
       builder.step(
-          Step.of(
+          Step.on(
+                  volume,
                   "let nobody write to %s".formatted(name),
                   LvmCommand.of("lvchange", "--permission", "r", name),
                   new Condition.ReadOnly(volume.uuid(), name))
-              .requiring(new Condition.Named(volume.uuid(), volume.name()))
               .undoneBy(LvmCommand.of("lvchange", "--permission", "rw", name)));
     }
     var arriving = new TreeSet<>(volume.tags());

@@ -35,6 +35,11 @@ record CryptMapping(
   private static final Pattern ANY_LINE =
       Pattern.compile("\\S+: \\d+ \\d+ crypt .*|No devices found");
 
+  /// Where on the volume it ends.
+  long endBytes() {
+    return offsetBytes + sizeBytes;
+  }
+
   String path() {
     return path(name);
   }
@@ -46,7 +51,7 @@ record CryptMapping(
   /// Lumeo's name for a volume's mapping. Dashes are doubled as in LVM, which never uses this
   /// suffix, so names cannot collide.
   static String nameFor(String group, String volume) {
-    return "%s-%s-crypt".formatted(group.replace("-", "--"), volume.replace("-", "--"));
+    return LvmNameRules.deviceName(group, volume) + "-crypt";
   }
 
   /// Those of a host, by the number of the device that each lies on: `253:4`.

@@ -5,7 +5,6 @@ import static io.lumeo.storage.Advice.manual;
 import static io.lumeo.storage.Words.quoted;
 import static io.lumeo.storage.Words.roughBytes;
 
-import io.lumeo.lvm.Checkup.PhysicalVolume;
 import io.lumeo.storage.Advice;
 import io.lumeo.storage.Change.Maintenance;
 import io.lumeo.storage.Inventory;
@@ -14,29 +13,30 @@ import io.lumeo.storage.Symptoms;
 import io.lumeo.storage.Trouble;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// What can be wrong with physical volumes and below them, and what LVM warns of.
-record DeviceChecks(CheckedHost host, Checkup checkup, Symptoms symptoms) {
+record DeviceChecks(CheckedHost host, Symptoms symptoms) {
   /// Of messages that are not known here: the tools repeat themselves.
   private static final int MOST_MESSAGES = 10;
 
   /// How much larger than its physical volume a device may be: room for its label and alignment.
   private static final long DEVICE_SLACK_BYTES = 64 << 20;
 
-  private static final Advice LIST_DEVICES = look("pvs -o+pv_uuid,dev_size");
+  private static final String LIST_DEVICES = "pvs -o+pv_uuid,dev_size";
 
-  void run() {
-    checkup.devices().stream().filter(device -> !device.missing()).forEach(this::device);
-    checkup.faults().forEach(this::fault);
+  void run(List<DeviceStack.Fault> faults, List<LvmWarning> warnings) {
+    host.state().report().devices().filter(device -> !device.missing()).forEach(this::device);
+    faults.forEach(this::fault);
     int messages = 0;
-    for (var warning : checkup.warnings()) {
+    for (var warning : warnings) {
       if (warning.kind() != LvmWarning.Kind.OTHER || ++messages <= MOST_MESSAGES) {
         warning(warning.kind(), printable(warning.subject()), printable(warning.detail()));
       }
     }
   }
 
-  private void device(PhysicalVolume device) {
+  private void device(DeviceRow device) {
     var path = device.path();
     var group = groupOf(path);
     if (group.isEmpty()) {
@@ -62,13 +62,13 @@ record DeviceChecks(CheckedHost host, Checkup checkup, Symptoms symptoms) {
     }
   }
 
-  private static String sizes(PhysicalVolume device) {
+  private static String sizes(DeviceRow device) {
     return "%s has %s and LVM uses %s of it"
         .formatted(device.path(), roughBytes(device.deviceBytes()), roughBytes(device.sizeBytes()));
   }
 
   /// A table, hence long.
-  private void fault(Checkup.DeviceFault fault) {
+  private void fault(DeviceStack.Fault fault) {
     var path = fault.device();
     var what =
         path.equals(fault.physicalVolume())
@@ -76,14 +76,12 @@ record DeviceChecks(CheckedHost host, Checkup checkup, Symptoms symptoms) {
             : "%s below physical volume %s".formatted(path, fault.physicalVolume());
     switch (fault.kind()) {
       case READ_ONLY ->
-          symptoms.add(
+          add(
               Trouble.DEVICE_READ_ONLY,
               path,
               what + " is read-only",
-              List.of(
-                  look("dmesg"),
-                  manual(
-                      "Find out who protects it: the disk itself, a storage array, or a hypervisor.")));
+              "dmesg",
+              "Find out who protects it: the disk itself, a storage array, or a hypervisor.");
       case OFFLINE ->
           symptoms.add(
               Trouble.DEVICE_OFFLINE,
@@ -91,29 +89,26 @@ record DeviceChecks(CheckedHost host, Checkup checkup, Symptoms symptoms) {
               what + " takes no I/O",
               List.of(look("lsblk -s -o+STATE " + quoted(fault.physicalVolume())), look("dmesg")));
       case FILE_DELETED ->
-          symptoms.add(
+          add(
               Trouble.DEVICE_FILE_DELETED,
               path,
               "the file of %s was deleted".formatted(what),
-              List.of(
-                  look("losetup --list " + quoted(path)),
-                  manual("Move its data to another device now; see pvmove(8).")));
+              "losetup --list " + quoted(path),
+              "Move its data to another device now; see pvmove(8).");
       case ARRAY_DEGRADED ->
-          symptoms.add(
+          add(
               Trouble.ARRAY_DEGRADED,
               path,
               what + " is a RAID that lacks a disk",
-              List.of(
-                  look("cat /proc/mdstat"),
-                  manual("Replace the disk, unless the array is being rebuilt already.")));
+              "cat /proc/mdstat",
+              "Replace the disk, unless the array is being rebuilt already.");
       case PATH_FAILED ->
-          symptoms.add(
+          add(
               Trouble.PATH_FAILED,
               path,
               what + " has lost a path",
-              List.of(
-                  look("dmsetup status --target multipath"),
-                  manual("Check the cable, the switch and the target of that path.")));
+              "dmsetup status --target multipath",
+              "Check the cable, the switch and the target of that path.");
     }
   }
 
@@ -121,42 +116,35 @@ record DeviceChecks(CheckedHost host, Checkup checkup, Symptoms symptoms) {
   private void warning(LvmWarning.Kind kind, String subject, String detail) {
     switch (kind) {
       case DUPLICATE ->
-          symptoms.add(
+          add(
               Trouble.DEVICE_DUPLICATE,
               subject,
               "%s is the same physical volume as %s, which LVM uses"
                   .formatted(subject, pathOf(detail)),
-              List.of(
-                  look("pvs --duplicates -o+pv_uuid"),
-                  manual(
-                      "If they are paths to one disk, let multipath own them. If one is a copy, detach it or give it an identity of its own; see vgimportclone(8).")));
+              "pvs --duplicates -o+pv_uuid",
+              "If they are paths to one disk, let multipath own them. If one is a copy, detach it or give it an identity of its own; see vgimportclone(8).");
       case SHRUNK ->
-          symptoms.add(
+          add(
               Trouble.DEVICE_SHRUNK,
               subject,
               shrunk(subject),
-              List.of(
-                  look("pvs --segments -o+lv_name,dev_size " + quoted(subject)),
-                  manual(
-                      "Give the device its size back. Let LVM accept the new one only if no volume lies beyond it; see pvresize(8).")));
+              "pvs --segments -o+lv_name,dev_size " + quoted(subject),
+              "Give the device its size back. Let LVM accept the new one only if no volume lies beyond it; see pvresize(8).");
       case MISMATCH ->
-          symptoms.add(
+          add(
               Trouble.DEVICE_MISMATCH,
               subject,
               "%s runs on %s, and LVM finds its physical volume elsewhere"
                   .formatted(subject, detail),
-              List.of(
-                  look("lvs -o+devices " + quoted(subject)),
-                  manual("Hide the wrong device from LVM, by its filter or its devices file.")));
+              "lvs -o+devices " + quoted(subject),
+              "Hide the wrong device from LVM, by its filter or its devices file.");
       case ORPHANED ->
-          symptoms.add(
+          add(
               Trouble.DEVICE_ORPHANED,
               subject,
               subject + " belongs to a group whose metadata are not found",
-              List.of(
-                  LIST_DEVICES,
-                  manual(
-                      "Bring back the group's other devices, or see \"A group's metadata is lost\" in the handbook.")));
+              LIST_DEVICES,
+              "Bring back the group's other devices, or see \"A group's metadata is lost\" in the handbook.");
       case DAMAGED ->
           symptoms.add(
               Trouble.GROUP_METADATA_DAMAGED,
@@ -170,38 +158,33 @@ record DeviceChecks(CheckedHost host, Checkup checkup, Symptoms symptoms) {
               "LVM's metadata on %s are not up to date".formatted(subject),
               rewrite(subject));
       case RETURNED ->
-          symptoms.add(
+          add(
               Trouble.DEVICE_RETURNED,
               subject,
               subject + " is back, and its group was changed without it",
-              List.of(
-                  LIST_DEVICES,
-                  manual(
-                      "If its data are whole, take it in again; see --restoremissing in vgextend(8).")));
+              LIST_DEVICES,
+              "If its data are whole, take it in again; see --restoremissing in vgextend(8).");
       case OUTDATED ->
-          symptoms.add(
+          add(
               Trouble.DEVICE_RETURNED,
               subject,
               subject + " is back, and was taken out of its group meanwhile",
-              List.of(LIST_DEVICES, manual("Copy off what is needed of it, and detach it.")));
+              LIST_DEVICES,
+              "Copy off what is needed of it, and detach it.");
       case NAME_TWICE ->
-          symptoms.add(
+          add(
               Trouble.GROUP_NAME_DUPLICATE,
               subject,
               "several groups are called " + subject,
-              List.of(
-                  look("pvs -o+vg_uuid"),
-                  manual(
-                      "Hide the one that is not this host's from LVM, or rename it by its uuid; see vgrename(8).")));
+              "pvs -o+vg_uuid",
+              "Hide the one that is not this host's from LVM, or rename it by its uuid; see vgrename(8).");
       case NOT_FOUND ->
-          symptoms.add(
+          add(
               Trouble.DEVICES_FILE_STALE,
               subject,
               "LVM's devices file lists a device that was %s and is not found".formatted(subject),
-              List.of(
-                  look("lvm lvmdevices"),
-                  manual(
-                      "Add the disk under its new id, or delete the entry if it is gone; see lvmdevices(8).")));
+              "lvm lvmdevices",
+              "Add the disk under its new id, or delete the entry if it is gone; see lvmdevices(8).");
       case OTHER ->
           symptoms.add(
               Trouble.TOOL_WARNING,
@@ -212,10 +195,18 @@ record DeviceChecks(CheckedHost host, Checkup checkup, Symptoms symptoms) {
     }
   }
 
+  /// Adds a trouble that only a person can mend.
+  ///
+  /// @param command shows more of it
+  private void add(Trouble trouble, String object, String detail, String command, String remedy) {
+    symptoms.add(trouble, object, detail, List.of(look(command), manual(remedy)));
+  }
+
   private String shrunk(String path) {
+    var report = host.state().report();
     return path
         + " has shrunk"
-        + checkup.devices().stream()
+        + Stream.concat(report.devices(), report.freeDevices().stream())
             .filter(device -> device.path().equals(path))
             .findFirst()
             .map(device ->
@@ -230,7 +221,7 @@ record DeviceChecks(CheckedHost host, Checkup checkup, Symptoms symptoms) {
         .map(group -> host.maintain(group.uuid(), Maintenance.METADATA))
         .orElseGet(() ->
             List.of(
-                LIST_DEVICES,
+                look(LIST_DEVICES),
                 manual(
                     "No group that LVM can read has this device; see \"A group's metadata is lost\" in the handbook.")));
   }

@@ -1,12 +1,14 @@
 package io.lumeo.lvm;
 
 import io.lumeo.commands.Command;
+import io.lumeo.storage.DeferredInterrupt;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Inspection;
 import io.lumeo.storage.InspectionRequest;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import java.nio.file.Path;
+import java.util.List;
 
 /// Inspects the file systems on any block device of a host.
 ///
@@ -53,7 +55,7 @@ public record DeviceInspection(HostCommands host, Path folder) {
       throws StorageFailure {
     var probe = BlockProbe.one(host, device);
     if (!probe.type().equals(FileSystem.ENCRYPTED)) {
-      return inspect(device, probe, writeable, request, progress);
+      return inspect(DiskContent.of(host, device, probe, writeable), request, progress);
     }
     var option = writeable ? "" : "--readonly";
     host.expectSuccess(
@@ -61,20 +63,16 @@ public record DeviceInspection(HostCommands host, Path folder) {
             .within(Step.SHORT));
     try {
       var inside = CryptMapping.path(unlockedName());
-      return inspect(inside, BlockProbe.one(host, inside), writeable, request, progress);
+      var contents = DiskContent.of(host, inside, BlockProbe.one(host, inside), writeable);
+      return inspect(contents, request, progress);
     } finally {
       lock();
     }
   }
 
   private Inspection inspect(
-      String device,
-      BlockProbe probe,
-      boolean writeable,
-      InspectionRequest request,
-      Progress progress)
+      List<DiskContent> contents, InspectionRequest request, Progress progress)
       throws StorageFailure {
-    var contents = DiskContent.of(host, device, probe, writeable);
     try (var place = PrivateMount.open(host, folder)) {
       return new ContentInspection(host, contents, place, progress).inspect(request);
     }
@@ -85,19 +83,14 @@ public record DeviceInspection(HostCommands host, Path folder) {
   }
 
   private void lock() throws StorageFailure {
-    boolean interrupted = Thread.interrupted();
-    try {
+    try (var _ = DeferredInterrupt.begin()) {
       host.expectSuccess(Command.of(EncryptionPlans.closing(unlockedName())).within(Step.SHORT));
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
     }
   }
 
   /// Cleans up after an interrupted inspection.
   public void removeLeftover() throws StorageFailure {
-    PrivateMount.removeLeftover(host, folder);
+    new PrivateMount(host, folder).close();
     if (host.run(Command.of("test", "-b", CryptMapping.path(unlockedName()))).succeeded()) {
       lock();
     }

@@ -1,7 +1,13 @@
 package io.lumeo.lvm;
 
+import io.lumeo.commands.Command;
+import io.lumeo.storage.StorageFailure;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /// The uuid that LVM gives a volume's device in the kernel: `LVM-`, the group's and the volume's
 /// uuid without dashes, and the layer. Unlike the name it outlives a rename.
@@ -12,6 +18,27 @@ import java.util.regex.Pattern;
 record DeviceMapperUuid(String volume, String layer) {
   private static final Pattern FORM =
       Pattern.compile("LVM-[A-Za-z0-9]{32}([A-Za-z0-9]{32})(?:-(.*))?");
+
+  private static final Duration DEADLINE = Duration.ofSeconds(20);
+
+  /// The command that lists these fields and the uuid of each device.
+  static Command listing(String fields) {
+    return Command.of(
+            "dmsetup", "info", "-c", "--noheadings", "--separator", "\t", "-o", fields + ",uuid")
+        .within(DEADLINE);
+  }
+
+  /// Runs a [#listing]: LVM's devices by their other fields, which are joined by colons.
+  static Map<String, DeviceMapperUuid> list(HostCommands host, Command listing)
+      throws StorageFailure {
+    var devices = new HashMap<String, DeviceMapperUuid>();
+    for (var line : host.expectSuccess(listing).lines().toList()) {
+      var fields = Stream.of(line.split("\t", -1)).map(String::strip).toList();
+      var key = String.join(":", fields.subList(0, fields.size() - 1));
+      parse(fields.getLast()).ifPresent(uuid -> devices.put(key, uuid));
+    }
+    return devices;
+  }
 
   static Optional<DeviceMapperUuid> parse(String text) {
     var found = FORM.matcher(text);

@@ -1,6 +1,7 @@
 package io.lumeo.lvm;
 
 import io.lumeo.commands.Command;
+import io.lumeo.storage.DeferredInterrupt;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.RunDigest;
 import io.lumeo.storage.StorageFailure;
@@ -24,20 +25,29 @@ final class DeviceParts implements VolumeParts {
   private final HostCommands host;
   private final String name;
   private final long sizeBytes;
+  private final Cleanup cleanup;
   private @Nullable DeviceStream reading;
   private @Nullable DeviceStream writing;
 
-  private DeviceParts(HostCommands host, String name, long sizeBytes) {
+  /// Removes the device and whatever else was set up for it.
+  interface Cleanup extends AutoCloseable {
+    @Override
+    void close() throws StorageFailure;
+  }
+
+  /// @param name of a device that was [created][#create]
+  DeviceParts(HostCommands host, String name, long sizeBytes, Cleanup cleanup) {
     this.host = host;
     this.name = name;
     this.sizeBytes = sizeBytes;
+    this.cleanup = cleanup;
   }
 
   /// Makes the device.
   ///
   /// @param name unused, and recorded for cleanup in case this process is killed
   /// @param volume the device of the volume
-  static DeviceParts open(
+  static void create(
       HostCommands host, String name, String volume, List<Extent> parts, boolean writable)
       throws StorageFailure {
     var create =
@@ -45,7 +55,6 @@ final class DeviceParts implements VolumeParts {
             ? Command.of("dmsetup", "create", name)
             : Command.of("dmsetup", "create", name, "--readonly");
     host.expectSuccess(create.reading(table(volume, parts)));
-    return new DeviceParts(host, name, Extent.sum(parts));
   }
 
   /// The device-mapper table: start, length and target of each extent, in sectors.
@@ -54,15 +63,8 @@ final class DeviceParts implements VolumeParts {
     long at = SECTORS_BEFORE;
     for (var part : parts) {
       long sectors = part.lengthBytes() / SECTOR_BYTES;
-      table
-          .append(at)
-          .append(' ')
-          .append(sectors)
-          .append(" linear ")
-          .append(volume)
-          .append(' ')
-          .append(part.offset() / SECTOR_BYTES)
-          .append('\n');
+      table.append(
+          "%s %s linear %s %s\n".formatted(at, sectors, volume, part.offset() / SECTOR_BYTES));
       at += sectors;
     }
     return table.append(at).append(' ').append(SECTORS_BEHIND).append(" zero\n").toString();
@@ -169,10 +171,13 @@ final class DeviceParts implements VolumeParts {
     return HexFormat.of().parseHex(sum.split(" ", 2)[0]);
   }
 
-  /// [OpenParts] removes the device, after this or after a crash.
+  /// Also runs on an interrupted thread, or the device would leak.
   @Override
   public void close() throws StorageFailure {
-    endStreams();
+    try (var _ = DeferredInterrupt.begin();
+        cleanup) {
+      endStreams();
+    }
   }
 
   /// Removes the device if it exists. Retries while it is briefly open, as by udev.

@@ -1,8 +1,5 @@
 package io.lumeo.lvm;
 
-import java.util.Set;
-import java.util.TreeSet;
-
 /// A physical volume as LVM reports it. Sizes are bytes.
 record DeviceRow(Row row) {
 
@@ -28,10 +25,6 @@ record DeviceRow(Row row) {
     return row.numberOrZero("pv_free");
   }
 
-  long usedBytes() {
-    return row.numberOrZero("pv_used");
-  }
-
   /// Of the device it lies on: larger than [#sizeBytes] after the device has grown.
   long deviceBytes() {
     return row.numberOrZero("dev_size");
@@ -44,10 +37,6 @@ record DeviceRow(Row row) {
     return deviceBytes() == 0 ? 0 : deviceBytes() - start - sizeBytes();
   }
 
-  Set<String> tags() {
-    return new TreeSet<>(row.list("pv_tags"));
-  }
-
   boolean missing() {
     return row.flag("pv_missing").isYes() || new AttributeString(row.text("pv_attr")).is(3, 'm');
   }
@@ -55,9 +44,5 @@ record DeviceRow(Row row) {
   /// Whether new extents may be put there.
   boolean allocatable() {
     return new AttributeString(row.text("pv_attr")).is(1, 'a') && !missing();
-  }
-
-  boolean exported() {
-    return new AttributeString(row.text("pv_attr")).is(2, 'x');
   }
 }

@@ -1,7 +1,6 @@
 package io.lumeo.lvm;
 
 import io.lumeo.commands.Command;
-import io.lumeo.lvm.Checkup.DeviceFault;
 import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.StorageFailure;
@@ -28,6 +27,24 @@ record DeviceStack(HostCommands host) {
   /// In the status of a multipath device: a path's number, `F`, and how often it has failed.
   private static final Pattern FAILED_PATH = Pattern.compile(" \\d+:\\d+ F \\d+");
 
+  /// A fault of a physical volume's device, or of one below it.
+  ///
+  /// @param device the path of the one that has the fault
+  /// @param physicalVolume the path of the one that LVM uses; may be the same
+  record Fault(Kind kind, String device, String physicalVolume) {
+    enum Kind {
+      READ_ONLY,
+      /// The kernel sends it no I/O: it is offline, blocked or suspended.
+      OFFLINE,
+      /// An MD array lacks a member.
+      ARRAY_DEGRADED,
+      /// A multipath device has lost a path.
+      PATH_FAILED,
+      /// The file of a loop device was deleted.
+      FILE_DELETED
+    }
+  }
+
   /// A physical volume's own device, or one below it.
   private record Layer(String physicalVolume, Object device) {
     String field(String name) {
@@ -47,13 +64,8 @@ record DeviceStack(HostCommands host) {
   /// The faults found.
   ///
   /// @param warnings is told when the host cannot say
-  List<DeviceFault> faults(LvmReport report, List<String> warnings) throws StorageFailure {
-    var paths =
-        report.groups().stream()
-            .flatMap(group -> group.devices().stream())
-            .filter(device -> !device.missing())
-            .map(DeviceRow::path)
-            .toList();
+  List<Fault> faults(LvmReport report, List<String> warnings) throws StorageFailure {
+    var paths = report.devices().filter(device -> !device.missing()).map(DeviceRow::path).toList();
     try {
       return paths.isEmpty() ? List.of() : faultsOf(layers(paths));
     } catch (StorageFailure.CommandFailed | InvalidJson unknown) {
@@ -83,7 +95,7 @@ record DeviceStack(HostCommands host) {
     return Json.at(tree, field) instanceof List<?> devices ? devices.stream() : Stream.empty();
   }
 
-  private List<DeviceFault> faultsOf(List<Layer> layers) throws StorageFailure {
+  private List<Fault> faultsOf(List<Layer> layers) throws StorageFailure {
     var states = new HashMap<String, String>();
     var files = layers.stream().map(Layer::stateFile).filter(file -> !file.isEmpty()).toList();
     if (!files.isEmpty()) {
@@ -96,18 +108,18 @@ record DeviceStack(HostCommands host) {
           "/dev/mapper/",
           states);
     }
-    var faults = new ArrayList<DeviceFault>();
+    var faults = new ArrayList<Fault>();
     for (var layer : layers) {
-      for (var kind : DeviceFault.Kind.values()) {
+      for (var kind : Fault.Kind.values()) {
         if (has(layer, kind, states)) {
-          faults.add(new DeviceFault(kind, layer.field("name"), layer.physicalVolume()));
+          faults.add(new Fault(kind, layer.field("name"), layer.physicalVolume()));
         }
       }
     }
     return faults.stream().distinct().toList();
   }
 
-  private static boolean has(Layer layer, DeviceFault.Kind kind, Map<String, String> states) {
+  private static boolean has(Layer layer, Fault.Kind kind, Map<String, String> states) {
     var state = states.getOrDefault(layer.stateFile(), "");
     return switch (kind) {
       case READ_ONLY -> layer.field("ro").matches("true|1");

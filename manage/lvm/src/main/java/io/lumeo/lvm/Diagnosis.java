@@ -183,9 +183,7 @@ final class Diagnosis {
   }
 
   static boolean isMerging(VolumeRow volume) {
-    return volume.hidden()
-        && (volume.merging()
-            || volume.attributes().type() == VolumeAttributes.Type.SNAPSHOT_MERGING);
+    return volume.hidden() && (volume.merging() || volume.attributes().isMergingSnapshot());
   }
 
   private static Health ofRedundancy(VolumeRow volume) {

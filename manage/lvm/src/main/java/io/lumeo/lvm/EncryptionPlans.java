@@ -7,7 +7,6 @@ import io.lumeo.storage.Draft;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Busy;
-import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.Words;
 import java.util.ArrayList;
@@ -21,13 +20,11 @@ import org.jspecify.annotations.Nullable;
 /// A key is a file on the host, read there by `cryptsetup`. Lumeo knows only its path and stores
 /// that in a volume tag, since growth and inspections need the key. Snapshots and clones share the
 /// header, and so the tag.
-final class EncryptionPlans {
+record EncryptionPlans(PlanContext context, PlanBuilder builder) {
   static final String TOOL = "cryptsetup";
 
   /// The LUKS2 header, which reduces the usable size.
   private static final long HEADER_BYTES = 16L << 20;
-
-  private EncryptionPlans() {}
 
   static void check(PlanContext context, long sizeBytes, String keyFile) throws StorageFailure {
     Guards.hasTool(context.inputs(), TOOL, TOOL);
@@ -41,35 +38,26 @@ final class EncryptionPlans {
 
   /// Adds steps that encrypt and unlock a volume that this plan has just created. Existing volumes
   /// are never encrypted: that would destroy their data.
-  static void encrypt(
-      PlanContext context, PlanBuilder builder, String name, Condition.Kind kind, String keyFile) {
+  void encrypt(String name, Condition.Kind kind, String keyFile) {
     var full = context.in(name);
+    var format = new ArrayList<>(List.of(TOOL, "luksFormat", "--type", "luks2", "--batch-mode"));
+    format.addAll(List.of("--key-file", keyFile, context.device(name)));
     var encryption =
         Step.of(
                 "encrypt %s".formatted(full),
-                List.of(
-                    TOOL,
-                    "luksFormat",
-                    "--type",
-                    "luks2",
-                    "--batch-mode",
-                    "--key-file",
-                    keyFile,
-                    context.device(name)),
+                format,
                 new Condition.Encrypted(context.groupUuid(), name))
-            .requiring(
-                new Condition.Made(context.groupUuid(), name, context.id().text(), kind),
-                new Condition.Blank(context.groupUuid(), name))
+            .requiring(context.made(name, kind), new Condition.Blank(context.groupUuid(), name))
             .leavingNothing();
     boolean isThin = kind == Condition.Kind.THIN;
     builder
         .step(encryption)
-        .step(unlocking(context, name, isThin, keyFile))
-        .expect("%s", readAs(context, name))
+        .step(unlocking(name, isThin, keyFile))
+        .expect("%s", readAs(name))
         .note("who loses the key loses what is on %s; keep a copy of it elsewhere", full);
   }
 
-  private static String readAs(PlanContext context, String name) {
+  private String readAs(String name) {
     return "what is on %s is read and written as %s"
         .formatted(
             context.in(name), CryptMapping.path(CryptMapping.nameFor(context.groupName(), name)));
@@ -77,7 +65,7 @@ final class EncryptionPlans {
 
   /// Allows discards for thin volumes only. Their pool sees block usage anyway and needs discards;
   /// elsewhere they would only reveal the empty blocks to a thief.
-  private static Step unlocking(PlanContext context, String name, boolean isThin, String keyFile) {
+  private Step unlocking(String name, boolean isThin, String keyFile) {
     var device = CryptMapping.nameFor(context.groupName(), name);
     return Step.of(
             "unlock %s".formatted(context.in(name)),
@@ -102,10 +90,9 @@ final class EncryptionPlans {
     return List.of(TOOL, "close", name);
   }
 
-  static Draft<Step> unlock(PlanContext context, PlanBuilder builder, Unlock change)
-      throws StorageFailure {
+  Draft<Step> unlock(Unlock change) throws StorageFailure {
     var volume = context.volume(change.volume());
-    var content = encrypted(context, volume);
+    var content = encrypted(volume);
     var known = OwnTags.keyFileIn(volume.tags());
     var keyFile = keyFile(volume, change.keyFile(), known);
     var unlocked = content.unlocked();
@@ -116,29 +103,18 @@ final class EncryptionPlans {
     }
     if (unlocked == null) {
       builder
-          .step(unlocking(context, volume.name(), volume.isThin(), keyFile))
-          .expect("%s", readAs(context, volume.name()));
+          .step(unlocking(volume.name(), volume.isThin(), keyFile))
+          .expect("%s", readAs(volume.name()));
     } else {
+      var test = new ArrayList<>(List.of(TOOL, "open", "--type", "luks", "--test-passphrase"));
+      test.addAll(List.of("--key-file", keyFile, context.device(volume.name())));
       builder.step(
-          Step.harmless(
-              "see whether the key opens %s".formatted(volume.fullName()),
-              List.of(
-                  TOOL,
-                  "open",
-                  "--type",
-                  "luks",
-                  "--test-passphrase",
-                  "--key-file",
-                  keyFile,
-                  context.device(volume.name()))));
+          Step.harmless("see whether the key opens %s".formatted(volume.fullName()), test));
     }
-    return known.equals(Optional.of(keyFile))
-        ? builder.build()
-        : remember(builder, volume, keyFile, known);
+    return known.equals(Optional.of(keyFile)) ? builder.build() : remember(volume, keyFile, known);
   }
 
-  private static Draft<Step> remember(
-      PlanBuilder builder, VolumeRow volume, String keyFile, Optional<String> known) {
+  private Draft<Step> remember(VolumeRow volume, String keyFile, Optional<String> known) {
     var add = new TreeSet<>(List.of(OwnTags.keyFile(keyFile)));
     var remove = new TreeSet<>(known.map(OwnTags::keyFile).stream().toList());
     return builder
@@ -187,10 +163,9 @@ final class EncryptionPlans {
         && OwnTags.originIn(volume.tags()).filter(origin::equals).isPresent();
   }
 
-  static Draft<Step> lock(PlanContext context, PlanBuilder builder, Lock change)
-      throws StorageFailure {
+  Draft<Step> lock(Lock change) throws StorageFailure {
     var volume = context.volume(change.volume());
-    var content = encrypted(context, volume);
+    var content = encrypted(volume);
     var unlocked = content.unlocked();
     builder.touching(volume);
     if (unlocked == null) {
@@ -221,19 +196,14 @@ final class EncryptionPlans {
         .build();
   }
 
-  private static Content encrypted(PlanContext context, VolumeRow volume) throws StorageFailure {
+  private Content encrypted(VolumeRow volume) throws StorageFailure {
     Guards.visible(volume);
     Guards.isNotAPool(volume);
     Guards.hasTool(context.inputs(), TOOL, TOOL);
     if (!volume.active()) {
       throw new Refused("%s is inactive; activate it first".formatted(volume.fullName()));
     }
-    var content =
-        context
-            .host()
-            .content(volume.uuid())
-            .orElseThrow(() ->
-                new NotFound("what lies on %s could not be seen".formatted(volume.fullName())));
+    var content = context.content(volume);
     if (!content.isEncrypted()) {
       throw new Refused("%s is not encrypted".formatted(volume.fullName()));
     }
@@ -254,10 +224,10 @@ final class EncryptionPlans {
               .formatted(volume.fullName(), volume.fullName()));
     }
     arguments.add(unlocked.name());
-    return Step.of(
-            "let %s show all of %s".formatted(unlocked.path(), volume.fullName()),
-            arguments,
-            new Condition.ShowsAll(volume.uuid(), volume.fullName()))
-        .requiring(new Condition.Named(volume.uuid(), volume.name()));
+    return Step.on(
+        volume,
+        "let %s show all of %s".formatted(unlocked.path(), volume.fullName()),
+        arguments,
+        new Condition.ShowsAll(volume.uuid(), volume.fullName()));
   }
 }

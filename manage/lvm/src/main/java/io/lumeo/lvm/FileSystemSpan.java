@@ -19,9 +19,6 @@ final class FileSystemSpan {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
   private static final Duration BATCH_DEADLINE = Duration.ofMinutes(1);
 
-  /// Devices per command, as the argument vector is limited.
-  private static final int BATCH = 100;
-
   /// From this many on, superblocks are read directly: 200 processes take as long as the rest of an
   /// inventory.
   private static final int MANY = 16;
@@ -75,8 +72,7 @@ final class FileSystemSpan {
             .filter(query -> !sizes.containsKey(query))
             .collect(Collectors.groupingBy(Query::tool, LinkedHashMap::new, Collectors.toList()));
     for (var alike : byTool.values()) {
-      for (int first = 0; first < alike.size(); first += BATCH) {
-        var some = alike.subList(first, Math.min(alike.size(), first + BATCH));
+      for (var some : BlockProbe.batches(alike)) {
         sizes.putAll(some.size() > 1 ? together(host, some) : Map.of());
         for (var query : some) {
           if (!sizes.containsKey(query)) {
@@ -96,9 +92,8 @@ final class FileSystemSpan {
     }
     var devices = onDevices.stream().map(Query::path).distinct().toList();
     var superblocks = new HashMap<String, Superblock>();
-    for (int first = 0; first < devices.size(); first += BATCH) {
-      superblocks.putAll(
-          Superblock.read(host, devices.subList(first, Math.min(devices.size(), first + BATCH))));
+    for (var some : BlockProbe.batches(devices)) {
+      superblocks.putAll(Superblock.read(host, some));
     }
     var sizes = new HashMap<Query, Long>();
     for (var query : onDevices) {

@@ -10,11 +10,9 @@ import java.util.ArrayList;
 import java.util.TreeSet;
 
 /// Plans for whole volume groups.
-final class GroupPlans {
-  private GroupPlans() {}
+record GroupPlans(PlanContext context, PlanBuilder builder) {
 
-  static Draft<Step> addDevices(PlanContext context, PlanBuilder builder, AddDevices change)
-      throws StorageFailure {
+  Draft<Step> addDevices(AddDevices change) throws StorageFailure {
     if (!change.pool().equals(context.groupUuid())) {
       throw new Refused("devices are added to a volume group, not to a pool inside it");
     }
@@ -22,7 +20,7 @@ final class GroupPlans {
     for (var path : change.devices()) {
       Names.checkDevice(path);
       if (!new Condition.HasDevice(context.groupUuid(), path).holds(context.host())) {
-        checkAddable(context, path);
+        checkAddable(path);
         missing.add(path);
       }
     }
@@ -43,9 +41,9 @@ final class GroupPlans {
     return builder.build();
   }
 
-  private static void checkAddable(PlanContext context, String path) throws StorageFailure {
+  private void checkAddable(String path) throws StorageFailure {
     for (var group : context.host().report().groups()) {
-      if (group.devices().stream().anyMatch(device -> device.path().equals(path))) {
+      if (group.device(path).isPresent()) {
         throw new Refused("%s belongs to group %s already".formatted(path, group.group().name()));
       }
     }
@@ -67,8 +65,7 @@ final class GroupPlans {
     Guards.deviceIsBlank(path, content);
   }
 
-  static Draft<Step> restoreMetadata(
-      PlanContext context, PlanBuilder builder, RestoreGroupMetadata change) throws StorageFailure {
+  Draft<Step> restoreMetadata(RestoreGroupMetadata change) throws StorageFailure {
     Names.checkFile(change.backup());
     if (context.hasThinPools()) {
       throw new Refused(
@@ -80,7 +77,7 @@ final class GroupPlans {
       throw new NotFound("there is no backup %s in the store".formatted(change.backup()));
     }
     var backup = GroupBackup.parse(text);
-    check(context, backup, change.backup());
+    check(backup, change.backup());
     var file = context.rules().backupFolder() + "/" + change.backup();
     var lost =
         backup.volumes().values().stream()
@@ -105,7 +102,7 @@ final class GroupPlans {
   }
 
   /// Checks that the restore loses nothing that exists now and allocates no extent twice.
-  private static void check(PlanContext context, GroupBackup backup, String name) throws Refused {
+  private void check(GroupBackup backup, String name) throws Refused {
     var group = context.groupName();
     if (!backup.groupUuid().equals(context.groupUuid())) {
       throw new Refused("%s is a backup of another group than %s".formatted(name, group));

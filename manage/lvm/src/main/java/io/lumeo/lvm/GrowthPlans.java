@@ -7,7 +7,6 @@ import io.lumeo.storage.Change.Trim;
 import io.lumeo.storage.Change.WithFileSystem;
 import io.lumeo.storage.Draft;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.Words;
 import java.util.ArrayList;
@@ -18,34 +17,31 @@ import java.util.Set;
 ///
 /// Growth takes two steps, and a crash may come between them: a volume larger than its file system
 /// is unfinished, not an error. An encrypted volume takes a third, for its dm-crypt mapping.
-final class GrowthPlans {
+record GrowthPlans(PlanContext context, PlanBuilder builder) {
   private static final Set<String> EXT = Set.of("ext2", "ext3", "ext4");
 
-  private GrowthPlans() {}
-
-  static Draft<Step> extend(PlanContext context, PlanBuilder builder, ExtendVolume change)
-      throws StorageFailure {
-    var volume = growable(context, change.volume());
+  Draft<Step> extend(ExtendVolume change) throws StorageFailure {
+    var volume = growable(change.volume());
     Guards.isGrowth(context, volume.fullName(), volume.sizeBytes(), change.sizeBytes());
     builder.touching(volume);
-    boolean withFileSystem = growsFileSystem(context, volume, change.fileSystem());
+    boolean withFileSystem = growsFileSystem(volume, change.fileSystem());
     long now = context.extents(volume.sizeBytes());
     long wanted = context.extents(change.sizeBytes());
     if (wanted == now) {
-      return finishGrowth(context, builder, volume, withFileSystem);
+      return finishGrowth(volume, withFileSystem);
     }
     Guards.canGrowWhileActive(context, volume);
     var stored = context.group().behindCache(volume);
     var demand = SpaceDemand.of(stored, wanted - now);
     demand.checkRoom(context);
     Guards.staysInOnePiece(context, stored, demand);
-    checkPool(context, builder, stored);
+    checkPool(stored);
     if (withFileSystem) {
-      contentGrowthSteps(context, volume, true); // refused before the volume is touched, not after
+      contentGrowthSteps(volume, true); // refused before the volume is touched, not after
     }
-    extension(context, builder, volume, now + demand.extents(), change.sizeBytes(), demand);
+    extendTo(volume, now + demand.extents(), change.sizeBytes(), demand);
     if (withFileSystem) {
-      contentGrowthSteps(context, volume, true).forEach(builder::step);
+      contentGrowthSteps(volume, true).forEach(builder::step);
       builder.expect("the file system fills it");
     } else {
       builder.note("what lies on the volume is left as it is");
@@ -53,8 +49,7 @@ final class GrowthPlans {
     return builder.build();
   }
 
-  private static boolean growsFileSystem(
-      PlanContext context, VolumeRow volume, WithFileSystem wanted) {
+  private boolean growsFileSystem(VolumeRow volume, WithFileSystem wanted) {
     return switch (wanted) {
       case GROW -> true;
       case LEAVE -> false;
@@ -68,7 +63,7 @@ final class GrowthPlans {
     };
   }
 
-  private static VolumeRow growable(PlanContext context, String uuid) throws StorageFailure {
+  private VolumeRow growable(String uuid) throws StorageFailure {
     var volume = context.volume(uuid);
     Guards.visible(volume);
     Guards.isNotAPool(volume);
@@ -81,8 +76,7 @@ final class GrowthPlans {
     return volume;
   }
 
-  private static void checkPool(PlanContext context, PlanBuilder builder, VolumeRow volume)
-      throws StorageFailure {
+  private void checkPool(VolumeRow volume) throws StorageFailure {
     var pool = context.group().volume(volume.pool());
     if (volume.isThin() && pool.isPresent()) {
       Guards.poolIsHealthy(context.host(), pool.get());
@@ -92,22 +86,12 @@ final class GrowthPlans {
     }
   }
 
-  private static void extension(
-      PlanContext context,
-      PlanBuilder builder,
-      VolumeRow volume,
-      long extents,
-      long wantedBytes,
-      SpaceDemand demand) {
+  private void extendTo(VolumeRow volume, long extents, long wantedBytes, SpaceDemand demand) {
     var name = volume.fullName();
+    var title = "extend %s to %s".formatted(name, context.size(extents));
     builder
         .backUp()
-        .step(
-            Step.of(
-                    "extend %s to %s".formatted(name, context.size(extents)),
-                    LvmCommand.of("lvextend", "-l", Long.toString(extents), name),
-                    new Condition.Sized(volume.uuid(), name, extents * context.extentBytes()))
-                .requiring(new Condition.Named(volume.uuid(), volume.name())))
+        .step(extension(context, title, volume, extents))
         .expect("%s: %s → %s", name, Words.bytes(volume.sizeBytes()), context.size(extents));
     if (demand.taken() > 0) {
       builder.expect(
@@ -120,12 +104,19 @@ final class GrowthPlans {
     builder.note("a volume is never made smaller again");
   }
 
+  /// The `lvextend` step of a volume, a snapshot's store or a pool's data.
+  static Step extension(PlanContext context, String title, VolumeRow volume, long extents) {
+    return Step.on(
+        volume,
+        title,
+        LvmCommand.of("lvextend", "-l", Long.toString(extents), volume.fullName()),
+        new Condition.Sized(volume.uuid(), volume.fullName(), extents * context.extentBytes()));
+  }
+
   /// The volume has the wanted size; its file system may not.
-  private static Draft<Step> finishGrowth(
-      PlanContext context, PlanBuilder builder, VolumeRow volume, boolean withFileSystem)
-      throws StorageFailure {
-    if (withFileSystem && !fillsIt(context, volume)) {
-      contentGrowthSteps(context, volume, false).forEach(builder::step);
+  private Draft<Step> finishGrowth(VolumeRow volume, boolean withFileSystem) throws StorageFailure {
+    if (withFileSystem && !fillsIt(volume)) {
+      contentGrowthSteps(volume, false).forEach(builder::step);
       return builder
           .expect("the file system fills %s", volume.fullName())
           .note("%s is as large already; its file system is not", volume.fullName())
@@ -134,19 +125,18 @@ final class GrowthPlans {
     return builder.alreadySo("%s is as large already".formatted(volume.fullName()));
   }
 
-  static Draft<Step> growFileSystem(PlanContext context, PlanBuilder builder, GrowFileSystem change)
-      throws StorageFailure {
-    var volume = growable(context, change.volume());
+  Draft<Step> growFileSystem(GrowFileSystem change) throws StorageFailure {
+    var volume = growable(change.volume());
     builder.touching(volume);
-    var steps = contentGrowthSteps(context, volume, false);
-    if (fillsIt(context, volume)) {
+    var steps = contentGrowthSteps(volume, false);
+    if (fillsIt(volume)) {
       return builder.alreadySo("the file system fills %s already".formatted(volume.fullName()));
     }
     steps.forEach(builder::step);
     return builder.expect("the file system fills %s", volume.fullName()).build();
   }
 
-  private static boolean fillsIt(PlanContext context, VolumeRow volume) {
+  private boolean fillsIt(VolumeRow volume) {
     return new Condition.FileSystemFills(volume.uuid(), volume.fullName()).holds(context.host());
   }
 
@@ -154,14 +144,13 @@ final class GrowthPlans {
   ///
   /// @param larger whether the volume is extended right before
   /// @throws Refused if it is of a type, or in a state, in which it cannot be grown safely
-  private static List<Step> contentGrowthSteps(
-      PlanContext context, VolumeRow volume, boolean larger) throws StorageFailure {
+  private List<Step> contentGrowthSteps(VolumeRow volume, boolean larger) throws StorageFailure {
     if (!volume.active()) {
       throw new Refused(
           "%s is inactive, so nobody can see what lies on it; activate it, or grow the volume only"
               .formatted(volume.fullName()));
     }
-    var content = content(context, volume);
+    var content = context.content(volume);
     if (content.isLocked()) {
       throw new Refused(
           "%1$s is encrypted and locked, so nobody can see what lies on it; unlock it (lumeo lvm volume unlock %1$s), or grow the volume only"
@@ -179,18 +168,15 @@ final class GrowthPlans {
     }
     var steps = new ArrayList<Step>();
     var unlocked = content.unlocked();
-    if (unlocked != null && (larger || !showsAll(context, volume))) {
+    if (unlocked != null && (larger || !showsAll(volume))) {
       Guards.hasTool(context.inputs(), EncryptionPlans.TOOL, EncryptionPlans.TOOL);
       steps.add(EncryptionPlans.growth(volume, unlocked));
     }
-    steps.addAll(
-        content.type().equals("xfs")
-            ? xfs(context, volume, content)
-            : ext(context, volume, content));
+    steps.addAll(content.type().equals("xfs") ? xfs(volume, content) : ext(volume, content));
     return steps;
   }
 
-  private static boolean showsAll(PlanContext context, VolumeRow volume) {
+  private boolean showsAll(VolumeRow volume) {
     return new Condition.ShowsAll(volume.uuid(), volume.fullName()).holds(context.host());
   }
 
@@ -205,18 +191,9 @@ final class GrowthPlans {
     return content.type().isEmpty() ? "nothing that is recognised" : "a " + content.type();
   }
 
-  private static Content content(PlanContext context, VolumeRow volume) throws NotFound {
-    return context
-        .host()
-        .content(volume.uuid())
-        .orElseThrow(
-            () -> new NotFound("what lies on %s could not be seen".formatted(volume.fullName())));
-  }
-
   /// XFS grows only while mounted, and is named by its mount point: by its device, newer versions
   /// of xfs_growfs do not find it from inside another mount namespace.
-  private static List<Step> xfs(PlanContext context, VolumeRow volume, Content content)
-      throws StorageFailure {
+  private List<Step> xfs(VolumeRow volume, Content content) throws StorageFailure {
     Guards.hasTool(context.inputs(), "xfs_growfs", "xfsprogs");
     if (!content.mounted()) {
       throw new Refused(
@@ -226,8 +203,7 @@ final class GrowthPlans {
     return List.of(fileSystemStep(volume, List.of("xfs_growfs", content.mountPoints().getFirst())));
   }
 
-  private static List<Step> ext(PlanContext context, VolumeRow volume, Content content)
-      throws StorageFailure {
+  private List<Step> ext(VolumeRow volume, Content content) throws StorageFailure {
     Guards.hasTool(context.inputs(), "resize2fs", "e2fsprogs");
     var unlocked = content.unlocked();
     var device = unlocked == null ? context.device(volume.name()) : unlocked.path();
@@ -252,21 +228,20 @@ final class GrowthPlans {
   }
 
   private static Step fileSystemStep(VolumeRow volume, List<String> arguments) {
-    return Step.of(
+    return Step.on(
+            volume,
             "let the file system fill %s".formatted(volume.fullName()),
             arguments,
             new Condition.FileSystemFills(volume.uuid(), volume.fullName()))
-        .requiring(new Condition.Named(volume.uuid(), volume.name()))
         .within(Step.LONG);
   }
 
-  static Draft<Step> trim(PlanContext context, PlanBuilder builder, Trim change)
-      throws StorageFailure {
+  Draft<Step> trim(Trim change) throws StorageFailure {
     var volume = context.volume(change.volume());
     Guards.visible(volume);
     Guards.settled(volume);
     Guards.hasTool(context.inputs(), "fstrim", "util-linux");
-    var content = content(context, volume);
+    var content = context.content(volume);
     if (!content.mounted()) {
       throw new Refused(
           "%s is not mounted, and only a mounted file system can be trimmed"
@@ -303,7 +278,7 @@ final class GrowthPlans {
   }
 
   private static void takesDiscards(VolumeRow pool) throws Refused {
-    if (pool.segments().stream().anyMatch(segment -> segment.discards().equals("ignore"))) {
+    if (pool.discards().equals("ignore")) {
       throw new Refused(
           "%s ignores discards, so a trim would free nothing; set its discards to passdown first"
               .formatted(pool.fullName()));

@@ -51,7 +51,7 @@ final class Guards {
       throw new Refused(
           "group %s is shared with other hosts through lvmlockd; change it there".formatted(name));
     }
-    if (!row.systemId().isEmpty() && !row.systemId().equals(host.settings().systemId())) {
+    if (Diagnosis.isForeign(row, host.settings().systemId())) {
       throw new Refused(
           "group %s belongs to host %s; change it there"
               .formatted(name, Words.printable(row.systemId())));
@@ -96,7 +96,7 @@ final class Guards {
 
   static void deviceOfGroup(PlanContext context, String path) throws Refused {
     Names.checkDevice(path);
-    var device = context.group().devices().stream().filter(d -> d.path().equals(path)).findFirst();
+    var device = context.group().device(path);
     if (device.isEmpty()) {
       throw new Refused(
           "%s is not a device of group %s; add it first".formatted(path, context.groupName()));
@@ -193,7 +193,7 @@ final class Guards {
 
   /// Whether a snapshot is being merged into it, or will be. Of thin volumes only the letter tells.
   static boolean hasMerge(VolumeRow volume) {
-    return volume.merging() || volume.attributes().type() == VolumeAttributes.Type.ORIGIN_MERGING;
+    return volume.merging() || volume.attributes().isMergingOrigin();
   }
 
   static void notInUse(VolumeRow volume) throws Busy {
@@ -275,11 +275,7 @@ final class Guards {
   /// A volume with the allocation policy `contiguous` gets only what is free right behind it.
   static void staysInOnePiece(PlanContext context, VolumeRow volume, SpaceDemand demand)
       throws OutOfSpace {
-    var policy = volume.attributes().allocation();
-    boolean isContiguous =
-        policy == VolumeAttributes.Allocation.CONTIGUOUS
-            || (policy == VolumeAttributes.Allocation.INHERITED
-                && context.group().group().attributes().allocation() == 'c');
+    boolean isContiguous = volume.attributes().isContiguous(context.group().group().attributes());
     var behind = isContiguous ? context.extentsBehind(volume) : OptionalLong.empty();
     if (behind.isPresent() && demand.taken() > behind.getAsLong()) {
       long free = behind.getAsLong();
@@ -411,9 +407,7 @@ final class Guards {
   /// Allows read-only metadata, since extending them may be the cure.
   static void poolTakesMetadata(HostState host, VolumeRow pool) throws Refused {
     var kernel = host.status().get(pool.uuid());
-    boolean check =
-        pool.checkNeeded().isYes() || (kernel instanceof ThinPool running && running.needsCheck());
-    if (check) {
+    if (host.needsCheck(pool)) {
       throw new Refused(
           "the metadata of %s must be checked before anything is changed; deactivate it, then plan its repair"
               .formatted(pool.fullName()));
@@ -478,6 +472,15 @@ final class Guards {
           "the metadata of %s are %.1f %% full and LVM makes no new thin volume then; extend them first"
               .formatted(pool.fullName(), metadata),
           1);
+    }
+  }
+
+  /// The same for the pool of a volume, if it is thin.
+  static void poolAdmitsSnapshotOf(PlanContext context, VolumeRow volume)
+      throws Refused, OutOfSpace {
+    var pool = context.group().volume(volume.pool());
+    if (pool.isPresent()) {
+      poolAdmits(context, pool.get());
     }
   }
 

@@ -11,7 +11,7 @@ import io.lumeo.storage.Trouble;
 import java.util.List;
 
 /// What can be wrong with LVM on a host: its daemon, its backups, and moves that have not ended.
-record HostChecks(CheckedHost host, Checkup checkup, Symptoms symptoms) {
+record HostChecks(CheckedHost host, LvmBackups backups, Symptoms symptoms) {
 
   /// Each change of a group adds files to the archive, and LVM reads all their names.
   private static final int ARCHIVED_FILES = 5_000;
@@ -24,26 +24,26 @@ record HostChecks(CheckedHost host, Checkup checkup, Symptoms symptoms) {
         moves(pool);
       }
     }
-    backups();
+    backupSettings();
   }
 
   // --- the daemon
 
   private void daemon() {
-    var watching = checkup.watching();
+    var settings = host.state().settings();
     boolean wanted =
-        watching.extendsSnapshots()
+        settings.snapshots().on()
             || host.inventory().pools().stream().anyMatch(pool -> pool.selfExtension() != null);
-    if (!wanted || (watching.monitoring() && watching.daemonRuns())) {
+    if (!wanted || (settings.monitoring() && settings.monitorAlive())) {
       return;
     }
     symptoms.add(
         Trouble.MONITOR_NOT_RUNNING,
         host.inventory().system(),
-        watching.daemonRuns()
+        settings.monitorAlive()
             ? "LVM is to extend things by itself, and activation/monitoring is 0"
             : "LVM is to extend things by itself, and dmeventd does not run",
-        watching.daemonRuns()
+        settings.monitorAlive()
             ? List.of(manual("Set activation/monitoring to 1 in lvm.conf."))
             : List.of(
                 manual("Enable and restart the service lvm2-monitor."),
@@ -52,11 +52,11 @@ record HostChecks(CheckedHost host, Checkup checkup, Symptoms symptoms) {
 
   // --- backups of LVM's metadata
 
-  private void backups() {
-    if (checkup.groups().isEmpty()) {
+  private void backupSettings() {
+    if (host.state().report().groups().isEmpty()) {
       return;
     }
-    var backups = checkup.backups();
+
     if (!backups.enabled()) {
       symptoms.add(
           Trouble.BACKUPS_OFF,
@@ -74,28 +74,31 @@ record HostChecks(CheckedHost host, Checkup checkup, Symptoms symptoms) {
   }
 
   private void backup(Pool group) {
-    var backups = checkup.backups();
-    boolean usable = checkup.group(group.uuid()).map(Checkup.Group::usable).orElse(false);
+
+    boolean usable =
+        InventoryMapping.canBeChanged(
+            host.group(group).group(), host.state().settings().systemId());
     if (!backups.enabled() || !usable) {
       return;
     }
-    var sequence = backups.sequence(group.name());
-    if (sequence.isPresent() && sequence.getAsLong() >= group.sequence()) {
+    var sequence = backups.sequences().get(group.name());
+    if (sequence != null && sequence >= group.sequence()) {
       return;
     }
     symptoms.add(
         Trouble.BACKUP_OUTDATED,
         group,
-        sequence.isEmpty()
+        sequence == null
             ? "there is no backup of the metadata of group %s in %s"
                 .formatted(group.name(), backups.folder())
             : "the backup of the metadata of group %s is at sequence %d and the group at %d"
-                .formatted(group.name(), sequence.getAsLong(), group.sequence()),
+                .formatted(group.name(), sequence, group.sequence()),
         host.maintain(group.uuid(), Maintenance.BACKUP));
   }
 
   private void moves(Pool group) {
-    for (var move : checkup.group(group.uuid()).map(Checkup.Group::moves).orElse(List.of())) {
+    var moves = host.group(group).volumes().stream().filter(row -> row.attributes().isMove());
+    for (var move : moves.map(VolumeRow::name).toList()) {
       symptoms.add(
           Trouble.MOVE_UNFINISHED,
           group,

@@ -31,8 +31,8 @@ record HostState(
   /// Whether report and kernel status are consistent. Their transaction ids differ if a thin volume
   /// was created or removed between the two reads.
   boolean isConsistent() {
-    return report.groups().stream()
-        .flatMap(group -> group.volumes().stream())
+    return report
+        .volumes()
         .allMatch(pool ->
             !(status.get(pool.uuid()) instanceof TargetStatus.ThinPool running)
                 || pool.hasTransaction(running.transactionId())
@@ -47,6 +47,13 @@ record HostState(
         && !running.layered()
         && pool.hasTransaction(0)
         && (running.transactionId() != 0 || running.dataUsedChunks() > 0 || pool.open().isYes());
+  }
+
+  /// Whether LVM or the kernel says that a pool's metadata must be checked before any write.
+  boolean needsCheck(VolumeRow pool) {
+    return pool.checkNeeded().isYes()
+        || (status.get(pool.uuid()) instanceof TargetStatus.ThinPool running
+            && running.needsCheck());
   }
 
   Optional<Content> content(String volume) {

@@ -22,10 +22,7 @@ final class InspectionPlans {
       throws StorageFailure {
     var name = cloneName(context.id());
     Guards.snapshotNameIsFree(context, name);
-    var pool = context.group().volume(snapshot.pool());
-    if (pool.isPresent()) {
-      Guards.poolAdmits(context, pool.get());
-    }
+    Guards.poolAdmitsSnapshotOf(context, snapshot);
     var change = new CreateClone(snapshot.uuid(), name, true, new TreeSet<>());
     return new PlanBuilder(system, context, change)
         .backUp()

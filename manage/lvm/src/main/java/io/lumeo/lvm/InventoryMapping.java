@@ -19,13 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Maps a host's LVM state to an [Inventory]: groups and thin pools become pools, visible logical
 /// volumes become volumes. All are identified by uuid.
-final class InventoryMapping {
-
-  private final HostState state;
-
-  private InventoryMapping(HostState state) {
-    this.state = state;
-  }
+record InventoryMapping(HostState state) {
 
   static Inventory of(String system, HostState state) {
     return new InventoryMapping(state).inventory(system);
@@ -141,8 +135,7 @@ final class InventoryMapping {
 
   private Pool.@Nullable SelfExtension selfExtension(VolumeRow pool, GroupRow group) {
     var rule = state.settings().ruleFor(pool, group);
-    boolean watched =
-        state.settings().monitorAlive() && pool.segments().stream().anyMatch(SegmentRow::monitored);
+    boolean watched = state.settings().monitorAlive() && pool.monitored();
     return rule.on()
         ? new Pool.SelfExtension(rule.thresholdPercent(), rule.stepPercent(), watched, null)
         : null;
@@ -165,7 +158,7 @@ final class InventoryMapping {
   }
 
   private static boolean takesDiscards(VolumeRow pool) {
-    return pool.segments().stream().noneMatch(segment -> segment.discards().equals("ignore"));
+    return !pool.discards().equals("ignore");
   }
 
   // --- volumes -----------------------------------------------------------------------------------

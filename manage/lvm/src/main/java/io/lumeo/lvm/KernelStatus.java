@@ -9,16 +9,12 @@ import java.util.Map;
 
 /// Reads `dmsetup status` of a host's active volumes, without LVM's locks and without forcing a
 /// metadata commit.
-final class KernelStatus {
+record KernelStatus(HostCommands host) {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
 
   static final Command COMMAND = Command.of("dmsetup", "status", "--noflush").within(DEADLINE);
 
-  private final HostCommands host;
-
-  KernelStatus(HostCommands host) {
-    this.host = host;
-  }
+  private static final Command NAMES = DeviceMapperUuid.listing("name");
 
   /// The status of each active volume that has a useful one, by uuid. Device names are derived from
   /// volume names; only if one is missing, as after a rename, are the uuids queried.
@@ -26,12 +22,7 @@ final class KernelStatus {
   /// @param report of this moment or an earlier one
   Map<String, TargetStatus> read(LvmReport report) throws StorageFailure {
     var names = new HashMap<String, DeviceMapperUuid>();
-    var active =
-        report.groups().stream()
-            .flatMap(group -> group.volumes().stream())
-            .filter(VolumeRow::active)
-            .map(KernelStatus::namesOf)
-            .toList();
+    var active = report.volumes().filter(VolumeRow::active).map(KernelStatus::namesOf).toList();
     if (active.isEmpty()) {
       return Map.of();
     }
@@ -39,11 +30,11 @@ final class KernelStatus {
     var statuses = StatusParser.parse(host.expectSuccess(COMMAND));
     boolean isAsReported =
         active.stream().allMatch(any -> any.keySet().stream().anyMatch(statuses::containsKey));
-    return byVolume(isAsReported ? names : names(), statuses);
+    return byVolume(isAsReported ? names : DeviceMapperUuid.list(host, NAMES), statuses);
   }
 
   private static Map<String, DeviceMapperUuid> namesOf(VolumeRow volume) {
-    var name = doubled(volume.group()) + "-" + doubled(volume.name());
+    var name = volume.deviceName();
     return Map.of(
         name,
         new DeviceMapperUuid(volume.uuid(), ""),
@@ -51,11 +42,6 @@ final class KernelStatus {
         new DeviceMapperUuid(volume.uuid(), "tpool"),
         name + "-real",
         new DeviceMapperUuid(volume.uuid(), "real"));
-  }
-
-  /// A single dash stands between the parts of a device's name.
-  private static String doubled(String name) {
-    return name.replace("-", "--");
   }
 
   private static Map<String, TargetStatus> byVolume(
@@ -78,23 +64,5 @@ final class KernelStatus {
   /// `real` layer or the volume itself, never from a snapshot's store.
   private static boolean tells(String layer, TargetStatus status) {
     return List.of("", "tpool", "real").contains(layer) && !(status instanceof TargetStatus.Other);
-  }
-
-  /// The devices that are LVM's, by name.
-  private Map<String, DeviceMapperUuid> names() throws StorageFailure {
-    var output =
-        host.expectSuccess(
-            Command.of(
-                    "dmsetup", "info", "-c", "--noheadings", "--separator", "\t", "-o", "name,uuid")
-                .within(DEADLINE));
-    var names = new HashMap<String, DeviceMapperUuid>();
-    output
-        .lines()
-        .map(line -> line.split("\t", 2))
-        .filter(pair -> pair.length == 2)
-        .forEach(pair ->
-            DeviceMapperUuid.parse(pair[1].strip())
-                .ifPresent(uuid -> names.put(pair[0].strip(), uuid)));
-    return names;
   }
 }

@@ -1,120 +1,52 @@
 package io.lumeo.lvm;
 
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Busy;
+import io.lumeo.storage.StorageFailure.CommandFailed;
+import io.lumeo.storage.StorageFailure.NotFound;
+import io.lumeo.storage.StorageFailure.OutOfSpace;
+import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.Words;
-import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
-/// Classifies the stderr of a failed LVM command into actionable errors. The wording is the same in
-/// lvm2 2.03.16, 2.03.31 and 2.03.40.
-sealed interface LvmError {
-  Pattern NO_SPACE =
-      Pattern.compile(
-          "[Ii]nsufficient free space: (?<needed>\\d+) extents? needed, but only (?<free>\\d+)");
-
+/// Classifies the stderr of a failed LVM command into actionable errors. The first that matches
+/// counts. The wording is the same in lvm2 2.03.16, 2.03.31 and 2.03.40.
+enum LvmError {
+  NO_SPACE("[Ii]nsufficient free space: (?<needed>\\d+) extents? needed, but only (?<free>\\d+)"),
   /// As lvcreate says it.
-  Pattern NO_SPACE_FOR_NEW =
-      Pattern.compile(
-          "insufficient free space \\((?<free>\\d+) extents\\): (?<needed>\\d+) required");
-
+  NO_SPACE_FOR_NEW("insufficient free space \\((?<free>\\d+) extents\\): (?<needed>\\d+) required"),
   /// There is enough, but not where the allocation policy or the stripes want it.
-  Pattern NO_PLACE =
-      Pattern.compile(
-          "Insufficient suitable .*for logical volume [^:]+: (?<needed>\\d+) more required");
-
-  Pattern NOT_LARGER =
-      Pattern.compile(
-          "New size given \\(\\d+ extents\\) not larger than existing size|"
-              + "matches existing size|already (?:has|is) ");
-  Pattern EXISTS = Pattern.compile("Logical [Vv]olume \"[^\"]+\" already exists");
-  Pattern ORIGIN_ACTIVE =
-      Pattern.compile("Snapshot origin volumes can be resized only while inact");
-  Pattern INVALID = Pattern.compile("Unable to merge invalidated snapshot");
-  Pattern POOL_FULL =
-      Pattern.compile("free space in thin pool \\S+ reached threshold|is out of data space");
-  Pattern GONE =
-      Pattern.compile(
-          "Volume group \"[^\"]+\" not found|Failed to find logical volume|"
-              + "Cannot process volume group");
-  Pattern IN_USE =
-      Pattern.compile("in use|contains a filesystem in use|is used by another|target is busy");
-  Pattern FROZEN = Pattern.compile("suspend ioctl on .*failed: Device or resource busy");
-
-  /// As cryptsetup says it.
-  Pattern WRONG_KEY = Pattern.compile("No key available with this passphrase");
-
-  Pattern NEEDS_ANSWER = Pattern.compile("\\[y/n\\]");
-
-  record NoSpace(long neededExtents, long freeExtents) implements LvmError {}
-
-  record NoPlace(long neededExtents) implements LvmError {}
-
-  /// It is as large already.
-  record NotLarger() implements LvmError {}
-
-  record Exists() implements LvmError {}
-
-  record OriginActive() implements LvmError {}
-
-  record SnapshotInvalid() implements LvmError {}
-
-  record PoolFull() implements LvmError {}
-
-  record Gone() implements LvmError {}
-
-  record InUse() implements LvmError {}
-
+  NO_PLACE("Insufficient suitable .*for logical volume [^:]+: (?<needed>\\d+) more required"),
+  NOT_LARGER(
+      "New size given \\(\\d+ extents\\) not larger than existing size|"
+          + "matches existing size|already (?:has|is) "),
+  EXISTS("Logical [Vv]olume \"[^\"]+\" already exists"),
+  ORIGIN_ACTIVE("Snapshot origin volumes can be resized only while inact"),
+  SNAPSHOT_INVALID("Unable to merge invalidated snapshot"),
+  POOL_FULL("free space in thin pool \\S+ reached threshold|is out of data space"),
+  GONE(
+      "Volume group \"[^\"]+\" not found|Failed to find logical volume|Cannot process volume group"),
   /// The file system is frozen, which LVM must do itself when it suspends the volume.
-  record Frozen() implements LvmError {}
+  FROZEN("suspend ioctl on .*failed: Device or resource busy"),
+  /// As cryptsetup says it.
+  WRONG_KEY("No key available with this passphrase"),
+  /// With stdin closed, the command assumed no.
+  UNEXPECTED_PROMPT("\\[y/n\\]"),
+  IN_USE("in use|contains a filesystem in use|is used by another|target is busy"),
+  OTHER("");
 
-  /// The key does not unlock the volume.
-  record WrongKey() implements LvmError {}
+  private final Pattern wording;
 
-  /// An unexpected prompt; with stdin closed, the command assumed no.
-  record UnexpectedPrompt() implements LvmError {}
+  LvmError(String wording) {
+    this.wording = Pattern.compile(wording);
+  }
 
-  record Other() implements LvmError {}
-
-  static LvmError of(String errors) {
-    for (var pattern : List.of(NO_SPACE, NO_SPACE_FOR_NEW)) {
-      var space = pattern.matcher(errors);
-      if (space.find()) {
-        return new NoSpace(
-            Long.parseLong(space.group("needed")), Long.parseLong(space.group("free")));
-      }
-    }
-    var place = NO_PLACE.matcher(errors);
-    if (place.find()) {
-      return new NoPlace(Long.parseLong(place.group("needed")));
-    }
-    if (NOT_LARGER.matcher(errors).find()) {
-      return new NotLarger();
-    }
-    if (EXISTS.matcher(errors).find()) {
-      return new Exists();
-    }
-    if (ORIGIN_ACTIVE.matcher(errors).find()) {
-      return new OriginActive();
-    }
-    if (INVALID.matcher(errors).find()) {
-      return new SnapshotInvalid();
-    }
-    if (POOL_FULL.matcher(errors).find()) {
-      return new PoolFull();
-    }
-    if (GONE.matcher(errors).find()) {
-      return new Gone();
-    }
-    if (FROZEN.matcher(errors).find()) {
-      return new Frozen();
-    }
-    if (WRONG_KEY.matcher(errors).find()) {
-      return new WrongKey();
-    }
-    if (NEEDS_ANSWER.matcher(errors).find()) {
-      return new UnexpectedPrompt();
-    }
-    return IN_USE.matcher(errors).find() ? new InUse() : new Other();
+  static LvmError of(String stderr) {
+    return Stream.of(values())
+        .filter(error -> error.wording.matcher(stderr).find())
+        .findFirst()
+        .orElse(OTHER);
   }
 
   /// The matching failure.
@@ -122,40 +54,47 @@ sealed interface LvmError {
   /// @param what the step that failed, for people
   /// @param said the command's last error line
   /// @param extentBytes the group's extent size
-  default StorageFailure failure(String what, String said, long extentBytes) {
+  static StorageFailure failure(String stderr, String what, String said, long extentBytes) {
+    var error = of(stderr);
     var text = "%s failed: %s".formatted(what, Words.printable(said));
-    return switch (this) {
-      case NoSpace(var needed, var free) ->
-          new StorageFailure.OutOfSpace(
-              "%s needs %s and the group has %s free; add a device to the group"
-                  .formatted(
-                      what, Words.bytes(needed * extentBytes), Words.bytes(free * extentBytes)),
-              (needed - free) * extentBytes);
-      case NoPlace(var needed) ->
-          new StorageFailure.OutOfSpace(
-              "%s needs %s more where its layout and allocation policy let it lie; add a device to the group"
-                  .formatted(what, Words.bytes(needed * extentBytes)),
-              needed * extentBytes);
-      case PoolFull() ->
-          new StorageFailure.OutOfSpace(text + "; extend the thin pool, then plan again", 0);
-      case Gone() -> new StorageFailure.NotFound(text + "; look at the host again");
-      case InUse() -> new StorageFailure.Busy(text + "; close or unmount it, then plan again");
-      case Frozen() ->
-          new StorageFailure.Busy(
+    return switch (error) {
+      case NO_SPACE, NO_SPACE_FOR_NEW -> {
+        long needed = error.extents(stderr, "needed") * extentBytes;
+        long free = error.extents(stderr, "free") * extentBytes;
+        yield new OutOfSpace(
+            "%s needs %s and the group has %s free; add a device to the group"
+                .formatted(what, Words.bytes(needed), Words.bytes(free)),
+            needed - free);
+      }
+      case NO_PLACE -> {
+        long needed = error.extents(stderr, "needed") * extentBytes;
+        yield new OutOfSpace(
+            "%s needs %s more where its layout and allocation policy let it lie; add a device to the group"
+                .formatted(what, Words.bytes(needed)),
+            needed);
+      }
+      case POOL_FULL -> new OutOfSpace(text + "; extend the thin pool, then plan again", 0);
+      case GONE -> new NotFound(text + "; look at the host again");
+      case IN_USE -> new Busy(text + "; close or unmount it, then plan again");
+      case FROZEN ->
+          new Busy(
               "%s failed, as the file system is frozen; LVM freezes it by itself, so thaw it (fsfreeze --unfreeze), and plan again"
                   .formatted(what));
-      case WrongKey() ->
-          new StorageFailure.CommandFailed(
+      case WRONG_KEY ->
+          new CommandFailed(
               "%s failed, as the key in that file is another one; name the right file with 'lumeo lvm volume unlock GROUP/NAME --key-file FILE'"
                   .formatted(what));
-      case OriginActive() ->
-          new StorageFailure.Refused(text + "; remove its snapshots or deactivate it first");
-      case SnapshotInvalid() ->
-          new StorageFailure.Refused(text + "; it overflowed and its content is lost, remove it");
-      case UnexpectedPrompt() ->
-          new StorageFailure.CommandFailed(
+      case ORIGIN_ACTIVE -> new Refused(text + "; remove its snapshots or deactivate it first");
+      case SNAPSHOT_INVALID ->
+          new Refused(text + "; it overflowed and its content is lost, remove it");
+      case UNEXPECTED_PROMPT ->
+          new CommandFailed(
               text + "; it asked a question that the plan did not foresee, so it was answered no");
-      case NotLarger(), Exists(), Other() -> new StorageFailure.CommandFailed(text);
+      case NOT_LARGER, EXISTS, OTHER -> new CommandFailed(text);
     };
+  }
+
+  private long extents(String stderr, String group) {
+    return Long.parseLong(wording.matcher(stderr).results().findFirst().orElseThrow().group(group));
   }
 }

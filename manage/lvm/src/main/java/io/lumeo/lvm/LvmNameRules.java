@@ -30,8 +30,8 @@ final class LvmNameRules {
           "_vorigin",
           "_wcorig");
 
-  /// The most that [#deviceNameLength] may be: the kernel's 127 characters, less room for what LVM
-  /// appends, such as `_tdata_rimage_12-real`.
+  /// The longest [#deviceName]: the kernel's 127 characters, less room for what LVM appends, such
+  /// as `_tdata_rimage_12-real`.
   static final int LONGEST_DEVICE_NAME = 127 - 22;
 
   /// The same for a snapshot or a thin clone, which has no parts. The most that is appended to its
@@ -54,7 +54,7 @@ final class LvmNameRules {
 
   /// How Lumeo names snapshots in the group of that name.
   static SnapshotNames snapshotNames(String group) {
-    int length = deviceNameLength(group, "") - 1;
+    int length = deviceName(group, "").length() - 1;
     int limit = length <= LONGEST_USUAL_GROUP ? LONGEST_DEVICE_NAME : LONGEST_SNAPSHOT_DEVICE_NAME;
     var noRoom =
         length <= LONGEST_GROUP
@@ -64,8 +64,9 @@ final class LvmNameRules {
     return new SnapshotNames(limit - length - 1, true, AVOIDED_PREFIXES, RESERVED_PARTS, noRoom);
   }
 
-  /// The characters in the name of a volume's mapped device, where dashes are doubled.
-  static int deviceNameLength(String group, String volume) {
-    return (group + volume).replace("-", "--").length() + 1;
+  /// The kernel's name of a volume's device. Dashes are doubled, as a single one separates its
+  /// parts.
+  static String deviceName(String group, String volume) {
+    return group.replace("-", "--") + "-" + volume.replace("-", "--");
   }
 }

@@ -4,12 +4,15 @@ import io.lumeo.commands.Command;
 import io.lumeo.commands.Commands;
 import io.lumeo.lvm.HostState.Content;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.UsageSample;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /// Reads the [HostState] of a host. Thread-safe.
 final class LvmReader {
@@ -18,7 +21,7 @@ final class LvmReader {
 
   private final HostCommands host;
   private final InstantSource clock;
-  private final KernelStatus kernel;
+
   private final CommandCache cache;
   private final SettingsReader settings;
   private final ContentReader contents;
@@ -30,7 +33,7 @@ final class LvmReader {
   private LvmReader(CommandCache cache, InstantSource clock) {
     this.host = cache.host();
     this.clock = clock;
-    this.kernel = new KernelStatus(host);
+
     this.cache = cache;
     this.settings = new SettingsReader(cache);
     this.contents = new ContentReader(host);
@@ -65,7 +68,7 @@ final class LvmReader {
   /// A reader with the usual commands and `others` prefetched.
   private LvmReader ahead(List<Command> others) throws StorageFailure {
     var batch = new ArrayList<>(List.of(reportCommand(false)));
-    SettingsReader.USUAL.stream().filter(cache::lacks).forEach(batch::add);
+    Stream.of(SettingsReader.SETTINGS).filter(cache::lacks).forEach(batch::add);
     batch.addAll(others);
     return new LvmReader(cache.through(host.ahead(batch)), clock);
   }
@@ -83,13 +86,13 @@ final class LvmReader {
         settings.read(report, closely),
         report,
         status(report, warnings),
-        closely ? contents.closely(report, warnings) : contents.all(report, warnings),
+        contents.all(report, closely, warnings),
         warnings);
   }
 
   private static List<String> warnings(LvmReport report) {
     var warnings = new ArrayList<>(report.messages());
-    warnings.addAll(AttributeCrossCheck.in(report));
+    warnings.addAll(VolumeAttributes.mismatches(report));
     return warnings;
   }
 
@@ -101,6 +104,11 @@ final class LvmReader {
     return state.isConsistent() ? state : readOnly(volumes);
   }
 
+  /// The same without probing any content.
+  HostState readOutline() throws StorageFailure {
+    return read(Set.of());
+  }
+
   private HostState readOnly(Set<String> volumes) throws StorageFailure {
     var takenAt = clock.instant();
     var report = report();
@@ -109,39 +117,40 @@ final class LvmReader {
         takenAt,
         settings.read(report, false),
         report,
-        hasThinPools(report) ? status(report, warnings) : Map.of(),
+        report.thinPools().findAny().isPresent() ? status(report, warnings) : Map.of(),
         contents.of(report, volumes),
         warnings);
   }
 
-  private static boolean hasThinPools(LvmReport report) {
-    return report.groups().stream()
-        .flatMap(group -> group.volumes().stream())
-        .anyMatch(VolumeRow::isThinPool);
-  }
-
   /// Rereads only LVM's report and the contents of these volumes.
   HostState again(HostState before, Set<String> volumes) throws StorageFailure {
-    var takenAt = clock.instant();
-    var report = report();
-    return new HostState(
-        takenAt,
-        before.settings(),
-        report,
-        before.status(),
-        contents.of(report, volumes),
-        before.warnings());
+    return probed(before, clock.instant(), report(), volumes);
   }
 
   /// Rereads only the contents of these volumes.
   HostState withContents(HostState before, Set<String> volumes) throws StorageFailure {
+    return probed(before, before.takenAt(), before.report(), volumes);
+  }
+
+  private HostState probed(HostState before, Instant takenAt, LvmReport report, Set<String> volumes)
+      throws StorageFailure {
+    var probed = contents.of(report, volumes);
     return new HostState(
-        before.takenAt(),
-        before.settings(),
-        before.report(),
-        before.status(),
-        contents.of(before.report(), volumes),
-        before.warnings());
+        takenAt, before.settings(), report, before.status(), probed, before.warnings());
+  }
+
+  /// Samples the usage of pools, thin volumes and snapshots from the kernel alone, cheaply enough
+  /// for every few seconds. Group allocation is left out: it changes only with LVM's metadata.
+  ///
+  /// @param known an earlier state, for names and fixed sizes. Volumes created since are left out
+  List<UsageSample> usage(HostState known) throws StorageFailure {
+    var statuses = new KernelStatus(host.ahead(List.of(KernelStatus.COMMAND))).read(known.report());
+    return known
+        .report()
+        .volumes()
+        .filter(volume -> statuses.containsKey(volume.uuid()) && InventoryMapping.isShown(volume))
+        .map(volume -> UsageMapping.sample(volume, statuses.get(volume.uuid())))
+        .toList();
   }
 
   /// Where the host names volumes for its next boot.
@@ -211,7 +220,7 @@ final class LvmReader {
       return Map.of();
     }
     try {
-      return kernel.read(report);
+      return new KernelStatus(host).read(report);
     } catch (StorageFailure.CommandFailed silent) {
       warnings.add(silent.getMessage());
       return Map.of();

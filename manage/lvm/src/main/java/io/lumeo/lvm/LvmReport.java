@@ -2,6 +2,7 @@ package io.lumeo.lvm;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// The parsed `lvm fullreport` of one host, by volume group.
 ///
@@ -29,6 +30,19 @@ record LvmReport(List<Group> groups, List<DeviceRow> freeDevices, List<String> m
       return volumes.stream().filter(volume -> volume.name().equals(name)).findFirst();
     }
 
+    Optional<DeviceRow> device(String path) {
+      return devices.stream().filter(device -> device.path().equals(path)).findFirst();
+    }
+
+    /// The size of the spare that LVM repairs a pool's metadata into; 0 if there is none.
+    long spareBytes() {
+      return volumes.stream()
+          .filter(volume -> volume.role().contains("spare"))
+          .mapToLong(VolumeRow::sizeBytes)
+          .max()
+          .orElse(0);
+    }
+
     /// The volume whose segments say where the data of this one lie: the hidden one behind its
     /// cache, or itself.
     VolumeRow behindCache(VolumeRow volume) {
@@ -51,9 +65,25 @@ record LvmReport(List<Group> groups, List<DeviceRow> freeDevices, List<String> m
   }
 
   Optional<VolumeRow> volume(String uuid) {
-    return groups.stream()
-        .flatMap(group -> group.volumes().stream())
-        .filter(volume -> volume.uuid().equals(uuid))
-        .findFirst();
+    return volumes().filter(volume -> volume.uuid().equals(uuid)).findFirst();
+  }
+
+  /// The volume of that name in the group of that uuid.
+  Optional<VolumeRow> volume(String groupUuid, String name) {
+    return group(groupUuid).flatMap(group -> group.volume(name));
+  }
+
+  /// The volumes of all groups, hidden ones too.
+  Stream<VolumeRow> volumes() {
+    return groups.stream().flatMap(group -> group.volumes().stream());
+  }
+
+  Stream<VolumeRow> thinPools() {
+    return volumes().filter(VolumeRow::isThinPool);
+  }
+
+  /// The physical volumes of all groups.
+  Stream<DeviceRow> devices() {
+    return groups.stream().flatMap(group -> group.devices().stream());
   }
 }

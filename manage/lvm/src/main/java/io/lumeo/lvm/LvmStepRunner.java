@@ -272,7 +272,7 @@ final class LvmStepRunner implements StepRunner<Step> {
             .group(draft.plan().pool())
             .map(group -> group.group().extentBytes())
             .orElse(0L);
-    return LvmError.of(result.stderr()).failure(step.title(), result.complaint(), extentBytes);
+    return LvmError.failure(result.stderr(), step.title(), result.complaint(), extentBytes);
   }
 
   @Override
@@ -367,14 +367,12 @@ final class LvmStepRunner implements StepRunner<Step> {
   public List<String> pending() {
     var waiting = new ArrayList<String>();
     for (var step : draft.steps()) {
-      if (step.done() instanceof Condition.Merging merging && merging.isDelayed(now)) {
+      if (step.done() instanceof Condition.Merging(var group, var name)) {
+        // LVM hides a snapshot whose merge waits for the origin.
         now.report()
-            .group(merging.group())
-            .flatMap(group ->
-                group
-                    .volume(merging.name())
-                    .map(snapshot -> group.group().name() + "/" + snapshot.origin()))
-            .map(RollBackPlans::completion)
+            .volume(group, name)
+            .filter(VolumeRow::hidden)
+            .map(snapshot -> RollBackPlans.completion(snapshot.group() + "/" + snapshot.origin()))
             .ifPresent(waiting::add);
       }
     }

@@ -7,6 +7,7 @@ import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.ChangeLocks;
 import io.lumeo.storage.CheckResult;
+import io.lumeo.storage.DeferredInterrupt;
 import io.lumeo.storage.Delta;
 import io.lumeo.storage.Draft;
 import io.lumeo.storage.Extent;
@@ -57,7 +58,7 @@ public final class LvmSystem implements StorageSystem {
   private final HangDetector commands;
   private final HostCommands host;
   private final LvmReader reader;
-  private final UsageReader usage;
+
   private final DriverRules rules;
   private final Planner planner;
   private final PlanJournal<PlanEntry<Step>> journal;
@@ -97,7 +98,7 @@ public final class LvmSystem implements StorageSystem {
     this.commands = new HangDetector(commands);
     this.host = new HostCommands(this.commands);
     this.reader = new LvmReader(this.commands, clock);
-    this.usage = new UsageReader(this.commands);
+
     this.rules = rules;
     this.planner = new Planner(name, rules);
     this.journal = PlanEntry.journal(stateFolder.resolve("plans").resolve(name), Step.class);
@@ -127,7 +128,7 @@ public final class LvmSystem implements StorageSystem {
 
   @Override
   public Inventory outline() throws StorageFailure {
-    return InventoryMapping.of(name, look(() -> reader.read(Set.of())));
+    return InventoryMapping.of(name, look(reader::readOutline));
   }
 
   @FunctionalInterface
@@ -147,63 +148,60 @@ public final class LvmSystem implements StorageSystem {
   @Override
   public CheckResult diagnose(Function<Inventory, Advisor> advisors) throws StorageFailure {
     var checkup = checkup();
-    return checkup.diagnose(advisors.apply(checkup.inventory()));
+    return checkup.diagnose(advisors.apply(InventoryMapping.of(name, checkup.state())));
   }
 
-  /// The inventory and all that LVM and the kernel say besides, for whoever looks for what would
-  /// bite. Changes nothing and keeps nothing on disk.
-  public Checkup checkup() throws StorageFailure {
+  /// Reads what the checks need. Changes nothing and keeps nothing on disk.
+  Checkup checkup() throws StorageFailure {
     var state = look(reader::readInDetail);
     inventoried = state;
     var messages = new ArrayList<>(state.warnings());
     var faults = new DeviceStack(host).faults(state.report(), messages);
-    return CheckupMapping.of(
-        name,
-        reader.version(),
-        state,
-        new BackupReader(host).read(),
-        faults,
-        LvmWarning.in(messages),
-        reader.bootReferences().ambiguous(state));
+    var backups = LvmBackups.read(host);
+    return new Checkup(
+        state, backups, faults, LvmWarning.in(messages), reader.bootReferences().ambiguous(state));
   }
 
   @Override
   public List<UsageSample> usage() throws StorageFailure {
     var state = known;
     if (state == null) {
-      state = reader.read(Set.of());
+      state = reader.readOutline();
       known = state;
     }
-    return usage.usage(state);
+    return reader.usage(state);
   }
 
   @Override
   public List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
-    return new SnapshotSpaceReader(host, metadataSnapshots).read(reader.read(Set.of()), pool);
+    return new SnapshotSpaceReader(host, metadataSnapshots).read(reader.readOutline(), pool);
   }
 
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
       throws StorageFailure {
     return new SnapshotSpaceReader(host, metadataSnapshots)
-        .exclusiveBytes(reader.read(Set.of()), volumes, progress);
+        .exclusiveBytes(reader.readOutline(), volumes, progress);
+  }
+
+  private PlanId newId() {
+    return PlanId.at(clock.instant(), random);
   }
 
   // --- copies
 
   @Override
   public Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
-    var state = reader.read(Set.of());
-    var context = context(state, snapshot, PlanId.at(clock.instant(), random));
-    return new ThinDelta(host, metadataSnapshots).between(context, snapshot, base);
+    return new ThinDelta(host, metadataSnapshots)
+        .between(context(snapshot, newId()), snapshot, base);
   }
 
   @Override
   public VolumeParts open(String uuid, List<Extent> parts, boolean writable) throws StorageFailure {
     commands.checkNotStuck();
     openParts.releaseLeftovers();
-    var id = PlanId.at(clock.instant(), random);
-    var context = context(reader.read(Set.of()), uuid, id);
+    var id = newId();
+    var context = context(uuid, id);
     var volume = context.volume(uuid);
     Guards.canBeCopied(context, volume);
     if (writable && !OwnTags.isArriving(volume.tags())) {
@@ -221,7 +219,7 @@ public final class LvmSystem implements StorageSystem {
   /// Leaves it active if it is now in use.
   private void activate(OpenParts.Inactive volume, boolean active) throws StorageFailure {
     try (var _ = locks.take(volume.group(), "group " + volume.group())) {
-      execute(reader.read(Set.of()), new Change.Activate(volume.uuid(), active), Progress.none());
+      execute(new Change.Activate(volume.uuid(), active), Progress.none());
     } catch (StorageFailure.Busy | NotFound inUseOrGone) {
       if (active) {
         throw inUseOrGone;
@@ -237,7 +235,7 @@ public final class LvmSystem implements StorageSystem {
     if (Planner.dependsOnSettings(change)) {
       reader.forgetSettings();
     }
-    return draft(named, PlanId.at(clock.instant(), random), look(named)).plan();
+    return draft(named, newId(), look(named)).plan();
   }
 
   /// Cached state is safe: applying rereads it, and LVM itself refuses a volume in a pool above its
@@ -249,13 +247,9 @@ public final class LvmSystem implements StorageSystem {
       return plan(change);
     }
     try {
-      var wanted = Planner.contentWanted(change).map(Set::of);
-      var plan =
-          draft(
-                  withLvmDeviceNames(change),
-                  PlanId.at(clock.instant(), random),
-                  wanted.isEmpty() ? state.get() : reader.withContents(state.get(), wanted.get()))
-              .plan();
+      var wanted = Planner.contentWanted(change);
+      var probed = wanted.isEmpty() ? state.get() : reader.withContents(state.get(), wanted);
+      var plan = draft(withLvmDeviceNames(change), newId(), probed).plan();
       return plan.isEmpty() ? plan(change) : plan;
     } catch (StorageFailure.NotFound | Refused | StorageFailure.Busy mayBeOld) {
       return plan(change);
@@ -268,7 +262,7 @@ public final class LvmSystem implements StorageSystem {
     var state = inventoried;
     return state == null
         ? StorageSystem.super.preview(change)
-        : planner.plan(state, PlanInputs.NONE, change, PlanId.at(clock.instant(), random)).plan();
+        : planner.plan(state, PlanInputs.NONE, change, newId()).plan();
   }
 
   /// The change with its new devices under LVM's names. Users give links such as `/dev/disk/by-id`,
@@ -284,7 +278,7 @@ public final class LvmSystem implements StorageSystem {
   }
 
   private HostState look(Change change) throws StorageFailure {
-    return reader.read(Planner.contentWanted(change).map(Set::of).orElse(Set.of()));
+    return reader.read(Planner.contentWanted(change));
   }
 
   private Draft<Step> draft(Change change, PlanId id, HostState state) throws StorageFailure {
@@ -460,10 +454,8 @@ public final class LvmSystem implements StorageSystem {
   @Override
   public List<UnfinishedPlan> unfinished() throws StorageFailure {
     var all = new ArrayList<UnfinishedPlan>();
-    for (var entry : journal.unfinished()) {
-      all.add(entry.unfinished());
-    }
-    var state = reader.read(Set.of());
+    journal.unfinished().forEach(entry -> all.add(entry.unfinished()));
+    var state = reader.readOutline();
     metadataSnapshots.releaseLeftovers(state);
     openParts.releaseLeftovers();
     cleanUpInspections();
@@ -520,7 +512,7 @@ public final class LvmSystem implements StorageSystem {
           var context =
               new PlanContext(state, PlanInputs.NONE, rules, new PlanId(run.get()), group);
           var builder = new PlanBuilder(name, context, new Change.Purge(volume.uuid()));
-          drafts.add(TrashPlans.removal(builder, volume));
+          drafts.add(new TrashPlans(context, builder).removal(volume));
         }
       }
     }
@@ -545,7 +537,7 @@ public final class LvmSystem implements StorageSystem {
     try (var _ = lock(plan)) {
       var entry = journal.unfinished(plan.id());
       if (entry.isPresent()) {
-        return runJournaled(entry.get(), reader.read(Set.of()), progress, PlanExecution::finish);
+        return runJournaled(entry.get(), reader.readOutline(), progress, PlanExecution::finish);
       }
       if (plan.change() instanceof Change.Purge(var clone)) {
         return removeLeftClone(clone, progress);
@@ -566,24 +558,24 @@ public final class LvmSystem implements StorageSystem {
         throw new Refused(
             "of plan %s there is nothing to be taken back; finish it".formatted(plan.id()));
       }
-      return runJournaled(entry.get(), reader.read(Set.of()), progress, PlanExecution::undo);
+      return runJournaled(entry.get(), reader.readOutline(), progress, PlanExecution::undo);
     }
   }
 
   private Outcome removeLeftClone(String clone, Progress progress) throws StorageFailure {
-    var state = reader.read(Set.of());
+    var state = reader.readOutline();
     for (var draft : leftClones(state)) {
       if (draft.plan().change().equals(new Change.Purge(clone))) {
         inspection(draft.plan().id()).removeLeftover();
-        return execute(reader.read(Set.of()), new Change.Purge(clone), progress);
+        return execute(new Change.Purge(clone), progress);
       }
     }
     throw PlanContext.noVolume(clone);
   }
 
-  private Outcome execute(HostState state, Change change, Progress progress) throws StorageFailure {
-    var draft = draft(change, PlanId.at(clock.instant(), random), state);
-    return run(draft, state, progress);
+  private Outcome execute(Change change, Progress progress) throws StorageFailure {
+    var state = reader.readOutline();
+    return run(draft(change, newId(), state), state, progress);
   }
 
   private Outcome run(Draft<Step> draft, HostState state, Progress progress) throws StorageFailure {
@@ -596,7 +588,7 @@ public final class LvmSystem implements StorageSystem {
   @Override
   public Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure {
     commands.checkNotStuck();
-    var id = PlanId.at(clock.instant(), random);
+    var id = newId();
     // The lock tells others that the clone is not a leftover.
     try (var _ = locks.take(id.text(), INSPECTION)) {
       try {
@@ -610,53 +602,47 @@ public final class LvmSystem implements StorageSystem {
   private Inspection inspect(PlanId id, InspectionRequest request, Progress progress)
       throws StorageFailure {
     reader.forgetSettings();
-    var state = reader.read(Set.of());
-    var context = context(state, request.snapshot(), id);
+    var context = context(request.snapshot(), id);
     var snapshot = context.volume(request.snapshot());
     Guards.visible(snapshot);
     Guards.isNotAPool(snapshot);
     Guards.snapshotIsValid(snapshot);
-    return snapshot.isThin()
-        ? inspectClone(context, snapshot, request, progress)
-        : inspectReadOnly(context, snapshot, request, progress);
-  }
-
-  private PlanContext context(HostState state, String volume, PlanId id) throws StorageFailure {
-    var group = Planner.group(state, volume).orElseThrow(() -> PlanContext.noVolume(volume));
-    Guards.groupNameIsUsable(group.group().name());
-    Guards.writable(state, group);
-    return new PlanContext(state, PlanInputs.NONE, rules, id, group);
-  }
-
-  private Inspection inspectClone(
-      PlanContext seen, VolumeRow snapshot, InspectionRequest request, Progress progress)
-      throws StorageFailure {
-    var clone = makeClone(seen, snapshot, progress);
-    try {
-      var name = InspectionPlans.cloneName(seen.id());
-      return look(seen, snapshot, name, true, request, progress);
-    } finally {
-      removeClone(seen, clone);
+    if (snapshot.isThin()) {
+      var clone = makeClone(context, snapshot, progress);
+      try {
+        return inspectDevice(context, snapshot, request, progress);
+      } finally {
+        removeClone(context, clone);
+      }
     }
+    if (!snapshot.isClassicSnapshot()) {
+      throw new StorageFailure.Unsupported(
+          "%s is not a snapshot; take one of it and inspect that".formatted(snapshot.fullName()));
+    }
+    return inspectDevice(context, snapshot, request, progress);
+  }
+
+  private PlanContext context(String volume, PlanId id) throws StorageFailure {
+    return planner.context(reader.readOutline(), PlanInputs.NONE, volume, id);
   }
 
   private String makeClone(PlanContext seen, VolumeRow snapshot, Progress progress)
       throws StorageFailure {
     try (var _ = locks.take(seen.groupUuid(), seen.groupName())) {
-      var state = reader.read(Set.of());
-      var context = context(state, snapshot.uuid(), seen.id());
+      var context = context(snapshot.uuid(), seen.id());
       var draft = InspectionPlans.cloneOf(name, context, context.volume(snapshot.uuid()));
-      return run(draft, state, progress).volumes().getFirst();
+      return run(draft, context.host(), progress).volumes().getFirst();
     }
   }
 
   private void removeClone(PlanContext seen, String clone) throws StorageFailure {
-    boolean interrupted = Thread.interrupted();
+
     var waiting = new RetryWindow(LvmStepRunner.CLOSE_WAIT, LvmStepRunner.POLL_INTERVAL);
-    try (var _ = locks.take(seen.groupUuid(), seen.groupName())) {
+    try (var _ = DeferredInterrupt.begin();
+        var _ = locks.take(seen.groupUuid(), seen.groupName())) {
       while (true) {
         try {
-          execute(reader.read(Set.of()), new Change.Purge(clone), Progress.none());
+          execute(new Change.Purge(clone), Progress.none());
           return;
         } catch (StorageFailure.Busy looked) {
           if (!waiting.goesOn()) {
@@ -664,40 +650,19 @@ public final class LvmSystem implements StorageSystem {
           }
         }
       }
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
     }
   }
 
-  /// A classic snapshot is inspected directly, read-only.
-  private Inspection inspectReadOnly(
+  /// Inspects the writable clone of a thin snapshot, or a classic snapshot itself, read-only.
+  private Inspection inspectDevice(
       PlanContext context, VolumeRow snapshot, InspectionRequest request, Progress progress)
       throws StorageFailure {
-    if (!snapshot.isClassicSnapshot()) {
-      throw new StorageFailure.Unsupported(
-          "%s is not a snapshot; take one of it and inspect that".formatted(snapshot.fullName()));
-    }
-    return look(context, snapshot, snapshot.name(), false, request, progress);
-  }
-
-  /// @param name the volume to inspect: the snapshot or a clone of it
-  private Inspection look(
-      PlanContext context,
-      VolumeRow snapshot,
-      String name,
-      boolean writeable,
-      InspectionRequest request,
-      Progress progress)
-      throws StorageFailure {
+    boolean isClone = snapshot.isThin();
+    var device =
+        context.device(isClone ? InspectionPlans.cloneName(context.id()) : snapshot.name());
     return inspection(context.id().text())
         .inspect(
-            context.device(name),
-            () -> EncryptionPlans.keyFileOf(context, snapshot),
-            writeable,
-            request,
-            progress);
+            device, () -> EncryptionPlans.keyFileOf(context, snapshot), isClone, request, progress);
   }
 
   private DeviceInspection inspection(String id) {

@@ -1,17 +1,13 @@
 package io.lumeo.lvm;
 
-import java.util.Comparator;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
 /// A version of lvm2, such as 2.03.16.
-record LvmVersion(int major, int minor, int patch) implements Comparable<LvmVersion> {
+record LvmVersion(int major, int minor, int patch) {
   private static final Pattern NUMBERS =
       Pattern.compile("LVM version:\\s*(\\d+)\\.(\\d+)\\.(\\d+)");
-  private static final Comparator<LvmVersion> ORDER =
-      Comparator.comparingInt(LvmVersion::major)
-          .thenComparingInt(LvmVersion::minor)
-          .thenComparingInt(LvmVersion::patch);
 
   /// From what `lvm version` says.
   static Optional<LvmVersion> parse(String output) {
@@ -26,12 +22,8 @@ record LvmVersion(int major, int minor, int patch) implements Comparable<LvmVers
   }
 
   boolean isAtLeast(int wantedMajor, int wantedMinor, int wantedPatch) {
-    return compareTo(new LvmVersion(wantedMajor, wantedMinor, wantedPatch)) >= 0;
-  }
-
-  @Override
-  public int compareTo(LvmVersion other) {
-    return ORDER.compare(this, other);
+    int[] wanted = {wantedMajor, wantedMinor, wantedPatch};
+    return Arrays.compare(new int[] {major, minor, patch}, wanted) >= 0;
   }
 
   @Override

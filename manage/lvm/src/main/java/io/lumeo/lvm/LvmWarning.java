@@ -10,10 +10,10 @@ import java.util.stream.Stream;
 ///
 /// @param subject what it is about, as its kind says
 /// @param detail what else its kind tells, or empty
-public record LvmWarning(Kind kind, String subject, String detail) {
+record LvmWarning(Kind kind, String subject, String detail) {
 
   /// Kinds of warning, matched by LVM's wording. The pattern's groups are subject and detail.
-  public enum Kind {
+  enum Kind {
     /// A device that is not used, and the uuid of the physical volume that it claims to be.
     DUPLICATE("Not using device (\\S+) for PV ([\\w!#-]+)"),
     /// A volume, and the devices that it runs on in place of those that LVM finds.
@@ -68,7 +68,7 @@ public record LvmWarning(Kind kind, String subject, String detail) {
               "have changed sizes"));
 
   /// What these messages warn of, each thing once, in their order.
-  public static List<LvmWarning> in(List<String> messages) {
+  static List<LvmWarning> in(List<String> messages) {
     return messages.stream()
         .filter(SAID_ELSEWHERE.asPredicate().negate())
         .flatMap(message -> of(message).stream())

@@ -8,21 +8,19 @@ import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.Words;
 
 /// Plans for routine maintenance. Each step may be repeated, and none touches data.
-final class MaintenancePlans {
-  private MaintenancePlans() {}
+record MaintenancePlans(PlanContext context, PlanBuilder builder) {
 
-  static Draft<Step> plan(PlanContext context, PlanBuilder builder, Change.Maintain change)
-      throws StorageFailure {
+  Draft<Step> plan(Change.Maintain change) throws StorageFailure {
     return switch (change.task()) {
-      case BACKUP -> backUp(context, builder);
-      case METADATA -> updateMetadata(context, builder);
-      case RESIZE -> resize(context, builder);
-      case MONITOR -> monitor(context, builder, context.volume(change.target()));
-      case AUTOACTIVATE -> autoactivate(builder, context.volume(change.target()));
+      case BACKUP -> backUp();
+      case METADATA -> updateMetadata();
+      case RESIZE -> resize();
+      case MONITOR -> monitor(context.volume(change.target()));
+      case AUTOACTIVATE -> autoactivate(context.volume(change.target()));
     };
   }
 
-  private static Draft<Step> backUp(PlanContext context, PlanBuilder builder) {
+  private Draft<Step> backUp() {
     var group = context.groupName();
     return builder
         .step(step("renew LVM's backup of " + group, "vgcfgbackup", group))
@@ -30,8 +28,7 @@ final class MaintenancePlans {
         .build();
   }
 
-  private static Draft<Step> updateMetadata(PlanContext context, PlanBuilder builder)
-      throws Refused {
+  private Draft<Step> updateMetadata() throws Refused {
     var group = context.groupName();
     for (var warning : LvmWarning.in(context.host().report().messages())) {
       if (warning.kind() == LvmWarning.Kind.OUTDATED) {
@@ -53,7 +50,7 @@ final class MaintenancePlans {
   }
 
   /// Only what has grown: `pvresize` would as well accept that a device has shrunk by mistake.
-  private static Draft<Step> resize(PlanContext context, PlanBuilder builder) {
+  private Draft<Step> resize() {
     var grown =
         context.group().devices().stream()
             .filter(device -> device.unusedBytes() >= context.extentBytes())
@@ -77,8 +74,7 @@ final class MaintenancePlans {
     return builder.build();
   }
 
-  private static Draft<Step> monitor(PlanContext context, PlanBuilder builder, VolumeRow volume)
-      throws Refused {
+  private Draft<Step> monitor(VolumeRow volume) throws Refused {
     var name = volume.fullName();
     if (!volume.active() || !(volume.isThinPool() || volume.isClassicSnapshot())) {
       throw new Refused(
@@ -105,7 +101,7 @@ final class MaintenancePlans {
         .build();
   }
 
-  private static Draft<Step> autoactivate(PlanBuilder builder, VolumeRow volume) throws Refused {
+  private Draft<Step> autoactivate(VolumeRow volume) throws Refused {
     var name = volume.fullName();
     Guards.visible(volume);
     Guards.settled(volume);

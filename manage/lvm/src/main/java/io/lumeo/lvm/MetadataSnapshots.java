@@ -2,6 +2,7 @@ package io.lumeo.lvm;
 
 import io.lumeo.commands.Command;
 import io.lumeo.storage.ChangeLocks;
+import io.lumeo.storage.DeferredInterrupt;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,11 +45,9 @@ record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks) {
   /// Releases reservations that killed processes left in active pools. One that cannot be released
   /// now stays marked.
   void releaseLeftovers(HostState state) throws StorageFailure {
-    for (var group : state.report().groups()) {
-      for (var pool : group.volumes()) {
-        if (pool.isThinPool() && pool.active() && isMarked(pool.uuid())) {
-          releaseIfUnlocked(pool);
-        }
+    for (var pool : state.report().thinPools().toList()) {
+      if (pool.active() && isMarked(pool.uuid())) {
+        releaseIfUnlocked(pool);
       }
     }
   }
@@ -56,7 +55,7 @@ record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks) {
   private void releaseIfUnlocked(VolumeRow pool) throws StorageFailure {
     try (var held = locks.takeIfFree(pool.uuid(), what(pool)).orElse(null)) {
       if (held != null) {
-        release(device(pool), marks.resolve(pool.uuid()));
+        release(pool.deviceName(), marks.resolve(pool.uuid()));
       }
     } catch (StorageFailure.CommandFailed notNow) {
       // Harmless: the marker stays, so the next caller retries.
@@ -68,17 +67,12 @@ record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks) {
     return "the metadata snapshot of " + pool.fullName();
   }
 
-  /// The name of a pool's device, as the kernel has it.
-  private static String device(VolumeRow pool) {
-    return pool.group().replace("-", "--") + "-" + pool.name().replace("-", "--");
-  }
-
   /// Reserves the metadata snapshot while `reading` runs. Under the lock, any marker is stale. Its
   /// snapshot may be what fills the metadata, so it is released before the space check.
   ///
   /// @throws StorageFailure.Refused if the pool has too little room for metadata
   <T> T during(HostState state, VolumeRow pool, Reading<T> reading) throws StorageFailure {
-    var device = device(pool);
+    var device = pool.deviceName();
     var mark = marks.resolve(pool.uuid());
     try (var _ = locks.take(pool.uuid(), what(pool))) {
       if (Files.exists(mark)) {
@@ -116,18 +110,13 @@ record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks) {
 
   /// Also runs on an interrupted thread, or the snapshot would leak.
   private void release(String device, Path mark) throws StorageFailure {
-    var interrupted = Thread.interrupted();
-    try {
+    try (var _ = DeferredInterrupt.begin()) {
       var command = message(device, "release_metadata_snap");
       var released = host.run(command);
       if (!released.succeeded() && !released.stderr().contains(NONE_IS_HELD)) {
         throw host.failed(command, released);
       }
       remove(mark);
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
     }
   }
 

@@ -1,29 +1,25 @@
 package io.lumeo.lvm;
 
 import io.lumeo.commands.Command;
+import io.lumeo.storage.InvalidJson;
+import io.lumeo.storage.Json;
 import io.lumeo.storage.StorageFailure;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.core.JacksonException;
-import tools.jackson.core.JsonParser;
-import tools.jackson.core.JsonToken;
-import tools.jackson.core.ObjectReadContext;
-import tools.jackson.core.json.JsonFactory;
 
 /// A host's mount table, from `findmnt`. Network file systems are left out: it queries each one's
 /// usage, and would hang on a dead server.
 final class MountTable {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
-  private static final JsonFactory FACTORY = new JsonFactory();
 
   /// findmnt(8): a type with `no` in front leaves that type out.
   private static final String LOCAL_TYPES =
@@ -43,8 +39,6 @@ final class MountTable {
               "TARGET,SOURCE,MAJ:MIN,FSTYPE,OPTIONS,USED,AVAIL")
           .within(DEADLINE);
 
-  private final List<Mount> mounts;
-
   /// Mounts hidden by a later mount on the same path.
   private final Set<Mount> covered;
 
@@ -52,15 +46,11 @@ final class MountTable {
   private final Map<String, List<Mount>> bySource;
 
   private MountTable(List<Mount> mounts) {
-    this.mounts = List.copyOf(mounts);
+
     this.covered = covered(mounts);
     this.byDevice = mounts.stream().collect(Collectors.groupingBy(Mount::device));
     this.bySource =
         mounts.stream().collect(Collectors.groupingBy(mount -> withoutRoot(mount.source())));
-  }
-
-  List<Mount> mounts() {
-    return mounts;
   }
 
   static MountTable read(HostCommands host) throws StorageFailure {
@@ -73,58 +63,41 @@ final class MountTable {
     }
     try {
       return parse(result.stdout());
-    } catch (JacksonException e) {
+    } catch (InvalidJson e) {
       throw new StorageFailure.CommandFailed(
-          "what findmnt on %s wrote is not JSON: %s".formatted(host.host(), e.getOriginalMessage()),
-          e);
+          "%s (on %s)".formatted(e.getMessage(), host.host()), e);
     }
   }
 
-  static MountTable parse(String text) {
-    var mounts = new ArrayList<Mount>();
-    try (var json = FACTORY.createParser(ObjectReadContext.empty(), text)) {
-      json.nextToken();
-      while (json.nextToken() == JsonToken.PROPERTY_NAME) {
-        json.nextToken();
-        readAll(json, mounts);
-      }
-    }
-    return new MountTable(mounts);
+  static MountTable parse(String text) throws InvalidJson {
+    return new MountTable(below(Json.readOutput("findmnt", text), "filesystems").toList());
   }
 
-  private static void readAll(JsonParser json, List<Mount> mounts) {
-    if (json.currentToken() != JsonToken.START_ARRAY) {
-      json.skipChildren();
-      return;
-    }
-    while (json.nextToken() == JsonToken.START_OBJECT) {
-      var fields = new HashMap<String, String>();
-      while (json.nextToken() == JsonToken.PROPERTY_NAME) {
-        var name = json.currentName();
-        var token = json.nextToken();
-        if (token == JsonToken.START_ARRAY) {
-          readAll(json, mounts); // Those mounted below, when it is a tree after all.
-        } else if (token != JsonToken.VALUE_NULL) {
-          fields.put(name, json.getString());
-        }
-      }
-      mounts.add(mount(fields));
-    }
+  /// The mounts of an array, each after its children in case the list is a tree after all.
+  private static Stream<Mount> below(@Nullable Object tree, String field) {
+    return Json.at(tree, field) instanceof List<?> nodes
+        ? nodes.stream()
+            .flatMap(node -> Stream.concat(below(node, "children"), Stream.of(mount(node))))
+        : Stream.empty();
   }
 
-  private static Mount mount(Map<String, String> fields) {
+  private static Mount mount(Object node) {
     return new Mount(
-        fields.getOrDefault("target", ""),
-        fields.getOrDefault("source", ""),
-        fields.getOrDefault("maj:min", ""),
-        fields.getOrDefault("fstype", ""),
-        List.of(fields.getOrDefault("options", "").split(",")),
-        number(fields.get("used")),
-        number(fields.get("avail")));
+        text(node, "target"),
+        text(node, "source"),
+        text(node, "maj:min"),
+        text(node, "fstype"),
+        List.of(text(node, "options").split(",")),
+        number(text(node, "used")),
+        number(text(node, "avail")));
   }
 
-  private static @Nullable Long number(@Nullable String text) {
-    return text != null && text.matches("\\d{1,18}") ? Long.valueOf(text) : null;
+  private static String text(Object node, String field) {
+    return Objects.toString(Json.at(node, field), "");
+  }
+
+  private static @Nullable Long number(String text) {
+    return text.matches("\\d{1,18}") ? Long.valueOf(text) : null;
   }
 
   private static Set<Mount> covered(List<Mount> mounts) {

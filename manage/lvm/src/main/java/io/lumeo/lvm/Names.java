@@ -70,7 +70,7 @@ final class Names {
                 .formatted(Words.printable(name), part));
       }
     }
-    int length = LvmNameRules.deviceNameLength(group, name);
+    int length = LvmNameRules.deviceName(group, name).length();
     if (length > longest) {
       throw new Refused(
           "'%s' is too long a name: with its group it takes %d characters in the kernel, of %d"

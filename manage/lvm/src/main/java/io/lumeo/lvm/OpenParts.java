@@ -6,7 +6,6 @@ import io.lumeo.storage.PlanId;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.VolumeParts;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -37,19 +36,24 @@ record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation ac
       throws StorageFailure {
     var name = PREFIX + id.text().toLowerCase(Locale.ROOT);
     var held = locks.take(name, "parts of " + device);
+    DeviceParts.Cleanup cleanup =
+        () -> {
+          try (held) {
+            release(name);
+          }
+        };
     try {
       mark(name, inactive);
       if (inactive.isPresent()) {
         activation.set(inactive.get(), true);
       }
-      return new Marked(this, DeviceParts.open(host, name, device, parts, writable), name, held);
+      DeviceParts.create(host, name, device, parts, writable);
+      return new DeviceParts(host, name, Extent.sum(parts), cleanup);
     } catch (StorageFailure e) {
-      try (held) {
-        release(name);
-      } catch (StorageFailure notNow) {
-        e.addSuppressed(notNow); // the mark is there for whoever comes next
+      // If the clean-up fails too, that is suppressed: the marker stays for whoever comes next.
+      try (cleanup) {
+        throw e;
       }
-      throw e;
     }
   }
 
@@ -112,52 +116,6 @@ record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation ac
       return files.map(file -> file.getFileName().toString()).sorted().toList();
     } catch (IOException e) {
       throw new StorageFailure.Refused("%s cannot be read: %s".formatted(marks, e.getMessage()));
-    }
-  }
-
-  /// Parts that clean up on close.
-  private record Marked(OpenParts owner, VolumeParts parts, String name, ChangeLocks.Held held)
-      implements VolumeParts {
-    @Override
-    public long sizeBytes() {
-      return parts.sizeBytes();
-    }
-
-    @Override
-    public ByteBuffer read(long position, int lengthBytes) throws StorageFailure {
-      return parts.read(position, lengthBytes);
-    }
-
-    @Override
-    public void write(long position, ByteBuffer bytes) throws StorageFailure {
-      parts.write(position, bytes);
-    }
-
-    @Override
-    public void empty() throws StorageFailure {
-      parts.empty();
-    }
-
-    @Override
-    public byte[] digest() throws StorageFailure {
-      return parts.digest();
-    }
-
-    /// Also runs on an interrupted thread, or the device would leak.
-    @Override
-    public void close() throws StorageFailure {
-      boolean interrupted = Thread.interrupted();
-      try (held) {
-        try {
-          parts.close();
-        } finally {
-          owner.release(name);
-        }
-      } finally {
-        if (interrupted) {
-          Thread.currentThread().interrupt();
-        }
-      }
     }
   }
 }

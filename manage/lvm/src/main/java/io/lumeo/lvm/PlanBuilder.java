@@ -5,7 +5,6 @@ import io.lumeo.storage.Draft;
 import io.lumeo.storage.Plan;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -67,16 +66,8 @@ final class PlanBuilder {
   }
 
   BackupName backupName() {
-    return BackupName.of(context, reason());
-  }
-
-  /// `CreateSnapshot` → `create-snapshot`.
-  private String reason() {
-    return change
-        .getClass()
-        .getSimpleName()
-        .replaceAll("(?<=[a-z])(?=[A-Z])", "-")
-        .toLowerCase(Locale.ROOT);
+    return new BackupName(
+        context.groupName(), context.group().group().sequence(), change.kind(), context.id());
   }
 
   /// An empty plan: the state is as wanted.

@@ -9,7 +9,6 @@ import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.Words;
 import java.util.Collection;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 
 /// The context of one plan: its volume group, the host's state and the driver's rules.
@@ -49,6 +48,18 @@ record PlanContext(HostState host, PlanInputs inputs, DriverRules rules, PlanId 
         "there is no volume %s any more; look at the host again".formatted(Words.printable(uuid)));
   }
 
+  /// What was found on a volume that had to be probed.
+  HostState.Content content(VolumeRow volume) throws NotFound {
+    return host.content(volume.uuid())
+        .orElseThrow(
+            () -> new NotFound("what lies on %s could not be seen".formatted(volume.fullName())));
+  }
+
+  /// The condition that this plan has created a volume.
+  Condition made(String name, Condition.Kind kind) {
+    return new Condition.Made(groupUuid(), name, id.text(), kind);
+  }
+
   /// The name with the group's: `vg/name`.
   String in(String name) {
     return groupName() + "/" + name;
@@ -70,11 +81,7 @@ record PlanContext(HostState host, PlanInputs inputs, DriverRules rules, PlanId 
 
   /// The extents of the spare that LVM keeps for the repair of a pool's metadata; 0 when none.
   long spareExtents() {
-    return group.volumes().stream()
-        .filter(volume -> volume.role().contains("spare"))
-        .mapToLong(volume -> extents(volume.sizeBytes()))
-        .max()
-        .orElse(0);
+    return extents(group.spareBytes());
   }
 
   /// Checks that these devices, or any, have so many free extents outside the reserve.
@@ -125,17 +132,13 @@ record PlanContext(HostState host, PlanInputs inputs, DriverRules rules, PlanId 
   /// does: only LVM knows where those end.
   OptionalLong extentsBehind(VolumeRow volume) {
     var ends = volume.segments().isEmpty() ? List.<Area>of() : volume.segments().getLast().areas();
-    return ends.stream().allMatch(end -> device(end).isPresent())
+    return ends.stream().allMatch(end -> group.device(end.device()).isPresent())
         ? ends.stream().mapToLong(end -> ends.size() * freeBehind(end)).min()
         : OptionalLong.empty();
   }
 
-  private Optional<DeviceRow> device(Area area) {
-    return group.devices().stream().filter(any -> any.path().equals(area.device())).findFirst();
-  }
-
   private long freeBehind(Area end) {
-    long device = device(end).orElseThrow().sizeBytes() / extentBytes();
+    long device = group.device(end.device()).orElseThrow().sizeBytes() / extentBytes();
     return group.volumes().stream()
             .flatMap(other -> other.segments().stream())
             .flatMap(segment -> segment.areas().stream())

@@ -6,6 +6,7 @@ import io.lumeo.storage.PlanId;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Unsupported;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Turns a change into a plan, as a pure function of host state. The same state, change and plan id
@@ -17,46 +18,51 @@ record Planner(String system, DriverRules rules) {
 
   Draft<Step> plan(HostState host, PlanInputs inputs, Change change, PlanId id)
       throws StorageFailure {
-    var group = groupOf(host, change);
-    Guards.groupNameIsUsable(group.group().name());
-    Guards.writable(host, group);
-    var context = new PlanContext(host, inputs, rules, id, group);
+    var context = context(host, inputs, target(change), id);
     var builder = new PlanBuilder(system, context, change);
+    var snapshots = new SnapshotPlans(context, builder);
+    var volumes = new VolumePlans(context, builder);
+    var copies = new CopyPlans(context, builder);
+    var encryption = new EncryptionPlans(context, builder);
+    var growth = new GrowthPlans(context, builder);
+    var pools = new PoolPlans(context, builder);
+    var groups = new GroupPlans(context, builder);
+    var trash = new TrashPlans(context, builder);
     return switch (change) {
-      case Change.CreateSnapshot c -> SnapshotPlans.create(context, builder, c);
+      case Change.CreateSnapshot c -> snapshots.create(c);
       case Change.CreateClone c when isQuota(c.quotaBytes()) -> throw noQuotas();
-      case Change.CreateClone c -> SnapshotPlans.cloneOf(context, builder, c);
-      case Change.ExtendSnapshotStore c -> SnapshotPlans.extendStore(context, builder, c);
-      case Change.RollBack c -> RollBackPlans.rollBack(context, builder, c);
+      case Change.CreateClone c -> snapshots.cloneOf(c);
+      case Change.ExtendSnapshotStore c -> snapshots.extendStore(c);
+      case Change.RollBack c -> new RollBackPlans(context, builder).rollBack(c);
       case Change.CreateVolume c when isQuota(c.quotaBytes()) -> throw noQuotas();
       case Change.CreateVolume c when c.externalOrigin() != null ->
           throw new Unsupported(
               "LVM takes no file as an external origin; make the volume and copy the file into it");
-      case Change.CreateVolume c -> VolumePlans.create(context, builder, c);
-      case Change.BeginCopy c -> CopyPlans.begin(context, builder, c);
-      case Change.CompleteCopy c -> CopyPlans.complete(context, builder, c);
-      case Change.Activate c -> VolumePlans.activate(context, builder, c);
-      case Change.Unlock c -> EncryptionPlans.unlock(context, builder, c);
-      case Change.Lock c -> EncryptionPlans.lock(context, builder, c);
-      case Change.Rename c -> VolumePlans.rename(context, builder, c);
-      case Change.SetTags c -> VolumePlans.setTags(context, builder, c);
-      case Change.ExtendVolume c -> GrowthPlans.extend(context, builder, c);
-      case Change.GrowFileSystem c -> GrowthPlans.growFileSystem(context, builder, c);
-      case Change.Trim c -> GrowthPlans.trim(context, builder, c);
-      case Change.CreateThinPool c -> PoolPlans.create(context, builder, c);
-      case Change.ExtendPoolData c -> PoolPlans.extendData(context, builder, c);
-      case Change.ExtendPoolMetadata c -> PoolPlans.extendMetadata(context, builder, c);
-      case Change.RepairPoolMetadata c -> PoolPlans.repair(context, builder, c);
-      case Change.SetDiscards c -> PoolPlans.setDiscards(context, builder, c);
-      case Change.SetErrorIfNoSpace c -> PoolPlans.setErrorIfNoSpace(context, builder, c);
-      case Change.SetSelfExtension c -> PoolPlans.setSelfExtension(context, builder, c);
-      case Change.AddDevices c -> GroupPlans.addDevices(context, builder, c);
-      case Change.RestoreGroupMetadata c -> GroupPlans.restoreMetadata(context, builder, c);
-      case Change.Maintain c -> MaintenancePlans.plan(context, builder, c);
-      case Change.Trash c -> TrashPlans.trash(context, builder, c);
-      case Change.RestoreFromTrash c -> TrashPlans.restore(context, builder, c);
-      case Change.Purge c -> TrashPlans.purge(context, builder, c);
-      case Change.Delete c -> TrashPlans.delete(context, builder, c);
+      case Change.CreateVolume c -> volumes.create(c);
+      case Change.BeginCopy c -> copies.begin(c);
+      case Change.CompleteCopy c -> copies.complete(c);
+      case Change.Activate c -> volumes.activate(c);
+      case Change.Unlock c -> encryption.unlock(c);
+      case Change.Lock c -> encryption.lock(c);
+      case Change.Rename c -> volumes.rename(c);
+      case Change.SetTags c -> volumes.setTags(c);
+      case Change.ExtendVolume c -> growth.extend(c);
+      case Change.GrowFileSystem c -> growth.growFileSystem(c);
+      case Change.Trim c -> growth.trim(c);
+      case Change.CreateThinPool c -> pools.create(c);
+      case Change.ExtendPoolData c -> pools.extendData(c);
+      case Change.ExtendPoolMetadata c -> pools.extendMetadata(c);
+      case Change.RepairPoolMetadata c -> pools.repair(c);
+      case Change.SetDiscards c -> pools.setDiscards(c);
+      case Change.SetErrorIfNoSpace c -> pools.setErrorIfNoSpace(c);
+      case Change.SetSelfExtension c -> pools.setSelfExtension(c);
+      case Change.AddDevices c -> groups.addDevices(c);
+      case Change.RestoreGroupMetadata c -> groups.restoreMetadata(c);
+      case Change.Maintain c -> new MaintenancePlans(context, builder).plan(c);
+      case Change.Trash c -> trash.trash(c);
+      case Change.RestoreFromTrash c -> trash.restore(c);
+      case Change.Purge c -> trash.purge(c);
+      case Change.Delete c -> trash.delete(c);
       case Change.CreateSnapshots _ ->
           throw new Unsupported(
               "LVM cannot take several snapshots at one instant; take them one by one");
@@ -73,6 +79,17 @@ record Planner(String system, DriverRules rules) {
     };
   }
 
+  /// The context of the group that has or holds that uuid.
+  ///
+  /// @throws StorageFailure if there is none, or it may not be changed
+  PlanContext context(HostState host, PlanInputs inputs, String uuid, PlanId id)
+      throws StorageFailure {
+    var group = group(host, uuid).orElseThrow(() -> PlanContext.noVolume(uuid));
+    Guards.groupNameIsUsable(group.group().name());
+    Guards.writable(host, group);
+    return new PlanContext(host, inputs, rules, id, group);
+  }
+
   private static boolean isQuota(@Nullable Long bytes) {
     return bytes != null && bytes != 0;
   }
@@ -80,11 +97,6 @@ record Planner(String system, DriverRules rules) {
   private static Unsupported noQuotas() {
     return new Unsupported(
         "LVM has no quotas: a volume may take as much as its size; choose the size accordingly");
-  }
-
-  private static LvmReport.Group groupOf(HostState host, Change change) throws StorageFailure {
-    var target = target(change);
-    return group(host, target).orElseThrow(() -> PlanContext.noVolume(target));
   }
 
   /// The group that has that uuid, or holds what has it.
@@ -157,15 +169,15 @@ record Planner(String system, DriverRules rules) {
     };
   }
 
-  /// The volume whose content a change needs to know of.
-  static Optional<String> contentWanted(Change change) {
+  /// The volumes whose content must be probed to plan a change.
+  static Set<String> contentWanted(Change change) {
     return switch (change) {
-      case Change.ExtendVolume c -> Optional.of(c.volume());
-      case Change.GrowFileSystem c -> Optional.of(c.volume());
-      case Change.Trim c -> Optional.of(c.volume());
-      case Change.Unlock c -> Optional.of(c.volume());
-      case Change.Lock c -> Optional.of(c.volume());
-      default -> Optional.empty();
+      case Change.ExtendVolume c -> Set.of(c.volume());
+      case Change.GrowFileSystem c -> Set.of(c.volume());
+      case Change.Trim c -> Set.of(c.volume());
+      case Change.Unlock c -> Set.of(c.volume());
+      case Change.Lock c -> Set.of(c.volume());
+      default -> Set.of();
     };
   }
 }

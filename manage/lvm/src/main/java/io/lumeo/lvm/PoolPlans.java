@@ -1,5 +1,6 @@
 package io.lumeo.lvm;
 
+import io.lumeo.lvm.Condition.Kind;
 import io.lumeo.storage.Change.CreateThinPool;
 import io.lumeo.storage.Change.ExtendPoolData;
 import io.lumeo.storage.Change.ExtendPoolMetadata;
@@ -19,7 +20,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Plans for thin pools: data, metadata and its repair spare, options and autoextend.
-final class PoolPlans {
+record PoolPlans(PlanContext context, PlanBuilder builder) {
   /// LVM's estimate of metadata per chunk.
   private static final long METADATA_BYTES_PER_CHUNK = 64;
 
@@ -39,10 +40,7 @@ final class PoolPlans {
   /// As text, metadata take several times their size.
   private static final long LARGEST_DUMPED_BYTES = 256L << 20;
 
-  private PoolPlans() {}
-
-  static Draft<Step> create(PlanContext context, PlanBuilder builder, CreateThinPool change)
-      throws StorageFailure {
+  Draft<Step> create(CreateThinPool change) throws StorageFailure {
     Guards.nameIsFree(context, change.name());
     Names.checkTagsOfNew(change.tags());
     if (change.dataBytes() <= 0) {
@@ -51,7 +49,7 @@ final class PoolPlans {
     long chunk = chunkBytes(change);
     Guards.chunkSize(chunk);
     long data = context.extents(change.dataBytes());
-    long metadata = metadataExtents(context, change, chunk);
+    long metadata = metadataExtents(change, chunk);
     long spare = Math.max(0, metadata - context.spareExtents());
     context.checkRoom(data, change.dataDevices());
     context.checkRoom(metadata, change.metadataDevices());
@@ -61,9 +59,9 @@ final class PoolPlans {
     }
     builder.backUp();
     if (change.metadataDevices().isEmpty()) {
-      whole(context, builder, change, data, metadata, chunk);
+      whole(change, data, metadata, chunk);
     } else {
-      fromParts(context, builder, change, data, metadata, chunk);
+      fromParts(change, data, metadata, chunk);
     }
     return builder
         .expect(
@@ -92,8 +90,7 @@ final class PoolPlans {
     return chunk;
   }
 
-  private static long metadataExtents(PlanContext context, CreateThinPool change, long chunk)
-      throws Refused {
+  private long metadataExtents(CreateThinPool change, long chunk) throws Refused {
     long bytes =
         change.metadataBytes() != null
             ? change.metadataBytes()
@@ -102,42 +99,18 @@ final class PoolPlans {
     return context.extents(bytes);
   }
 
-  private static void whole(
-      PlanContext context,
-      PlanBuilder builder,
-      CreateThinPool change,
-      long data,
-      long metadata,
-      long chunk) {
+  private void whole(CreateThinPool change, long data, long metadata, long chunk) {
     var arguments =
-        new ArrayList<>(
-            List.of(
-                "-y",
-                "--type",
-                "thin-pool",
-                "-l",
-                Long.toString(data),
-                "--poolmetadatasize",
-                metadata * context.extentBytes() + "b",
-                "-c",
-                chunk + "b"));
+        new ArrayList<>(List.of("-y", "--type", "thin-pool", "-l", Long.toString(data)));
+    arguments.addAll(List.of("--poolmetadatasize", metadata * context.extentBytes() + "b"));
+    arguments.addAll(List.of("-c", chunk + "b"));
     arguments.addAll(profileOptions(change.profile()));
     arguments.addAll(List.of("-n", change.name()));
     arguments.addAll(SnapshotPlans.tagsOf(context, change.tags(), null));
     arguments.add(context.groupName());
     arguments.addAll(change.dataDevices());
-    builder.step(
-        Step.of(
-                "make the thin pool %s".formatted(context.in(change.name())),
-                LvmCommand.of("lvcreate", arguments),
-                madePool(context, change))
-            .requiring(new Condition.NameFree(context.groupUuid(), change.name()))
-            .undoneBy(LvmCommand.of("lvremove", "-y", context.in(change.name()))));
-  }
-
-  private static Condition madePool(PlanContext context, CreateThinPool change) {
-    return new Condition.Made(
-        context.groupUuid(), change.name(), context.id().text(), Condition.Kind.POOL);
+    var title = "make the thin pool %s".formatted(context.in(change.name()));
+    builder.step(VolumePlans.creation(context, title, change.name(), Kind.POOL, arguments));
   }
 
   private static List<String> profileOptions(@Nullable String profile) {
@@ -146,69 +119,46 @@ final class PoolPlans {
 
   /// LVM takes one list of devices for a pool. To have data and metadata on devices of their own,
   /// both are made as volumes first and then made into a pool.
-  private static void fromParts(
-      PlanContext context,
-      PlanBuilder builder,
-      CreateThinPool change,
-      long data,
-      long metadata,
-      long chunk)
+  private void fromParts(CreateThinPool change, long data, long metadata, long chunk)
       throws Refused {
     var metadataName = "lumeo-meta-" + context.id().brief();
     Guards.nameIsFree(context, metadataName);
     builder
-        .step(part(context, change, change.name(), data, change.dataDevices()))
-        .step(part(context, change, metadataName, metadata, change.metadataDevices()));
-    var arguments =
-        new ArrayList<>(
-            List.of(
-                "-y",
-                "--type",
-                "thin-pool",
-                "-c",
-                chunk + "b",
-                "--poolmetadata",
-                context.in(metadataName)));
+        .step(part(change, change.name(), data, change.dataDevices()))
+        .step(part(change, metadataName, metadata, change.metadataDevices()));
+    var pool = context.in(change.name());
+    var arguments = new ArrayList<>(List.of("-y", "--type", "thin-pool", "-c", chunk + "b"));
+    arguments.addAll(List.of("--poolmetadata", context.in(metadataName)));
     arguments.addAll(profileOptions(change.profile()));
-    arguments.add(context.in(change.name()));
+    arguments.add(pool);
     var tags = new ArrayList<>(SnapshotPlans.tagsOf(context, change.tags(), null));
-    tags.add(context.in(change.name()));
+    tags.add(pool);
     builder
         .step(
             Step.of(
-                    "make them the pool %s".formatted(context.in(change.name())),
+                    "make them the pool %s".formatted(pool),
                     LvmCommand.of("lvconvert", arguments),
                     new Condition.IsPool(context.groupUuid(), change.name()))
-                .requiring(madeThick(context, change.name()), madeThick(context, metadataName))
-                .undoneBy(LvmCommand.of("lvremove", "-y", context.in(change.name()))))
+                .requiring(
+                    context.made(change.name(), Kind.THICK), context.made(metadataName, Kind.THICK))
+                .undoneBy(LvmCommand.of("lvremove", "-y", pool)))
         .step(
             Step.of(
-                "tag %s".formatted(context.in(change.name())),
+                "tag %s".formatted(pool),
                 LvmCommand.of("lvchange", tags),
-                madePool(context, change)));
+                context.made(change.name(), Kind.POOL)));
   }
 
-  private static Step part(
-      PlanContext context, CreateThinPool change, String name, long extents, List<String> devices) {
+  private Step part(CreateThinPool change, String name, long extents, List<String> devices) {
     var arguments = new ArrayList<>(List.of("-y", "-Wy", "-l", Long.toString(extents), "-n", name));
     arguments.addAll(SnapshotPlans.tagsOf(context, change.tags(), null));
     arguments.add(context.groupName());
     arguments.addAll(devices);
-    return Step.of(
-            "make the volume %s".formatted(context.in(name)),
-            LvmCommand.of("lvcreate", arguments),
-            madeThick(context, name))
-        .requiring(new Condition.NameFree(context.groupUuid(), name))
-        .undoneBy(LvmCommand.of("lvremove", "-y", context.in(name)));
+    return VolumePlans.creation(context, name, Kind.THICK, arguments);
   }
 
-  private static Condition madeThick(PlanContext context, String name) {
-    return new Condition.Made(context.groupUuid(), name, context.id().text(), Condition.Kind.THICK);
-  }
-
-  static Draft<Step> extendData(PlanContext context, PlanBuilder builder, ExtendPoolData change)
-      throws StorageFailure {
-    var pool = pool(context, change.pool());
+  Draft<Step> extendData(ExtendPoolData change) throws StorageFailure {
+    var pool = pool(change.pool());
     Guards.poolIsHealthy(context.host(), pool);
     Guards.isGrowth(
         context, "the data of " + pool.fullName(), pool.sizeBytes(), change.sizeBytes());
@@ -218,25 +168,20 @@ final class PoolPlans {
     if (wanted == now) {
       return builder.alreadySo("the data of %s are as large already".formatted(pool.fullName()));
     }
-    var demand = SpaceDemand.of(part(context, pool, "data_lv", "_tdata"), wanted - now);
+    var demand = SpaceDemand.of(part(pool, "data_lv", "_tdata"), wanted - now);
     demand.checkRoom(context);
     long extents = now + demand.extents();
-    long followed = extendedWithIt(context, pool, extents);
+    long followed = extendedWithIt(pool, extents);
     if (followed > 0) {
       context.checkRoomWithReserve(demand.taken() + followed);
       builder.expect(
           "%s: %d extents more for its metadata and their spare, which LVM extends with it",
           context.groupName(), followed);
     }
+    var title = "extend the data of %s to %s".formatted(pool.fullName(), context.size(extents));
     return builder
         .backUp()
-        .step(
-            Step.of(
-                    "extend the data of %s to %s".formatted(pool.fullName(), context.size(extents)),
-                    LvmCommand.of("lvextend", "-l", Long.toString(extents), pool.fullName()),
-                    new Condition.Sized(
-                        pool.uuid(), pool.fullName(), extents * context.extentBytes()))
-                .requiring(new Condition.Named(pool.uuid(), pool.name())))
+        .step(GrowthPlans.extension(context, title, pool, extents))
         .expect(
             "%s: data %s → %s",
             pool.fullName(), Words.bytes(pool.sizeBytes()), context.size(extents))
@@ -246,8 +191,7 @@ final class PoolPlans {
   }
 
   /// The extra extents that LVM takes when a pool's data outgrow its metadata estimate.
-  private static long extendedWithIt(PlanContext context, VolumeRow pool, long dataExtents)
-      throws StorageFailure {
+  private long extendedWithIt(VolumeRow pool, long dataExtents) throws StorageFailure {
     long chunk = UsageMapping.chunkBytes(pool);
     if (chunk == 0) {
       return 0;
@@ -257,7 +201,7 @@ final class PoolPlans {
     if (wanted <= now) {
       return 0;
     }
-    var demand = SpaceDemand.of(part(context, pool, "metadata_lv", "_tmeta"), wanted - now);
+    var demand = SpaceDemand.of(part(pool, "metadata_lv", "_tmeta"), wanted - now);
     return demand.taken() + Math.max(0, now + demand.extents() - context.spareExtents());
   }
 
@@ -268,7 +212,7 @@ final class PoolPlans {
         Guards.LARGEST_METADATA_BYTES);
   }
 
-  private static VolumeRow pool(PlanContext context, String uuid) throws StorageFailure {
+  private VolumeRow pool(String uuid) throws StorageFailure {
     var pool = context.volume(uuid);
     Guards.isAPool(pool);
     Guards.settled(pool);
@@ -276,7 +220,7 @@ final class PoolPlans {
   }
 
   /// The hidden volume that is a pool's data or metadata, behind its cache if it has one.
-  private static VolumeRow part(PlanContext context, VolumeRow pool, String field, String suffix) {
+  private VolumeRow part(VolumeRow pool, String field, String suffix) {
     var named = pool.row().text(field).replaceAll("[\\[\\]]", "");
     var name = named.isEmpty() ? pool.name() + suffix : named;
     return context
@@ -286,9 +230,8 @@ final class PoolPlans {
         .orElse(new VolumeRow(pool.row(), List.of()));
   }
 
-  static Draft<Step> extendMetadata(
-      PlanContext context, PlanBuilder builder, ExtendPoolMetadata change) throws StorageFailure {
-    var pool = pool(context, change.pool());
+  Draft<Step> extendMetadata(ExtendPoolMetadata change) throws StorageFailure {
+    var pool = pool(change.pool());
     Guards.poolTakesMetadata(context.host(), pool);
     Guards.isGrowth(
         context, "the metadata of " + pool.fullName(), pool.metadataBytes(), change.sizeBytes());
@@ -300,7 +243,7 @@ final class PoolPlans {
       return builder.alreadySo(
           "the metadata of %s are as large already".formatted(pool.fullName()));
     }
-    var demand = SpaceDemand.of(part(context, pool, "metadata_lv", "_tmeta"), wanted - now);
+    var demand = SpaceDemand.of(part(pool, "metadata_lv", "_tmeta"), wanted - now);
     long extents = now + demand.extents();
     long spare = Math.max(0, extents - context.spareExtents());
     demand.checkRoomWithReserve(context, spare);
@@ -308,12 +251,11 @@ final class PoolPlans {
     return builder
         .backUp()
         .step(
-            Step.of(
-                    "extend the metadata of %s to %s"
-                        .formatted(pool.fullName(), context.size(extents)),
-                    LvmCommand.of("lvextend", "--poolmetadatasize", size + "b", pool.fullName()),
-                    new Condition.MetadataSized(pool.uuid(), pool.fullName(), size))
-                .requiring(new Condition.Named(pool.uuid(), pool.name())))
+            Step.on(
+                pool,
+                "extend the metadata of %s to %s".formatted(pool.fullName(), context.size(extents)),
+                LvmCommand.of("lvextend", "--poolmetadatasize", size + "b", pool.fullName()),
+                new Condition.MetadataSized(pool.uuid(), pool.fullName(), size)))
         .expect(
             "%s: metadata %s → %s",
             pool.fullName(), Words.bytes(pool.metadataBytes()), context.size(extents))
@@ -324,9 +266,8 @@ final class PoolPlans {
         .build();
   }
 
-  static Draft<Step> repair(PlanContext context, PlanBuilder builder, RepairPoolMetadata change)
-      throws StorageFailure {
-    var pool = pool(context, change.pool());
+  Draft<Step> repair(RepairPoolMetadata change) throws StorageFailure {
+    var pool = pool(change.pool());
     Guards.isWhollyInactive(context, pool);
     Guards.wasNotRepaired(context, pool);
     if (context.spareExtents() < context.extents(pool.metadataBytes())) {
@@ -335,14 +276,10 @@ final class PoolPlans {
               .formatted(context.groupName(), pool.fullName(), pool.fullName()));
     }
     var old = pool.name() + OLD_METADATA;
-    var tags = new ArrayList<String>();
-    for (var tag : List.of(OwnTags.REPAIRED, OwnTags.run(context.id()))) {
-      tags.addAll(List.of("--addtag", tag));
-    }
-    tags.add(context.in(old));
+    var tags = List.of(OwnTags.REPAIRED, OwnTags.run(context.id()));
     builder.touching(pool).backUp();
     if (pool.metadataBytes() <= LARGEST_DUMPED_BYTES) {
-      dumpMetadata(context, builder, pool);
+      dumpMetadata(pool);
     } else {
       builder.note("its metadata are too large to be kept as text beside the backup of the group");
     }
@@ -360,9 +297,8 @@ final class PoolPlans {
         .step(
             Step.of(
                 "tag the metadata as they were before",
-                LvmCommand.of("lvchange", tags),
-                new Condition.Made(
-                    context.groupUuid(), old, context.id().text(), Condition.Kind.THICK)))
+                LvmCommand.of("lvchange", VolumePlans.tagOptions(tags, List.of(), context.in(old))),
+                context.made(old, Kind.THICK)))
         .expect("%s has metadata that were rebuilt from what could be read", pool.fullName())
         .expect("what they were before is kept in %s", context.in(old))
         .note("activate the pool and check every file system in it before anything is written")
@@ -372,8 +308,8 @@ final class PoolPlans {
 
   /// Dumps a pool's readable metadata beside the group's backup, safe from faults of the group. LVM
   /// allows this only while the pool is inactive.
-  private static void dumpMetadata(PlanContext context, PlanBuilder builder, VolumeRow pool) {
-    var metadata = part(context, pool, "metadata_lv", "_tmeta");
+  private void dumpMetadata(VolumeRow pool) {
+    var metadata = part(pool, "metadata_lv", "_tmeta");
     var name = metadata.fullName();
     var file =
         context.rules().backupFolder().resolve(builder.backupName().dumpFileName()).toString();
@@ -404,16 +340,15 @@ final class PoolPlans {
         .expect("what could be read of the metadata is kept in %s.gz", file);
   }
 
-  static Draft<Step> setDiscards(PlanContext context, PlanBuilder builder, SetDiscards change)
-      throws StorageFailure {
-    var pool = pool(context, change.pool());
+  Draft<Step> setDiscards(SetDiscards change) throws StorageFailure {
+    var pool = pool(change.pool());
     if (!DISCARDS.contains(change.mode())) {
       throw new Refused(
           "'%s' is no way to treat discards; choose ignore, nopassdown or passdown"
               .formatted(Words.printable(change.mode())));
     }
     builder.touching(pool);
-    var now = pool.segments().isEmpty() ? "" : pool.segments().getFirst().discards();
+    var now = pool.discards();
     if (now.equals(change.mode())) {
       return builder.alreadySo("%s does so already".formatted(pool.fullName()));
     }
@@ -425,19 +360,18 @@ final class PoolPlans {
     return builder
         .backUp()
         .step(
-            Step.of(
+            Step.on(
+                    pool,
                     "let %s treat discards as %s".formatted(pool.fullName(), change.mode()),
                     LvmCommand.of("lvchange", "--discards", change.mode(), pool.fullName()),
                     new Condition.Discards(pool.uuid(), pool.fullName(), change.mode()))
-                .requiring(new Condition.Named(pool.uuid(), pool.name()))
                 .undoneBy(LvmCommand.of("lvchange", "--discards", now, pool.fullName())))
         .expect("%s: discards %s → %s", pool.fullName(), now, change.mode())
         .build();
   }
 
-  static Draft<Step> setErrorIfNoSpace(
-      PlanContext context, PlanBuilder builder, SetErrorIfNoSpace change) throws StorageFailure {
-    var pool = pool(context, change.pool());
+  Draft<Step> setErrorIfNoSpace(SetErrorIfNoSpace change) throws StorageFailure {
+    var pool = pool(change.pool());
     var name = pool.fullName();
     builder.touching(pool);
     if (pool.errorsWhenFull() == change.enabled()) {
@@ -448,11 +382,11 @@ final class PoolPlans {
     return builder
         .backUp()
         .step(
-            Step.of(
+            Step.on(
+                    pool,
                     "set what %s does when it is full".formatted(name),
                     errorWhenFull(name, change.enabled()),
                     done)
-                .requiring(new Condition.Named(pool.uuid(), pool.name()))
                 .undoneBy(errorWhenFull(name, !change.enabled())))
         .expect("%s", done.words())
         .build();
@@ -462,9 +396,8 @@ final class PoolPlans {
     return LvmCommand.of("lvchange", "--errorwhenfull", enabled ? "y" : "n", pool);
   }
 
-  static Draft<Step> setSelfExtension(
-      PlanContext context, PlanBuilder builder, SetSelfExtension change) throws StorageFailure {
-    var pool = pool(context, change.pool());
+  Draft<Step> setSelfExtension(SetSelfExtension change) throws StorageFailure {
+    var pool = pool(change.pool());
     var rule = change.rule();
     checkRule(rule);
     if (rule != null && !context.host().settings().monitoring()) {
@@ -482,11 +415,11 @@ final class PoolPlans {
                 "make the folder for profiles", List.of("mkdir", "-p", "-m", "755", folder)))
         .step(writeProfile(folder, profile, rule))
         .step(
-            Step.of(
+            Step.on(
+                    pool,
                     "let %s follow the profile %s".formatted(pool.fullName(), profile),
                     LvmCommand.of("lvchange", "--metadataprofile", profile, pool.fullName()),
                     new Condition.HasProfile(pool.uuid(), pool.fullName(), profile))
-                .requiring(new Condition.Named(pool.uuid(), pool.name()))
                 .undoneBy(formerProfile(pool)));
     if (rule == null) {
       return builder.expect("LVM does not extend %s by itself", pool.fullName()).build();

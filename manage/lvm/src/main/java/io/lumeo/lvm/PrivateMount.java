@@ -3,6 +3,7 @@ package io.lumeo.lvm;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.MountSandbox;
+import io.lumeo.storage.DeferredInterrupt;
 import io.lumeo.storage.Inspection.Finding;
 import io.lumeo.storage.Inspection.Verdict;
 import io.lumeo.storage.StorageFailure;
@@ -45,7 +46,7 @@ final class PrivateMount implements AutoCloseable {
     }
   }
 
-  private PrivateMount(HostCommands host, Path folder) {
+  PrivateMount(HostCommands host, Path folder) {
     this.host = host;
     this.folder = folder;
   }
@@ -131,18 +132,8 @@ final class PrivateMount implements AutoCloseable {
   /// Removes the folder.
   @Override
   public void close() throws StorageFailure {
-    boolean interrupted = Thread.interrupted();
-    try {
+    try (var _ = DeferredInterrupt.begin()) {
       host.run(Command.of("rmdir", folder.toString()));
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
     }
-  }
-
-  /// Removes the folder of an interrupted inspection.
-  static void removeLeftover(HostCommands host, Path folder) throws StorageFailure {
-    new PrivateMount(host, folder).close();
   }
 }

@@ -12,13 +12,10 @@ import java.util.TreeSet;
 ///
 /// A merge consumes the snapshot. To keep it, it is renamed, a snapshot of it takes its name and
 /// tags, and the renamed one is merged.
-final class RollBackPlans {
+record RollBackPlans(PlanContext context, PlanBuilder builder) {
   private static final String MERGING_NAME = "lumeo-merge-";
 
-  private RollBackPlans() {}
-
-  static Draft<Step> rollBack(PlanContext context, PlanBuilder builder, RollBack change)
-      throws StorageFailure {
+  Draft<Step> rollBack(RollBack change) throws StorageFailure {
     var volume = context.volume(change.volume());
     var snapshot = context.volume(change.snapshot());
     Guards.visible(volume);
@@ -35,25 +32,20 @@ final class RollBackPlans {
     }
     builder.touching(volume).backUp();
     if (change.safetySnapshot() != null) {
-      safety(context, builder, volume, snapshot, change.safetySnapshot());
+      safety(volume, snapshot, change.safetySnapshot());
     }
     var merging = snapshot.name();
     if (change.keepSnapshot()) {
-      merging = keep(context, builder, volume, snapshot);
+      merging = keep(volume, snapshot);
     }
-    merge(context, builder, volume, snapshot, merging);
+    merge(volume, snapshot, merging);
     return builder.build();
   }
 
-  private static void safety(
-      PlanContext context, PlanBuilder builder, VolumeRow volume, VolumeRow snapshot, String name)
-      throws StorageFailure {
+  private void safety(VolumeRow volume, VolumeRow snapshot, String name) throws StorageFailure {
     Guards.snapshotNameIsFree(context, name);
     if (snapshot.isThin()) {
-      var pool = context.group().volume(volume.pool());
-      if (pool.isPresent()) {
-        Guards.poolAdmits(context, pool.get());
-      }
+      Guards.poolAdmitsSnapshotOf(context, volume);
       builder.step(
           SnapshotPlans.thinSnapshot(
               context, volume.name(), volume.uuid(), name, false, false, List.of()));
@@ -67,9 +59,7 @@ final class RollBackPlans {
     builder.expect("%s keeps what %s holds now", context.in(name), volume.fullName());
   }
 
-  private static String keep(
-      PlanContext context, PlanBuilder builder, VolumeRow volume, VolumeRow snapshot)
-      throws StorageFailure {
+  private String keep(VolumeRow volume, VolumeRow snapshot) throws StorageFailure {
     if (!snapshot.isThin()) {
       throw new Refused(
           "a classic snapshot such as %s is used up by the merge and LVM cannot copy it first; roll back without keeping it, or copy it yourself"
@@ -84,11 +74,11 @@ final class RollBackPlans {
     }
     builder
         .step(
-            Step.of(
+            Step.on(
+                    snapshot,
                     "rename %s to %s, which will be merged".formatted(snapshot.fullName(), merging),
                     LvmCommand.of("lvrename", context.groupName(), snapshot.name(), merging),
                     new Condition.Named(snapshot.uuid(), merging))
-                .requiring(new Condition.Named(snapshot.uuid(), snapshot.name()))
                 .undoneBy(LvmCommand.of("lvrename", context.groupName(), merging, snapshot.name())))
         .step(
             SnapshotPlans.thinSnapshot(
@@ -103,12 +93,7 @@ final class RollBackPlans {
     return merging;
   }
 
-  private static void merge(
-      PlanContext context,
-      PlanBuilder builder,
-      VolumeRow volume,
-      VolumeRow snapshot,
-      String merging) {
+  private void merge(VolumeRow volume, VolumeRow snapshot, String merging) {
     builder
         .step(
             Step.of(

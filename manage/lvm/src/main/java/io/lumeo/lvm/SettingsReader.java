@@ -11,17 +11,17 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Reads LVM's configuration by `lvmconfig`, not from `lvm.conf`, so that LVM resolves defaults,
 /// includes, tags and profiles. Queries that nothing needs are skipped.
-final class SettingsReader {
+record SettingsReader(CommandCache cache) {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
   private static final Pattern SETTING =
       Pattern.compile("(?m)^\\s*(\\w+)\\s*=\\s*\"?([^\"\\n]*)\"?$");
 
-  private static final Command SETTINGS =
+  /// What is asked of every host with thin pools.
+  static final Command SETTINGS =
       config(
           "activation/thin_pool_autoextend_threshold",
           "activation/thin_pool_autoextend_percent",
@@ -33,23 +33,13 @@ final class SettingsReader {
   /// Tests for dmeventd where no pool is monitored.
   static final Command MONITOR = Command.of("pgrep", "-x", "dmeventd").within(DEADLINE);
 
-  /// What is asked of every host with thin pools.
-  static final List<Command> USUAL = List.of(SETTINGS);
-
-  private final CommandCache host;
-
-  SettingsReader(CommandCache host) {
-    this.host = host;
-  }
-
   /// What holds for a host.
   ///
   /// @param closely whether to read everything, or only what the report's thin pools and groups
   ///   need
   LvmSettings read(LvmReport report, boolean closely) throws StorageFailure {
-    var pools = pools(report).toList();
-    boolean monitored =
-        pools.stream().flatMap(pool -> pool.segments().stream()).anyMatch(SegmentRow::monitored);
+    var pools = report.thinPools().toList();
+    boolean monitored = pools.stream().anyMatch(VolumeRow::monitored);
     boolean owned = report.groups().stream().anyMatch(group -> !group.group().systemId().isEmpty());
     var settings = closely || !pools.isEmpty() ? settings() : Map.<String, String>of();
     var byProfile = new HashMap<String, Extension>();
@@ -67,16 +57,10 @@ final class SettingsReader {
         owned ? systemId() : "");
   }
 
-  private static Stream<VolumeRow> pools(LvmReport report) {
-    return report.groups().stream()
-        .flatMap(group -> group.volumes().stream())
-        .filter(VolumeRow::isThinPool);
-  }
-
   /// The profiles that thin pools follow, or would without one of their own.
   private static Set<String> profiles(LvmReport report) {
     var profiles = new TreeSet<String>();
-    pools(report).forEach(pool -> profiles.add(pool.profile()));
+    report.thinPools().forEach(pool -> profiles.add(pool.profile()));
     if (!profiles.isEmpty()) {
       report.groups().forEach(group -> profiles.add(group.group().profile()));
     }
@@ -85,9 +69,9 @@ final class SettingsReader {
   }
 
   private Map<String, String> settings() throws StorageFailure {
-    var result = host.run(SETTINGS);
+    var result = cache.run(SETTINGS);
     if (!result.succeeded()) {
-      throw host.host().failed(SETTINGS, result);
+      throw cache.host().failed(SETTINGS, result);
     }
     return parse(result.stdout());
   }
@@ -99,7 +83,7 @@ final class SettingsReader {
             profile,
             "activation/thin_pool_autoextend_threshold",
             "activation/thin_pool_autoextend_percent");
-    var result = host.run(command);
+    var result = cache.run(command);
     // A profile is a file that can be missing: LVM then goes on without, and so do we.
     return result.succeeded() ? extension(parse(result.stdout()), "thin_pool") : Extension.OFF;
   }
@@ -134,14 +118,14 @@ final class SettingsReader {
 
   private boolean monitorAlive() throws StorageFailure {
     try {
-      return host.run(MONITOR).succeeded();
+      return cache.run(MONITOR).succeeded();
     } catch (StorageFailure.CommandFailed noPgrep) {
-      return host.run(Command.of("pidof", "dmeventd").within(DEADLINE)).succeeded();
+      return cache.run(Command.of("pidof", "dmeventd").within(DEADLINE)).succeeded();
     }
   }
 
   private String systemId() throws StorageFailure {
-    var result = host.run(Command.of("lvm", "systemid").within(DEADLINE));
+    var result = cache.run(Command.of("lvm", "systemid").within(DEADLINE));
     var colon = result.stdout().indexOf(':');
     return result.succeeded() && colon >= 0 ? result.stdout().substring(colon + 1).strip() : "";
   }

@@ -6,16 +6,20 @@ import static io.lumeo.storage.Words.quoted;
 
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.Maintenance;
+import io.lumeo.storage.Health;
 import io.lumeo.storage.Symptoms;
 import io.lumeo.storage.Trouble;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /// The checks of snapshots that need what only LVM knows.
-record SnapshotChecks(CheckedHost host, Symptoms symptoms) {
+///
+/// @param ambiguousAtBoot as in [Checkup]
+record SnapshotChecks(CheckedHost host, Map<String, String> ambiguousAtBoot, Symptoms symptoms) {
 
   void run() {
     for (var volume : host.inventory().volumes()) {
@@ -25,7 +29,7 @@ record SnapshotChecks(CheckedHost host, Symptoms symptoms) {
       if (volume.isSnapshot()) {
         merging(volume);
       }
-      Optional.ofNullable(host.lvm().ambiguousAtBoot().get(volume.uuid()))
+      Optional.ofNullable(ambiguousAtBoot.get(volume.uuid()))
           .ifPresent(reference -> ambiguous(volume, reference));
     }
   }
@@ -34,11 +38,12 @@ record SnapshotChecks(CheckedHost host, Symptoms symptoms) {
 
   /// It holds what its origin still lacks: nobody is to remove it as lost.
   private boolean hasFailedToMerge(Volume snapshot) {
-    return host.facts(snapshot).map(Checkup.LogicalVolume::mergeFailed).orElse(false);
+    return host.row(snapshot.uuid()).mergeFailed();
   }
 
   private void classic(Volume snapshot) {
-    if (CheckedHost.isLost(snapshot)) {
+    var state = snapshot.health().state();
+    if (state == Health.State.INVALID || state == Health.State.FAILED) {
       symptoms.add(Trouble.SNAPSHOT_INVALID, snapshot, snapshot.health().problem(), List.of());
       return;
     }
@@ -52,55 +57,57 @@ record SnapshotChecks(CheckedHost host, Symptoms symptoms) {
   }
 
   private void store(Volume snapshot, Usage store) {
-    var largest = host.facts(snapshot).map(Checkup.LogicalVolume::largestStoreBytes).orElse(0L);
+    long extent = host.extentBytes(snapshot);
+    long largest =
+        extent == 0 ? 0 : CowStore.of(host.row(snapshot.uuid()), extent).largestExtents() * extent;
     if (largest > 0 && store.sizeBytes() >= largest) {
       // Every block of the origin fits into it.
       symptoms.ruleOut(Trouble.SNAPSHOT_FULL, snapshot.uuid());
     } else {
-      notExtended(snapshot, store, largest, host.lvm());
+      notExtended(snapshot, store, largest);
     }
   }
 
-  private void notExtended(Volume snapshot, Usage store, long largest, Checkup checkup) {
-    boolean monitored = host.facts(snapshot).map(Checkup.LogicalVolume::monitored).orElse(false);
-    var watching = checkup.watching();
-    if (watching.extendsSnapshots() && watching.daemonRuns() && monitored) {
+  private void notExtended(Volume snapshot, Usage store, long largest) {
+    boolean monitored = host.row(snapshot.uuid()).monitored();
+    var settings = host.state().settings();
+    if (settings.snapshots().on() && settings.monitorAlive() && monitored) {
       return;
     }
-    var name = host.name(snapshot);
+    var name = name(snapshot);
     var advice =
-        watching.extendsSnapshots()
+        settings.snapshots().on()
             ? host.maintain(snapshot.uuid(), Maintenance.MONITOR)
             : host.advisor().extendStore(snapshot, largest - store.sizeBytes());
     symptoms.add(
         Trouble.SNAPSHOT_NOT_EXTENDED,
         snapshot,
-        "nothing extends the store of snapshot %s: %s".formatted(name, whyNot(watching, monitored)),
+        "nothing extends the store of snapshot %s: %s".formatted(name, whyNot(settings, monitored)),
         advice);
   }
 
-  private static String whyNot(Checkup.Watching watching, boolean monitored) {
-    if (!watching.extendsSnapshots()) {
+  private static String whyNot(LvmSettings settings, boolean monitored) {
+    if (!settings.snapshots().on()) {
       return "activation/snapshot_autoextend_threshold is 100";
     }
-    return watching.daemonRuns() && !monitored
+    return settings.monitorAlive() && !monitored
         ? "dmeventd was not told to watch it"
         : "dmeventd does not run";
   }
 
   private void ofThin(Volume snapshot, Volume origin) {
-    var name = host.name(snapshot);
+    var name = name(snapshot);
     symptoms.add(
         Trouble.CLASSIC_SNAPSHOT_OF_THIN,
         snapshot,
-        "%s is a classic snapshot of the thin volume %s".formatted(name, host.name(origin)),
+        "%s is a classic snapshot of the thin volume %s".formatted(name, name(origin)),
         host.advisor().remove(snapshot));
   }
 
   // --- all snapshots
 
   private void ambiguous(Volume origin, String reference) {
-    var name = host.name(origin);
+    var name = name(origin);
     symptoms.add(
         Trouble.AMBIGUOUS_AT_BOOT,
         origin,
@@ -110,42 +117,36 @@ record SnapshotChecks(CheckedHost host, Symptoms symptoms) {
   }
 
   private void merging(Volume snapshot) {
-    var facts = host.facts(snapshot);
-    if (facts.isEmpty()) {
-      return;
-    }
-    var name = host.name(snapshot);
-    if (facts.get().mergeFailed() || facts.get().merging()) {
+    var row = host.row(snapshot.uuid());
+    if (row.mergeFailed() || Diagnosis.isMerging(row)) {
       Stream.of(Trouble.SNAPSHOT_INVALID, Trouble.VOLUME_FAILED, Trouble.VOLUME_DEGRADED)
           .forEach(trouble -> symptoms.ruleOut(trouble, snapshot.uuid()));
     }
-    if (facts.get().mergeFailed()) {
+    if (row.mergeFailed()) {
       symptoms.ruleOut(Trouble.SNAPSHOT_FULL, snapshot.uuid());
       symptoms.add(
           Trouble.MERGE_FAILED,
           snapshot,
           snapshot.health().problem(),
-          List.of(
-              look("dmesg"),
-              look("lvs -a -o+lv_merge_failed,origin " + quoted(groupName(snapshot)))));
-    } else if (facts.get().merging()) {
-      mergeWaits(snapshot, name);
+          List.of(look("dmesg"), look("lvs -a -o+lv_merge_failed,origin " + quoted(row.group()))));
+    } else if (Diagnosis.isMerging(row)) {
+      mergeWaits(snapshot);
     }
   }
 
-  private void mergeWaits(Volume snapshot, String name) {
+  private void mergeWaits(Volume snapshot) {
     var origin = host.originOf(snapshot);
     symptoms.add(
         Trouble.MERGE_WAITING,
         snapshot,
         "snapshot %s is to be merged into %s, and is not yet"
-            .formatted(name, origin.map(host::name).orElse("its origin")),
+            .formatted(name(snapshot), origin.map(this::name).orElse("its origin")),
         origin
             .map(volume -> host.advisor().propose(new Change.Activate(volume.uuid(), true)))
             .orElse(List.of()));
   }
 
-  private String groupName(Volume volume) {
-    return host.groupOf(volume).map(pool -> pool.name()).orElse("");
+  private String name(Volume volume) {
+    return host.inventory().nameOf(volume);
   }
 }

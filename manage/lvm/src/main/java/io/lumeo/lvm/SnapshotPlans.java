@@ -19,19 +19,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// They freeze no file system: LVM does so when it suspends the origin, and an earlier manual
 /// freeze makes the snapshot fail half-built.
-final class SnapshotPlans {
+record SnapshotPlans(PlanContext context, PlanBuilder builder) {
   /// More classic snapshots than that make each write of their origin a slow one.
   private static final int MANY_CLASSIC_SNAPSHOTS = 2;
 
-  private SnapshotPlans() {}
-
-  static Draft<Step> create(PlanContext context, PlanBuilder builder, CreateSnapshot change)
-      throws StorageFailure {
-    var origin = originOf(context, change.volume());
+  Draft<Step> create(CreateSnapshot change) throws StorageFailure {
+    var origin = originOf(change.volume());
     Guards.snapshotNameIsFree(context, change.name());
     Names.checkTagsOfNew(change.tags());
     if (change.store() != null) {
-      return classic(context, builder, change, origin, change.store());
+      return classic(change, origin, change.store());
     }
     if (!origin.isThin()) {
       throw new Refused(
@@ -39,18 +36,11 @@ final class SnapshotPlans {
               .formatted(origin.fullName()));
     }
     return thin(
-            context,
-            builder,
-            origin,
-            change.name(),
-            change.active(),
-            change.readOnly(),
-            change.tags(),
-            "snapshot")
+            origin, change.name(), change.active(), change.readOnly(), change.tags(), "snapshot")
         .build();
   }
 
-  private static VolumeRow originOf(PlanContext context, String uuid) throws StorageFailure {
+  private VolumeRow originOf(String uuid) throws StorageFailure {
     var origin = context.volume(uuid);
     Guards.visible(origin);
     Guards.isNotAPool(origin);
@@ -60,9 +50,7 @@ final class SnapshotPlans {
     return origin;
   }
 
-  private static PlanBuilder thin(
-      PlanContext context,
-      PlanBuilder builder,
+  private PlanBuilder thin(
       VolumeRow source,
       String name,
       boolean active,
@@ -70,7 +58,7 @@ final class SnapshotPlans {
       Collection<String> tags,
       String kind)
       throws StorageFailure {
-    admit(context, source);
+    Guards.poolAdmitsSnapshotOf(context, source);
     return builder
         .backUp()
         .step(thinSnapshot(context, source.name(), source.uuid(), name, active, readOnly, tags))
@@ -80,13 +68,6 @@ final class SnapshotPlans {
             active
                 ? "active at once, but not after a reboot"
                 : "left inactive: activate it to read it");
-  }
-
-  private static void admit(PlanContext context, VolumeRow source) throws StorageFailure {
-    var pool = context.group().volume(source.pool());
-    if (pool.isPresent()) {
-      Guards.poolAdmits(context, pool.get());
-    }
   }
 
   /// The step that makes a thin snapshot of the volume that is called `sourceName` by then.
@@ -108,12 +89,8 @@ final class SnapshotPlans {
     arguments.addAll(List.of("-n", name));
     arguments.addAll(tagsOf(context, tags, originUuid));
     arguments.add(context.in(sourceName));
-    return made(
-        context,
-        name,
-        Condition.Kind.THIN,
-        "take the thin snapshot %s".formatted(context.in(name)),
-        arguments);
+    var title = "take the thin snapshot %s".formatted(context.in(name));
+    return VolumePlans.creation(context, title, name, Condition.Kind.THIN, arguments);
   }
 
   /// The `lvcreate` options for a volume that shares another's file system UUID and label: if
@@ -124,12 +101,7 @@ final class SnapshotPlans {
     return active ? List.of("-ky", "-K") : List.of("-ky");
   }
 
-  private static Draft<Step> classic(
-      PlanContext context,
-      PlanBuilder builder,
-      CreateSnapshot change,
-      VolumeRow origin,
-      StoreSize size)
+  private Draft<Step> classic(CreateSnapshot change, VolumeRow origin, StoreSize size)
       throws StorageFailure {
     Guards.thinTakesNoStore(origin);
     Guards.cacheTakesSnapshots(context, origin);
@@ -190,22 +162,8 @@ final class SnapshotPlans {
     arguments.addAll(List.of("-n", name));
     arguments.addAll(tagsOf(context, tags, origin.uuid()));
     arguments.add(origin.fullName());
-    return made(
-        context,
-        name,
-        Condition.Kind.CLASSIC_SNAPSHOT,
-        "take the classic snapshot %s".formatted(context.in(name)),
-        arguments);
-  }
-
-  private static Step made(
-      PlanContext context, String name, Condition.Kind kind, String title, List<String> arguments) {
-    return Step.of(
-            title,
-            LvmCommand.of("lvcreate", arguments),
-            new Condition.Made(context.groupUuid(), name, context.id().text(), kind))
-        .requiring(new Condition.NameFree(context.groupUuid(), name))
-        .undoneBy(LvmCommand.of("lvremove", "-y", context.in(name)));
+    var title = "take the classic snapshot %s".formatted(context.in(name));
+    return VolumePlans.creation(context, title, name, Condition.Kind.CLASSIC_SNAPSHOT, arguments);
   }
 
   /// The options that add the caller's tags and Lumeo's. A snapshot of an encrypted volume inherits
@@ -226,9 +184,8 @@ final class SnapshotPlans {
     return all.stream().flatMap(tag -> List.of("--addtag", tag).stream()).toList();
   }
 
-  static Draft<Step> cloneOf(PlanContext context, PlanBuilder builder, CreateClone change)
-      throws StorageFailure {
-    var source = originOf(context, change.source());
+  Draft<Step> cloneOf(CreateClone change) throws StorageFailure {
+    var source = originOf(change.source());
     Guards.snapshotNameIsFree(context, change.name());
     Names.checkTagsOfNew(change.tags());
     if (!source.isThin()) {
@@ -238,15 +195,14 @@ final class SnapshotPlans {
     }
     var tags = new TreeSet<>(change.tags());
     tags.add(OwnTags.CLONE);
-    return thin(context, builder, source, change.name(), change.active(), false, tags, "clone")
+    return thin(source, change.name(), change.active(), false, tags, "clone")
         .note(
             "a file system on it has the UUID of its source; to have it at boot, give it a new UUID, then: lumeo lvm maintain autoactivate %s",
             context.in(change.name()))
         .build();
   }
 
-  static Draft<Step> extendStore(
-      PlanContext context, PlanBuilder builder, ExtendSnapshotStore change) throws StorageFailure {
+  Draft<Step> extendStore(ExtendSnapshotStore change) throws StorageFailure {
     var snapshot = context.volume(change.snapshot());
     Guards.visible(snapshot);
     if (!snapshot.isClassicSnapshot()) {
@@ -266,16 +222,11 @@ final class SnapshotPlans {
           "the store of %s is as large as that, or as it can be".formatted(snapshot.fullName()));
     }
     context.checkRoom(extents - now, List.of());
+    var title =
+        "extend the store of %s to %s".formatted(snapshot.fullName(), context.size(extents));
     return builder
         .backUp()
-        .step(
-            Step.of(
-                    "extend the store of %s to %s"
-                        .formatted(snapshot.fullName(), context.size(extents)),
-                    LvmCommand.of("lvextend", "-l", Long.toString(extents), snapshot.fullName()),
-                    new Condition.Sized(
-                        snapshot.uuid(), snapshot.fullName(), extents * context.extentBytes()))
-                .requiring(new Condition.Named(snapshot.uuid(), snapshot.name())))
+        .step(GrowthPlans.extension(context, title, snapshot, extents))
         .expect(
             "%s: %d extents (%s) taken",
             context.groupName(), extents - now, context.size(extents - now))

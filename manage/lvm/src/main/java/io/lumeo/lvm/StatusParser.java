@@ -1,7 +1,6 @@
 package io.lumeo.lvm;
 
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,22 +22,19 @@ final class StatusParser {
   /// Every device by its name; of one with several targets, the first that says more than `Other`.
   static Map<String, TargetStatus> parse(String output) {
     var found = new LinkedHashMap<String, TargetStatus>();
-    output
-        .lines()
-        .forEach(line -> {
-          int colon = line.indexOf(": ");
-          if (colon > 0) {
-            var name = line.substring(0, colon);
-            line(line.substring(colon + 2)).ifPresent(status -> keep(found, name, status));
-          }
-        });
+    for (var line : output.lines().toList()) {
+      int colon = line.indexOf(": ");
+      if (colon > 0) {
+        line(line.substring(colon + 2))
+            .ifPresent(
+                status -> found.merge(line.substring(0, colon), status, StatusParser::moreTelling));
+      }
+    }
     return found;
   }
 
-  private static void keep(Map<String, TargetStatus> found, String name, TargetStatus status) {
-    if (found.get(name) == null || found.get(name) instanceof TargetStatus.Other) {
-      found.put(name, status);
-    }
+  private static TargetStatus moreTelling(TargetStatus first, TargetStatus next) {
+    return first instanceof TargetStatus.Other ? next : first;
   }
 
   /// `<start> <length> <target> <status…>`, in sectors.
@@ -71,7 +67,7 @@ final class StatusParser {
   private static TargetStatus pool(List<String> tokens) {
     var metadata = Fraction.parse(tokens.get(1));
     var data = Fraction.parse(tokens.get(2));
-    var flags = new LinkedHashSet<>(tokens.subList(4, tokens.size()));
+
     return new TargetStatus.ThinPool(
         Long.parseLong(tokens.get(0)),
         metadata.used(),
@@ -79,20 +75,8 @@ final class StatusParser {
         data.used(),
         data.total(),
         !tokens.get(3).equals("-"),
-        mode(flags),
-        flags.contains("error_if_no_space"),
-        flags.contains("needs_check"),
-        flags,
+        Set.copyOf(tokens.subList(4, tokens.size())),
         false);
-  }
-
-  private static TargetStatus.ThinPool.Mode mode(Set<String> flags) {
-    if (flags.contains("out_of_data_space")) {
-      return TargetStatus.ThinPool.Mode.OUT_OF_DATA_SPACE;
-    }
-    return flags.contains("ro")
-        ? TargetStatus.ThinPool.Mode.READ_ONLY
-        : TargetStatus.ThinPool.Mode.WRITE;
   }
 
   private static TargetStatus thin(String mapped) {

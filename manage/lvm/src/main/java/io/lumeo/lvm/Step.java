@@ -46,18 +46,14 @@ record Step(
     return new Step(title, arguments, "", List.of(), List.of(), done, false, List.of(0), SHORT);
   }
 
+  /// A step on an existing volume. Commands take names, so it must still have its name.
+  static Step on(VolumeRow volume, String title, List<String> arguments, Condition done) {
+    return of(title, arguments, done).requiring(new Condition.Named(volume.uuid(), volume.name()));
+  }
+
   /// A step that changes nothing of value.
   static Step harmless(String title, List<String> arguments) {
-    return new Step(
-        title,
-        arguments,
-        "",
-        List.of(),
-        List.of(),
-        new Condition.Repeated(),
-        true,
-        List.of(0),
-        SHORT);
+    return of(title, arguments, new Condition.Repeated()).leavingNothing();
   }
 
   /// Keeps a group's metadata in a file.

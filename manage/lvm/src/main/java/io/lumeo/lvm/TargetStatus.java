@@ -11,8 +11,7 @@ sealed interface TargetStatus {
   /// @param metadataUsedBlocks of 4 KiB
   /// @param dataUsedChunks of the pool's chunk size
   /// @param metadataSnapshotHeld whether a metadata snapshot is reserved: only one can be
-  /// @param mode what it can do now
-  /// @param needsCheck whether its metadata must be checked before they are written again
+  /// @param flags the words after its figures
   /// @param layered whether its device is the hidden `-tpool` one, which LVM sets up with the first
   ///   thin volume of its own
   record ThinPool(
@@ -22,9 +21,6 @@ sealed interface TargetStatus {
       long dataUsedChunks,
       long dataChunks,
       boolean metadataSnapshotHeld,
-      Mode mode,
-      boolean errorsWhenFull,
-      boolean needsCheck,
       Set<String> flags,
       boolean layered)
       implements TargetStatus {
@@ -39,11 +35,24 @@ sealed interface TargetStatus {
           dataUsedChunks,
           dataChunks,
           metadataSnapshotHeld,
-          mode,
-          errorsWhenFull,
-          needsCheck,
           flags,
           true);
+    }
+
+    Mode mode() {
+      if (flags.contains("out_of_data_space")) {
+        return Mode.OUT_OF_DATA_SPACE;
+      }
+      return flags.contains("ro") ? Mode.READ_ONLY : Mode.WRITE;
+    }
+
+    boolean errorsWhenFull() {
+      return flags.contains("error_if_no_space");
+    }
+
+    /// Whether its metadata must be checked before they are written again.
+    boolean needsCheck() {
+      return flags.contains("needs_check");
     }
 
     enum Mode {

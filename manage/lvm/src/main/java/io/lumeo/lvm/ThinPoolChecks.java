@@ -23,7 +23,9 @@ record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
       if (pool.isThin() && isOurs(pool)) {
         health(pool);
         growth(pool);
-        host.thinPool(pool).ifPresent(facts -> thinPool(pool, facts));
+        transactionId(pool);
+        spare(pool);
+        settings(pool);
       } else if (pool.isThin()) {
         symptoms.ruleOut(Trouble.POOL_NOT_WATCHED, pool.uuid());
         symptoms.ruleOut(Trouble.POOL_METADATA_FILLS_FIRST, pool.uuid());
@@ -33,15 +35,14 @@ record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
 
   /// What is exported or another host's is inactive here as it should be.
   private boolean isOurs(Pool pool) {
-    var group = host.groupOf(pool);
-    return group.uuid().equals(pool.uuid()) || group.health().state() != Health.State.UNKNOWN;
+    return group(pool).health().state() != Health.State.UNKNOWN;
   }
 
   /// A pool's health does not tell a mark for a check from a lost mirror or from full metadata.
   private void health(Pool pool) {
     var reason = pool.health().problem();
     var state = pool.health().state();
-    boolean isMarked = host.thinPool(pool).map(Checkup.ThinPool::needsCheck).orElse(false);
+    boolean isMarked = host.state().needsCheck(host.row(pool.uuid()));
     if (state == Health.State.UNKNOWN) {
       symptoms.add(
           Trouble.POOL_INACTIVE,
@@ -54,7 +55,7 @@ record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
       symptoms.add(Trouble.POOL_NEEDS_CHECK, pool, reason, List.of());
       symptoms.ruleOut(Trouble.POOL_READ_ONLY, pool.uuid());
     } else if (state == Health.State.DEGRADED) {
-      symptoms.add(Trouble.VOLUME_DEGRADED, pool, reason, VolumeChecks.redundancy(host.name(pool)));
+      symptoms.add(Trouble.VOLUME_DEGRADED, pool, reason, VolumeChecks.redundancy(name(pool)));
       symptoms.ruleOut(Trouble.POOL_NEEDS_CHECK, pool.uuid());
     }
   }
@@ -68,7 +69,7 @@ record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
       nobodyExtends(pool, promised);
       return;
     }
-    if (!host.lvm().watching().daemonRuns()) {
+    if (!host.state().settings().monitorAlive()) {
       symptoms.ruleOut(Trouble.POOL_NOT_WATCHED, pool.uuid()); // that is told once, of the host
     }
     if (self.watched() && pool.data().ratio() * 100 > self.thresholdPercent() + 2) {
@@ -93,7 +94,7 @@ record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
         Trouble.POOL_OVER_PROVISIONED,
         pool,
         "pool %s has %s and has promised %s to its volumes, and LVM does not extend it"
-            .formatted(host.name(pool), roughBytes(pool.data().sizeBytes()), roughBytes(promised)),
+            .formatted(name(pool), roughBytes(pool.data().sizeBytes()), roughBytes(promised)),
         host.advisor()
             .propose(
                 new Change.SetSelfExtension(
@@ -105,40 +106,38 @@ record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
         Trouble.POOL_NOT_EXTENDED,
         pool,
         "pool %s is %s full and LVM should have extended it at %d %%"
-            .formatted(host.name(pool), percent(pool.data().ratio()), self.thresholdPercent()),
+            .formatted(name(pool), percent(pool.data().ratio()), self.thresholdPercent()),
         Stream.concat(
                 host.advisor().extendData(pool).stream(), Stream.of(look("journalctl -u dm-event")))
             .toList());
   }
 
   private void overPromised(Pool pool, long promised) {
-    long reachable = pool.data().sizeBytes() + host.groupOf(pool).data().freeBytes();
+    long reachable = pool.data().sizeBytes() + group(pool).data().freeBytes();
     if (promised > reachable) {
       symptoms.add(
           Trouble.POOL_OVER_PROVISIONED,
           pool,
           true,
           "pool %s has promised %s to its volumes, and with all of its group it has %s"
-              .formatted(host.name(pool), roughBytes(promised), roughBytes(reachable)),
-          host.advisor().addDevice(host.groupOf(pool)));
+              .formatted(name(pool), roughBytes(promised), roughBytes(reachable)),
+          host.advisor().addDevice(group(pool)));
     }
   }
 
   // --- settings and metadata
 
-  private void thinPool(Pool pool, Checkup.ThinPool facts) {
-    transactionId(pool, facts);
-    spare(pool);
-
-    var name = host.name(pool);
-    if (facts.discards().equals("ignore")) {
+  private void settings(Pool pool) {
+    var name = name(pool);
+    if (host.row(pool.uuid()).discards().equals("ignore")) {
       symptoms.add(
           Trouble.DISCARDS_IGNORED,
           pool,
           "pool %s ignores discards".formatted(name),
           host.advisor().propose(new Change.SetDiscards(pool.uuid(), "passdown")));
     }
-    if (facts.metadataSnapshotHeld()) {
+    if (host.state().status().get(pool.uuid()) instanceof TargetStatus.ThinPool running
+        && running.metadataSnapshotHeld()) {
       symptoms.add(
           Trouble.METADATA_SNAPSHOT_HELD,
           pool,
@@ -150,18 +149,21 @@ record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
     }
   }
 
-  private void transactionId(Pool pool, Checkup.ThinPool facts) {
-    var reported = facts.reportedTransaction();
-    var kernel = facts.kernelTransaction();
-    if (reported.isEmpty() || kernel.isEmpty() || reported.getAsLong() == kernel.getAsLong()) {
+  /// LVM keeps no transaction id for a pool whose thin devices another program makes.
+  private void transactionId(Pool pool) {
+    var row = host.row(pool.uuid());
+    if (!(host.state().status().get(pool.uuid()) instanceof TargetStatus.ThinPool running)
+        || row.hasTransaction(running.transactionId())
+        || host.state().isUsedExternally(row)) {
       return;
     }
-    var name = host.name(pool);
+    var reported = row.segments().getFirst().transactionId();
+    var name = name(pool);
     symptoms.add(
         Trouble.TRANSACTION_ID_MISMATCH,
         pool,
         "pool %s is at transaction %d and LVM's metadata at %d"
-            .formatted(name, kernel.getAsLong(), reported.getAsLong()),
+            .formatted(name, running.transactionId(), reported.orElse(0)),
         List.of(
             look("dmsetup status --target thin-pool"),
             look("lvs -o+transaction_id " + quoted(name))));
@@ -169,27 +171,30 @@ record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
 
   private void spare(Pool pool) {
     var metadata = pool.metadata();
-    var group = host.lvm().group(host.groupOf(pool).uuid());
-    if (metadata == null || group.isEmpty() || group.get().spareBytes() >= metadata.sizeBytes()) {
+    long spare = host.group(pool).spareBytes();
+    if (metadata == null || spare >= metadata.sizeBytes()) {
       return;
     }
-    long spare = group.get().spareBytes();
-    var name = host.name(pool);
+    var name = name(pool);
+    var group = group(pool).name();
     symptoms.add(
         Trouble.NO_METADATA_SPARE,
         pool,
         spare == 0
-            ? "group %s has no spare for the metadata of pool %s"
-                .formatted(host.groupOf(pool).name(), name)
+            ? "group %s has no spare for the metadata of pool %s".formatted(group, name)
             : "the spare of group %s has %s and the metadata of pool %s %s"
-                .formatted(
-                    host.groupOf(pool).name(),
-                    roughBytes(spare),
-                    name,
-                    roughBytes(metadata.sizeBytes())),
+                .formatted(group, roughBytes(spare), name, roughBytes(metadata.sizeBytes())),
         List.of(
             manual(
                 "Keep %s free in the group. LVM makes a spare with the next pool or repair."
                     .formatted(roughBytes(metadata.sizeBytes() - spare)))));
+  }
+
+  private String name(Pool pool) {
+    return host.inventory().nameOf(pool);
+  }
+
+  private Pool group(Pool pool) {
+    return host.inventory().outermost(pool);
   }
 }

@@ -16,23 +16,20 @@ import java.util.TreeSet;
 
 /// Plans that move volumes to the trash, restore them and purge them. The trash is a name and two
 /// tags on the volume itself, so Lumeo keeps no state for it.
-final class TrashPlans {
+record TrashPlans(PlanContext context, PlanBuilder builder) {
   static final String TRASH_NAME = "lumeo-trash-";
 
-  private TrashPlans() {}
-
-  static Draft<Step> trash(PlanContext context, PlanBuilder builder, Trash change)
-      throws StorageFailure {
-    var volume = removable(context, change.volume());
+  Draft<Step> trash(Trash change) throws StorageFailure {
+    var volume = removable(change.volume());
     builder.touching(volume);
     if (change.timeToLive().isNegative()) {
       throw new Refused("nothing stays in the trash for less than no time");
     }
     var until = context.id().moment().plus(change.timeToLive());
     if (OwnTags.trashedNameIn(volume.tags()).isPresent()) {
-      return sooner(builder, volume, until);
+      return sooner(volume, until);
     }
-    var name = trashName(context, volume);
+    var name = trashName(volume);
     var tags = new TreeSet<>(Set.of(OwnTags.trash(volume.name()), OwnTags.trashUntil(until)));
     builder
         .backUp()
@@ -50,8 +47,7 @@ final class TrashPlans {
   }
 
   /// The expiry of a trashed volume may be brought forward to free space, never postponed.
-  private static Draft<Step> sooner(PlanBuilder builder, VolumeRow volume, Instant until)
-      throws StorageFailure {
+  private Draft<Step> sooner(VolumeRow volume, Instant until) throws StorageFailure {
     if (OwnTags.trashedUntilIn(volume.tags()).filter(end -> !until.isBefore(end)).isPresent()) {
       return builder.alreadySo("%s is in the trash already".formatted(volume.fullName()));
     }
@@ -65,7 +61,7 @@ final class TrashPlans {
         .build();
   }
 
-  private static String trashName(PlanContext context, VolumeRow volume) throws StorageFailure {
+  private String trashName(VolumeRow volume) throws StorageFailure {
     var brief = TRASH_NAME + context.id().brief();
     try {
       var full = brief + "-" + volume.name();
@@ -77,8 +73,7 @@ final class TrashPlans {
     }
   }
 
-  static Draft<Step> restore(PlanContext context, PlanBuilder builder, RestoreFromTrash change)
-      throws StorageFailure {
+  Draft<Step> restore(RestoreFromTrash change) throws StorageFailure {
     var volume = context.volume(change.volume());
     Guards.visible(volume);
     Guards.settled(volume);
@@ -108,19 +103,17 @@ final class TrashPlans {
     return tags;
   }
 
-  static Draft<Step> purge(PlanContext context, PlanBuilder builder, Purge change)
-      throws StorageFailure {
-    var volume = removable(context, change.volume());
-    checkExpired(context, volume);
-    return removal(builder, volume);
+  Draft<Step> purge(Purge change) throws StorageFailure {
+    var volume = removable(change.volume());
+    checkExpired(volume);
+    return removal(volume);
   }
 
-  static Draft<Step> delete(PlanContext context, PlanBuilder builder, Delete change)
-      throws StorageFailure {
-    var volume = removable(context, change.volume());
+  Draft<Step> delete(Delete change) throws StorageFailure {
+    var volume = removable(change.volume());
     change.check(volume.fullName(), volume.tags());
     wasNotRenamed(volume);
-    return removal(builder, volume);
+    return removal(volume);
   }
 
   private static void wasNotRenamed(VolumeRow volume) throws Refused {
@@ -132,7 +125,7 @@ final class TrashPlans {
     }
   }
 
-  private static VolumeRow removable(PlanContext context, String uuid) throws StorageFailure {
+  private VolumeRow removable(String uuid) throws StorageFailure {
     var volume = context.volume(uuid);
     Guards.visible(volume);
     Guards.isNotAPool(volume);
@@ -145,7 +138,7 @@ final class TrashPlans {
   }
 
   /// Removes a volume that has passed the guards.
-  static Draft<Step> removal(PlanBuilder builder, VolumeRow volume) {
+  Draft<Step> removal(VolumeRow volume) {
     var tags = new TreeSet<>(volume.tags());
     return builder
         .touching(volume)
@@ -168,7 +161,7 @@ final class TrashPlans {
   }
 
   /// Leftover inspection clones and incomplete copies may be purged at once.
-  private static void checkExpired(PlanContext context, VolumeRow volume) throws Refused {
+  private void checkExpired(VolumeRow volume) throws Refused {
     if (volume.tags().contains(OwnTags.VERIFY) || OwnTags.isArriving(volume.tags())) {
       return;
     }

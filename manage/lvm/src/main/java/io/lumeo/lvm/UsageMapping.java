@@ -1,6 +1,7 @@
 package io.lumeo.lvm;
 
 import io.lumeo.storage.Usage;
+import io.lumeo.storage.UsageSample;
 import java.util.OptionalDouble;
 import org.jspecify.annotations.Nullable;
 
@@ -8,6 +9,12 @@ import org.jspecify.annotations.Nullable;
 /// two decimals.
 final class UsageMapping {
   private UsageMapping() {}
+
+  static UsageSample sample(VolumeRow volume, @Nullable TargetStatus status) {
+    var health =
+        volume.isThinPool() ? Diagnosis.ofPool(volume, status) : Diagnosis.ofVolume(volume, status);
+    return new UsageSample(volume.uuid(), data(volume, status), metadata(volume, status), health);
+  }
 
   /// A pool's data, a thin volume's mapped bytes or a classic snapshot's store; null for other
   /// volumes, or if unknown.

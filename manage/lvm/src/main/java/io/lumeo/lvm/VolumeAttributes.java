@@ -1,202 +1,74 @@
 package io.lumeo.lvm;
 
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.ArrayList;
+import java.util.List;
 
-/// Parsed `lv_attr`: its ten letters, after lvs(8) and `lv_attr_dup_with_info_and_seg_status` of
-/// lvm2. The report's named fields are preferred; where both exist they are compared.
-///
-/// A letter that is not known, from an LVM newer than this program, is the `OTHER` of its position.
-record VolumeAttributes(
-    Type type,
-    Permission permission,
-    Allocation allocation,
-    boolean allocationLocked,
-    boolean fixedMinor,
-    State state,
-    TriState open,
-    Target target,
-    boolean zeroes,
-    Health health,
-    boolean skipsActivation) {
+/// The letters of `lv_attr` that Lumeo uses, after lvs(8) and
+/// `lv_attr_dup_with_info_and_seg_status` of lvm2. The report's named fields are preferred; where
+/// both exist they are compared.
 
-  /// What kind of volume it is. An origin hides that it is thin or a mirror.
-  enum Type {
-    PLAIN('-'),
-    PVMOVE('p'),
-    CONVERTING('c'),
-    ORIGIN('o'),
-    ORIGIN_MERGING('O'),
-    METADATA('e'),
-    CACHE('C'),
-    INTEGRITY('g'),
-    RAID('r'),
-    RAID_NOT_SYNCED('R'),
-    MIRROR('m'),
-    MIRROR_NOT_SYNCED('M'),
-    THIN('V'),
-    SNAPSHOT_MERGING('S'),
-    SNAPSHOT('s'),
-    VDO_POOL('d'),
-    VDO_DATA('D'),
-    VIRTUAL('v'),
-    THIN_POOL('t'),
-    THIN_POOL_DATA('T'),
-    IMAGE('i'),
-    IMAGE_OUT_OF_SYNC('I'),
-    MIRROR_LOG('l'),
-    OTHER('?');
-
-    private final char letter;
-
-    Type(char letter) {
-      this.letter = letter;
-    }
+record VolumeAttributes(AttributeString letters) {
+  /// Whether it is the temporary volume of a `pvmove`.
+  boolean isMove() {
+    return letters.is(1, 'p');
   }
 
-  enum Permission {
-    WRITEABLE('w'),
-    READ_ONLY('r'),
-    /// Activated read-only though it is writeable.
-    READ_ONLY_OVERRIDE('R'),
-    OTHER('?');
-
-    private final char letter;
-
-    Permission(char letter) {
-      this.letter = letter;
-    }
+  boolean isMergingOrigin() {
+    return letters.is(1, 'O');
   }
 
-  enum Allocation {
-    CONTIGUOUS('c'),
-    CLING('l'),
-    NORMAL('n'),
-    ANYWHERE('a'),
-    INHERITED('i'),
-    OTHER('?');
-
-    private final char letter;
-
-    Allocation(char letter) {
-      this.letter = letter;
-    }
+  boolean isMergingSnapshot() {
+    return letters.is(1, 'S');
   }
 
-  enum State {
-    INACTIVE('-'),
-    ACTIVE('a'),
-    SUSPENDED('s'),
-    /// A classic snapshot that has overflowed.
-    INVALID('I'),
-    INVALID_SUSPENDED('S'),
-    MERGE_FAILED('m'),
-    MERGE_FAILED_SUSPENDED('M'),
-    DEVICE_WITHOUT_TABLE('d'),
-    INACTIVE_TABLE('i'),
-    CHECK_NEEDED('c'),
-    CHECK_NEEDED_SUSPENDED('C'),
-    HISTORICAL('h'),
-    UNKNOWN('X'),
-    OTHER('?');
-
-    private final char letter;
-
-    State(char letter) {
-      this.letter = letter;
-    }
+  /// Whether it is a classic snapshot that has overflowed, suspended or not.
+  boolean isInvalid() {
+    return letters.is(5, 'I') || letters.is(5, 'S');
   }
 
-  enum Target {
-    NONE('-'),
-    THIN('t'),
-    CACHE('C'),
-    RAID('r'),
-    MIRROR('m'),
-    SNAPSHOT('s'),
-    UNKNOWN('u'),
-    VIRTUAL('v'),
-    OTHER('?');
-
-    private final char letter;
-
-    Target(char letter) {
-      this.letter = letter;
-    }
+  /// Whether its allocation policy, locked or not, is `contiguous`, or inherited from such a group.
+  boolean isContiguous(GroupAttributes group) {
+    char policy = Character.toLowerCase(letters.at(3));
+    return policy == 'c' || (policy == 'i' && group.contiguous());
   }
 
-  /// What is not well. Some letters mean something else with another type of volume.
-  enum Health {
-    OK('-'),
-    PARTIAL('p'),
-    REFRESH_OR_REPAIR('r'),
-    MISMATCHES('m'),
-    WRITE_MOSTLY('w'),
-    RESHAPING('s'),
-    REMOVE_AFTER_RESHAPE('R'),
-    FAILED('F'),
-    OUT_OF_DATA('D'),
-    METADATA_READ_ONLY('M'),
-    ERROR('E'),
-    UNKNOWN('X'),
-    OTHER('?');
-
-    private final char letter;
-
-    Health(char letter) {
-      this.letter = letter;
+  /// One warning for each volume whose letters and named fields differ. Both come from the same
+  /// LVM, so a mismatch means that Lumeo misreads one of them.
+  static List<String> mismatches(LvmReport report) {
+    var found = new ArrayList<String>();
+    for (var volume : report.volumes().filter(any -> !any.historical()).toList()) {
+      var text = volume.row().text("lv_attr");
+      var what = volume.attributes().differencesFrom(volume);
+      if (!text.isEmpty() && !what.isEmpty()) {
+        found.add(
+            "LVM says two things of %s: its letters %s and its fields differ about %s"
+                .formatted(volume.fullName(), text, String.join(", ", what)));
+      }
     }
+    return found;
   }
 
-  private static final Map<Character, Type> TYPES = new TreeMap<>();
-  private static final Map<Character, Permission> PERMISSIONS = new TreeMap<>();
-  private static final Map<Character, Allocation> ALLOCATIONS = new TreeMap<>();
-  private static final Map<Character, State> STATES = new TreeMap<>();
-  private static final Map<Character, Target> TARGETS = new TreeMap<>();
-  private static final Map<Character, Health> HEALTHS = new TreeMap<>();
-
-  static {
-    for (var type : Type.values()) {
-      TYPES.put(type.letter, type);
+  /// The type letter of an origin hides that it is thin, so only some types are compared both ways.
+  private List<String> differencesFrom(VolumeRow volume) {
+    var what = new ArrayList<String>();
+    if (letters.is(10, 'k') != volume.skipsActivation()) {
+      what.add("whether activation skips it");
     }
-    for (var permission : Permission.values()) {
-      PERMISSIONS.put(permission.letter, permission);
+    if (letters.is(2, volume.readOnly() ? 'w' : 'r')) {
+      what.add("whether it is read-only");
     }
-    for (var allocation : Allocation.values()) {
-      ALLOCATIONS.put(allocation.letter, allocation);
+    if (letters.is(6, 'o') && volume.open() == TriState.NO) {
+      what.add("whether it is open");
     }
-    for (var state : State.values()) {
-      STATES.put(state.letter, state);
+    if (letters.is(1, 't') != volume.isThinPool()) {
+      what.add("whether it is a thin pool");
     }
-    for (var target : Target.values()) {
-      TARGETS.put(target.letter, target);
+    if (letters.is(1, 'V') && !volume.isThin()) {
+      what.add("whether it is thin");
     }
-    for (var health : Health.values()) {
-      HEALTHS.put(health.letter, health);
+    if (letters.is(1, 's') && !volume.isClassicSnapshot()) {
+      what.add("whether it is a classic snapshot");
     }
-  }
-
-  static VolumeAttributes parse(String letters) {
-    var a = new AttributeString(letters);
-    return new VolumeAttributes(
-        TYPES.getOrDefault(a.at(1), Type.OTHER),
-        PERMISSIONS.getOrDefault(a.at(2), Permission.OTHER),
-        ALLOCATIONS.getOrDefault(Character.toLowerCase(a.at(3)), Allocation.OTHER),
-        Character.isUpperCase(a.at(3)),
-        a.is(4, 'm'),
-        STATES.getOrDefault(a.at(5), State.OTHER),
-        open(a.at(6)),
-        TARGETS.getOrDefault(a.at(7), Target.OTHER),
-        a.is(8, 'z'),
-        HEALTHS.getOrDefault(a.at(9), Health.OTHER),
-        a.is(10, 'k'));
-  }
-
-  private static TriState open(char letter) {
-    return switch (letter) {
-      case 'o' -> TriState.YES;
-      case 'X' -> TriState.UNKNOWN;
-      default -> TriState.NO;
-    };
+    return what;
   }
 }

@@ -5,13 +5,13 @@ import static io.lumeo.storage.Advice.manual;
 import static io.lumeo.storage.Words.quoted;
 import static io.lumeo.storage.Words.roughBytes;
 
+import io.lumeo.lvm.HostState.Content;
 import io.lumeo.storage.Advice;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.Maintenance;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.Pool;
 import io.lumeo.storage.Symptoms;
 import io.lumeo.storage.Trouble;
 import io.lumeo.storage.Volume;
@@ -23,7 +23,8 @@ record VolumeChecks(CheckedHost host, Symptoms symptoms) {
   void run() {
     for (var volume : host.inventory().volumes()) {
       repairCopy(volume);
-      host.facts(volume).ifPresent(facts -> lvm(volume, facts));
+      state(volume, host.row(volume.uuid()));
+      host.state().content(volume.uuid()).ifPresent(content -> content(volume, content));
     }
   }
 
@@ -36,7 +37,7 @@ record VolumeChecks(CheckedHost host, Symptoms symptoms) {
   }
 
   private void repairCopy(Volume volume) {
-    var name = host.name(volume);
+    var name = name(volume);
     if (volume.tags().contains(OwnTags.REPAIRED) || volume.name().matches(".*_meta[0-9]+")) {
       symptoms.add(
           Trouble.REPAIR_COPY_KEPT,
@@ -46,9 +47,9 @@ record VolumeChecks(CheckedHost host, Symptoms symptoms) {
     }
   }
 
-  private void lvm(Volume volume, Checkup.LogicalVolume facts) {
-    var name = host.name(volume);
-    if (facts.suspended()) {
+  private void state(Volume volume, VolumeRow row) {
+    var name = name(volume);
+    if (row.suspended().isYes()) {
       symptoms.ruleOut(Trouble.VOLUME_DEGRADED, volume.uuid());
       symptoms.ruleOut(Trouble.VOLUME_FAILED, volume.uuid());
       symptoms.add(
@@ -58,27 +59,31 @@ record VolumeChecks(CheckedHost host, Symptoms symptoms) {
               ? volume.health().problem()
               : "%s is suspended".formatted(name),
           List.of(
-              look("dmsetup info " + quoted(name.replace("-", "--").replace('/', '-'))),
+              look("dmsetup info " + quoted(row.deviceName())),
               manual("If what suspended it no longer runs, resume it; see dmsetup(8).")));
     } else if (volume.health().state() == Health.State.DEGRADED && !volume.isSnapshot()) {
       symptoms.add(Trouble.VOLUME_DEGRADED, volume, volume.health().problem(), redundancy(name));
     }
-    if (facts.skipsActivation() && !volume.isSnapshot() && !mayPassForAnother(volume)) {
+    if (row.skipsActivation() && !volume.isSnapshot() && !mayPassForAnother(volume)) {
       symptoms.add(
           Trouble.ACTIVATION_SKIPPED,
           volume,
           "%s is marked to be skipped when volumes are activated".formatted(name),
           host.maintain(volume.uuid(), Maintenance.AUTOACTIVATE));
     }
-    if (facts.ambivalent()) {
+  }
+
+  private void content(Volume volume, Content content) {
+    var name = name(volume);
+    if (content.ambivalent()) {
       symptoms.add(
           Trouble.SIGNATURES_AMBIGUOUS,
           volume,
           "%s bears the signatures of several file systems".formatted(name),
           List.of(look("wipefs --no-act " + quoted("/dev/" + name))));
     }
-    readOnlyMount(volume, facts);
-    behind(volume, facts);
+    readOnlyMount(volume, content);
+    behind(volume, content);
   }
 
   /// A clone is rightly skipped at boot until its file system is known to have a UUID of its own.
@@ -100,10 +105,10 @@ record VolumeChecks(CheckedHost host, Symptoms symptoms) {
     return Optional.ofNullable(volume.fileSystem()).map(FileSystem::uuid);
   }
 
-  private void readOnlyMount(Volume volume, Checkup.LogicalVolume facts) {
+  private void readOnlyMount(Volume volume, Content content) {
     var fileSystem = volume.fileSystem();
     if (fileSystem == null
-        || !facts.mountedReadOnly()
+        || !content.mountedReadOnly()
         || volume.readOnly()
         || volume.isSnapshot()) {
       return;
@@ -112,15 +117,15 @@ record VolumeChecks(CheckedHost host, Symptoms symptoms) {
         Trouble.MOUNTED_READ_ONLY,
         volume,
         "%s could be written and is mounted read-only at %s"
-            .formatted(host.name(volume), fileSystem.mountPoint()),
+            .formatted(name(volume), fileSystem.mountPoint()),
         List.of(look("dmesg"), look("findmnt " + quoted(String.valueOf(fileSystem.mountPoint())))));
   }
 
   /// An extension that ended before its file system had grown.
-  private void behind(Volume volume, Checkup.LogicalVolume facts) {
+  private void behind(Volume volume, Content content) {
     var fileSystem = volume.fileSystem();
-    var spanned = facts.fileSystemBytes();
-    long unit = host.groupOf(volume).map(Pool::unitBytes).orElse(0L);
+    var spanned = content.sizeBytes();
+    long unit = host.extentBytes(volume);
     if (fileSystem == null
         || spanned == null
         || volume.isSnapshot()
@@ -137,10 +142,14 @@ record VolumeChecks(CheckedHost host, Symptoms symptoms) {
         volume,
         "%s has %s and its %s file system only %s"
             .formatted(
-                host.name(volume),
+                name(volume),
                 roughBytes(volume.sizeBytes()),
                 fileSystem.type(),
                 roughBytes(spanned)),
         advice);
+  }
+
+  private String name(Volume volume) {
+    return host.inventory().nameOf(volume);
   }
 }

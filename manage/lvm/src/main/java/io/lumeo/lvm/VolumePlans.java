@@ -9,16 +9,15 @@ import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Refused;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
 /// Plans that make, name, tag and activate volumes.
-final class VolumePlans {
-  private VolumePlans() {}
+record VolumePlans(PlanContext context, PlanBuilder builder) {
 
-  static Draft<Step> create(PlanContext context, PlanBuilder builder, CreateVolume change)
-      throws StorageFailure {
+  Draft<Step> create(CreateVolume change) throws StorageFailure {
     Guards.nameIsFree(context, change.name());
     Names.checkTagsOfNew(change.tags());
     if (change.sizeBytes() <= 0) {
@@ -33,37 +32,33 @@ final class VolumePlans {
     }
     builder.backUp();
     return change.pool().equals(context.groupUuid())
-        ? thick(context, builder, change, extents)
-        : thin(context, builder, change, extents);
+        ? thick(change, extents)
+        : thin(change, extents);
   }
 
-  private static Draft<Step> thick(
-      PlanContext context, PlanBuilder builder, CreateVolume change, long extents)
-      throws StorageFailure {
+  private Draft<Step> thick(CreateVolume change, long extents) throws StorageFailure {
     context.checkRoom(extents, List.of());
     // -y: old signatures in the space it happens to get are nobody's and are wiped.
     var arguments =
         new ArrayList<>(List.of("-y", "-Wy", "-l", Long.toString(extents), "-n", change.name()));
-    arguments.addAll(tagsOf(context, change));
+    arguments.addAll(tagsOf(change));
     arguments.add(context.groupName());
-    return made(context, builder, change, Condition.Kind.THICK, arguments)
+    return made(change, Condition.Kind.THICK, arguments)
         .expect("a volume %s of %s", context.in(change.name()), context.size(extents))
         .expect("%s: %d extents taken", context.groupName(), extents)
         .build();
   }
 
-  private static Draft<Step> thin(
-      PlanContext context, PlanBuilder builder, CreateVolume change, long extents)
-      throws StorageFailure {
+  private Draft<Step> thin(CreateVolume change, long extents) throws StorageFailure {
     var pool = context.volume(change.pool());
     Guards.isAPool(pool);
     Guards.poolAdmits(context, pool);
     var arguments =
         new ArrayList<>(
             List.of("-T", "-V", extents * context.extentBytes() + "b", "-n", change.name()));
-    arguments.addAll(tagsOf(context, change));
+    arguments.addAll(tagsOf(change));
     arguments.add(pool.fullName());
-    return made(context, builder, change, Condition.Kind.THIN, arguments)
+    return made(change, Condition.Kind.THIN, arguments)
         .expect(
             "a thin volume %s of %s in %s",
             context.in(change.name()), context.size(extents), pool.fullName())
@@ -71,7 +66,7 @@ final class VolumePlans {
         .build();
   }
 
-  private static List<String> tagsOf(PlanContext context, CreateVolume change) {
+  private List<String> tagsOf(CreateVolume change) {
     var tags = new TreeSet<>(change.tags());
     if (change.keyFile() != null) {
       tags.add(OwnTags.keyFile(change.keyFile()));
@@ -79,35 +74,34 @@ final class VolumePlans {
     return SnapshotPlans.tagsOf(context, tags, null);
   }
 
-  private static PlanBuilder made(
-      PlanContext context,
-      PlanBuilder builder,
-      CreateVolume change,
-      Condition.Kind kind,
-      List<String> arguments) {
-    builder.step(made(context, change.name(), kind, arguments));
+  private PlanBuilder made(CreateVolume change, Condition.Kind kind, List<String> arguments) {
+    builder.step(creation(context, change.name(), kind, arguments));
     if (change.keyFile() != null) {
-      EncryptionPlans.encrypt(context, builder, change.name(), kind, change.keyFile());
+      new EncryptionPlans(context, builder).encrypt(change.name(), kind, change.keyFile());
     }
     return builder;
   }
 
-  static Step made(PlanContext context, String name, Condition.Kind kind, List<String> arguments) {
-    return Step.of(
-            "make the volume %s".formatted(context.in(name)),
-            LvmCommand.of("lvcreate", arguments),
-            new Condition.Made(context.groupUuid(), name, context.id().text(), kind))
+  /// The `lvcreate` step of any new volume, snapshot or pool.
+  static Step creation(
+      PlanContext context, String title, String name, Condition.Kind kind, List<String> arguments) {
+    return Step.of(title, LvmCommand.of("lvcreate", arguments), context.made(name, kind))
         .requiring(new Condition.NameFree(context.groupUuid(), name))
         .undoneBy(LvmCommand.of("lvremove", "-y", context.in(name)));
   }
 
-  static Draft<Step> activate(PlanContext context, PlanBuilder builder, Activate change)
-      throws StorageFailure {
+  static Step creation(
+      PlanContext context, String name, Condition.Kind kind, List<String> arguments) {
+    return creation(
+        context, "make the volume %s".formatted(context.in(name)), name, kind, arguments);
+  }
+
+  Draft<Step> activate(Activate change) throws StorageFailure {
     var volume = context.volume(change.volume());
     Guards.visible(volume);
     builder.touching(volume);
     if (change.active() && volume.active() && Guards.hasMerge(volume)) {
-      return completeMerge(context, builder, volume);
+      return completeMerge(volume);
     }
     if (volume.active() == change.active()) {
       return builder.alreadySo(
@@ -118,11 +112,10 @@ final class VolumePlans {
     }
     return change.active()
         ? builder.step(activation(volume, volume.name())).build()
-        : deactivate(context, builder, volume);
+        : deactivate(volume);
   }
 
-  private static Draft<Step> completeMerge(
-      PlanContext context, PlanBuilder builder, VolumeRow volume) throws StorageFailure {
+  private Draft<Step> completeMerge(VolumeRow volume) throws StorageFailure {
     Guards.notInUse(volume);
     var snapshot =
         context.group().volumes().stream()
@@ -193,8 +186,7 @@ final class VolumePlans {
         .undoneBy(LvmCommand.of("lvchange", "-ay", "-K", full));
   }
 
-  private static Draft<Step> deactivate(PlanContext context, PlanBuilder builder, VolumeRow volume)
-      throws StorageFailure {
+  private Draft<Step> deactivate(VolumeRow volume) throws StorageFailure {
     if (volume.isClassicSnapshot()) {
       throw new Refused(
           "%s is a classic snapshot, and deactivating it would take its origin down too"
@@ -209,8 +201,7 @@ final class VolumePlans {
     return builder.step(deactivation(volume, volume.name())).build();
   }
 
-  static Draft<Step> rename(PlanContext context, PlanBuilder builder, Rename change)
-      throws StorageFailure {
+  Draft<Step> rename(Rename change) throws StorageFailure {
     var volume = context.volume(change.volume());
     Guards.visible(volume);
     Guards.settled(volume);
@@ -239,8 +230,7 @@ final class VolumePlans {
         .undoneBy(LvmCommand.of("lvrename", context.groupName(), newName, volume.name()));
   }
 
-  static Draft<Step> setTags(PlanContext context, PlanBuilder builder, SetTags change)
-      throws StorageFailure {
+  Draft<Step> setTags(SetTags change) throws StorageFailure {
     var volume = context.volume(change.volume());
     Guards.visible(volume);
     Names.checkTags(change.add());
@@ -276,15 +266,11 @@ final class VolumePlans {
         .undoneBy(LvmCommand.of("lvchange", tagOptions(remove, add, full)));
   }
 
-  private static List<String> tagOptions(
-      SortedSet<String> add, SortedSet<String> remove, String fullName) {
+  static List<String> tagOptions(
+      Collection<String> add, Collection<String> remove, String fullName) {
     var arguments = new ArrayList<String>();
-    for (var tag : remove) {
-      arguments.addAll(List.of("--deltag", tag));
-    }
-    for (var tag : add) {
-      arguments.addAll(List.of("--addtag", tag));
-    }
+    remove.forEach(tag -> arguments.addAll(List.of("--deltag", tag)));
+    add.forEach(tag -> arguments.addAll(List.of("--addtag", tag)));
     arguments.add(fullName);
     return arguments;
   }

@@ -5,7 +5,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -50,12 +49,17 @@ record VolumeRow(Row row, List<SegmentRow> segments) {
     return path.isEmpty() ? null : path;
   }
 
+  /// Its name in `dmsetup`.
+  String deviceName() {
+    return LvmNameRules.deviceName(group(), name());
+  }
+
   String deviceMapperPath() {
     return row.text("lv_dm_path");
   }
 
   VolumeAttributes attributes() {
-    return VolumeAttributes.parse(row.text("lv_attr"));
+    return new VolumeAttributes(new AttributeString(row.text("lv_attr")));
   }
 
   long sizeBytes() {
@@ -170,9 +174,7 @@ record VolumeRow(Row row, List<SegmentRow> segments) {
 
   /// Whether it is a classic snapshot that has overflowed: its content is lost.
   boolean snapshotInvalid() {
-    return row.flag("lv_snapshot_invalid").isYes()
-        || attributes().state() == VolumeAttributes.State.INVALID
-        || attributes().state() == VolumeAttributes.State.INVALID_SUSPENDED;
+    return row.flag("lv_snapshot_invalid").isYes() || attributes().isInvalid();
   }
 
   TriState checkNeeded() {
@@ -189,6 +191,16 @@ record VolumeRow(Row row, List<SegmentRow> segments) {
     return row.text("lv_when_full").equals("error");
   }
 
+  /// A thin pool's `ignore`, `nopassdown` or `passdown`; empty for other volumes.
+  String discards() {
+    return segments.isEmpty() ? "" : segments.getFirst().discards();
+  }
+
+  /// Whether dmeventd was told to watch it.
+  boolean monitored() {
+    return segments.stream().anyMatch(SegmentRow::monitored);
+  }
+
   OptionalDouble dataPercent() {
     return row.percent("data_percent");
   }
@@ -197,16 +209,13 @@ record VolumeRow(Row row, List<SegmentRow> segments) {
     return row.percent("metadata_percent");
   }
 
-  OptionalLong mismatches() {
-    return row.number("raid_mismatch_count");
-  }
-
-  OptionalLong kernelMajor() {
-    return row.number("lv_kernel_major");
-  }
-
-  OptionalLong kernelMinor() {
-    return row.number("lv_kernel_minor");
+  /// The kernel's `major:minor`, or `none` while it is inactive.
+  String deviceNumber() {
+    var major = row.number("lv_kernel_major");
+    var minor = row.number("lv_kernel_minor");
+    return major.isPresent() && minor.isPresent()
+        ? major.getAsLong() + ":" + minor.getAsLong()
+        : "none";
   }
 
   boolean historical() {

@@ -2,11 +2,6 @@ package io.lumeo.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.lvm.VolumeAttributes.Allocation;
-import io.lumeo.lvm.VolumeAttributes.Health;
-import io.lumeo.lvm.VolumeAttributes.Permission;
-import io.lumeo.lvm.VolumeAttributes.State;
-import io.lumeo.lvm.VolumeAttributes.Target;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -15,92 +10,88 @@ class AttributesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "twi-aotz--, THIN_POOL, ACTIVE, OK",
-    "twi-aotzD-, THIN_POOL, ACTIVE, OUT_OF_DATA",
-    "twi-cotzM-, THIN_POOL, CHECK_NEEDED, METADATA_READ_ONLY",
-    "owi-a-tz--, ORIGIN, ACTIVE, OK",
-    "Vwi---tz-k, THIN, INACTIVE, OK",
-    "Vwi-aotzF-, THIN, ACTIVE, FAILED",
-    "swi-a-s---, SNAPSHOT, ACTIVE, OK",
-    "swi-I-s---, SNAPSHOT, INVALID, OK",
-    "swi-S-s---, SNAPSHOT, INVALID_SUSPENDED, OK",
-    "swi-m-s---, SNAPSHOT, MERGE_FAILED, OK",
-    "swi-M-s---, SNAPSHOT, MERGE_FAILED_SUSPENDED, OK",
-    "Owi-aotz--, ORIGIN_MERGING, ACTIVE, OK",
-    "Swi---tz--, SNAPSHOT_MERGING, INACTIVE, OK",
-    "twi-aotzp-, THIN_POOL, ACTIVE, PARTIAL",
-    "-wi-XX----, PLAIN, UNKNOWN, OK",
-    "-wi-s-----, PLAIN, SUSPENDED, OK",
-    "-wi-d-----, PLAIN, DEVICE_WITHOUT_TABLE, OK",
-    "-wi-i-----, PLAIN, INACTIVE_TABLE, OK",
-    "twi-C-tz--, THIN_POOL, CHECK_NEEDED_SUSPENDED, OK",
-    "Vwi-h-----, THIN, HISTORICAL, OK",
-    "rwi-a-r-r-, RAID, ACTIVE, REFRESH_OR_REPAIR",
-    "rwi-a-r-m-, RAID, ACTIVE, MISMATCHES",
-    "rwi-a-r-w-, RAID, ACTIVE, WRITE_MOSTLY",
-    "rwi-a-r-s-, RAID, ACTIVE, RESHAPING",
-    "rwi-a-r-R-, RAID, ACTIVE, REMOVE_AFTER_RESHAPE",
-    "Rwi-a-r---, RAID_NOT_SYNCED, ACTIVE, OK",
-    "mwi-a-m---, MIRROR, ACTIVE, OK",
-    "Mwi-a-m---, MIRROR_NOT_SYNCED, ACTIVE, OK",
-    "Cwi-a-C-E-, CACHE, ACTIVE, ERROR",
-    "gwi-a-----, INTEGRITY, ACTIVE, OK",
-    "dwi-a-v-X-, VDO_POOL, ACTIVE, UNKNOWN",
-    "Dwi-a-----, VDO_DATA, ACTIVE, OK",
-    "vwi-a-v---, VIRTUAL, ACTIVE, OK",
-    "Twi-ao----, THIN_POOL_DATA, ACTIVE, OK",
-    "ewi-------, METADATA, INACTIVE, OK",
-    "iwi-aor---, IMAGE, ACTIVE, OK",
-    "Iwi-aor---, IMAGE_OUT_OF_SYNC, ACTIVE, OK",
-    "lwi-aom---, MIRROR_LOG, ACTIVE, OK",
-    "pwC---m---, PVMOVE, INACTIVE, OK",
-    "cwi-a-----, CONVERTING, ACTIVE, OK",
-    "zwi-?---?-, OTHER, OTHER, OTHER",
+    "twi-aotz--, THIN_POOL, ACTIVE",
+    "twi-aotzD-, THIN_POOL, ACTIVE",
+    "twi-cotzM-, THIN_POOL, CHECK_NEEDED",
+    "owi-a-tz--, ORIGIN, ACTIVE",
+    "Vwi---tz-k, THIN, INACTIVE",
+    "Vwi-aotzF-, THIN, ACTIVE",
+    "swi-a-s---, SNAPSHOT, ACTIVE",
+    "swi-I-s---, SNAPSHOT, INVALID",
+    "swi-S-s---, SNAPSHOT, INVALID_SUSPENDED",
+    "swi-m-s---, SNAPSHOT, MERGE_FAILED",
+    "swi-M-s---, SNAPSHOT, MERGE_FAILED_SUSPENDED",
+    "Owi-aotz--, ORIGIN_MERGING, ACTIVE",
+    "Swi---tz--, SNAPSHOT_MERGING, INACTIVE",
+    "twi-aotzp-, THIN_POOL, ACTIVE",
+    "-wi-XX----, PLAIN, UNKNOWN",
+    "-wi-s-----, PLAIN, SUSPENDED",
+    "-wi-d-----, PLAIN, DEVICE_WITHOUT_TABLE",
+    "-wi-i-----, PLAIN, INACTIVE_TABLE",
+    "twi-C-tz--, THIN_POOL, CHECK_NEEDED_SUSPENDED",
+    "Vwi-h-----, THIN, HISTORICAL",
+    "rwi-a-r-r-, RAID, ACTIVE",
+    "rwi-a-r-m-, RAID, ACTIVE",
+    "rwi-a-r-w-, RAID, ACTIVE",
+    "rwi-a-r-s-, RAID, ACTIVE",
+    "rwi-a-r-R-, RAID, ACTIVE",
+    "Rwi-a-r---, RAID_NOT_SYNCED, ACTIVE",
+    "mwi-a-m---, MIRROR, ACTIVE",
+    "Mwi-a-m---, MIRROR_NOT_SYNCED, ACTIVE",
+    "Cwi-a-C-E-, CACHE, ACTIVE",
+    "gwi-a-----, INTEGRITY, ACTIVE",
+    "dwi-a-v-X-, VDO_POOL, ACTIVE",
+    "Dwi-a-----, VDO_DATA, ACTIVE",
+    "vwi-a-v---, VIRTUAL, ACTIVE",
+    "Twi-ao----, THIN_POOL_DATA, ACTIVE",
+    "ewi-------, METADATA, INACTIVE",
+    "iwi-aor---, IMAGE, ACTIVE",
+    "Iwi-aor---, IMAGE_OUT_OF_SYNC, ACTIVE",
+    "lwi-aom---, MIRROR_LOG, ACTIVE",
+    "pwC---m---, PVMOVE, INACTIVE",
+    "cwi-a-----, CONVERTING, ACTIVE",
+    "zwi-?---?-, OTHER, OTHER",
   })
-  void theLettersOfAVolumeAreRead(
-      String letters, VolumeAttributes.Type type, State state, Health health) {
-    var attributes = VolumeAttributes.parse(letters);
-    assertThat(attributes.type()).isEqualTo(type);
-    assertThat(attributes.state()).isEqualTo(state);
-    assertThat(attributes.health()).isEqualTo(health);
+  void theLettersOfAVolumeAreRead(String letters, String type, String state) {
+    var attributes = of(letters);
+    assertThat(attributes.isMove()).isEqualTo(type.equals("PVMOVE"));
+    assertThat(attributes.isMergingOrigin()).isEqualTo(type.equals("ORIGIN_MERGING"));
+    assertThat(attributes.isMergingSnapshot()).isEqualTo(type.equals("SNAPSHOT_MERGING"));
+    assertThat(attributes.isInvalid()).isEqualTo(state.startsWith("INVALID"));
   }
 
   @Test
-  void eachPositionHasItsMeaning() {
-    var attributes = VolumeAttributes.parse("VRCmaotz-k");
-    assertThat(attributes.permission()).isEqualTo(Permission.READ_ONLY_OVERRIDE);
-    assertThat(attributes.allocation()).isEqualTo(Allocation.CONTIGUOUS);
-    assertThat(attributes.allocationLocked()).isTrue();
-    assertThat(attributes.fixedMinor()).isTrue();
-    assertThat(attributes.open()).isEqualTo(TriState.YES);
-    assertThat(attributes.target()).isEqualTo(Target.THIN);
-    assertThat(attributes.zeroes()).isTrue();
-    assertThat(attributes.skipsActivation()).isTrue();
-    var plain = VolumeAttributes.parse("-rlX-X-u--");
-    assertThat(plain.permission()).isEqualTo(Permission.READ_ONLY);
-    assertThat(plain.allocation()).isEqualTo(Allocation.CLING);
-    assertThat(plain.allocationLocked()).isFalse();
-    assertThat(plain.open()).isEqualTo(TriState.UNKNOWN);
+  void theAllocationPolicyIsItsOwnOrItsGroups() {
+    var normal = GroupAttributes.parse("wz--n-");
+    var contiguous = GroupAttributes.parse("wz--c-");
+    assertThat(of("VRCmaotz-k").isContiguous(normal)).as("locked").isTrue();
+    assertThat(of("-wc-a-----").isContiguous(normal)).isTrue();
+    assertThat(of("-wi-a-----").isContiguous(contiguous)).isTrue();
+    assertThat(of("-wi-a-----").isContiguous(normal)).isFalse();
+    assertThat(of("-rlX-X-u--").isContiguous(contiguous)).isFalse();
   }
 
   @Test
   void anOlderOrEmptyStringIsReadAsFarAsItGoes() {
-    assertThat(VolumeAttributes.parse("-wi-a-").health()).isEqualTo(Health.OK);
-    assertThat(VolumeAttributes.parse("").type()).isEqualTo(VolumeAttributes.Type.PLAIN);
+    assertThat(of("swi-I-").isInvalid()).isTrue();
+    assertThat(of("").isInvalid()).isFalse();
   }
 
   @Test
   void theLettersOfAGroupAreRead() {
     var plain = GroupAttributes.parse("wz--n-");
-    assertThat(plain.writeable() && plain.resizeable()).isTrue();
+    assertThat(plain.writeable()).isTrue();
     assertThat(plain.exported() || plain.partial() || plain.clustered() || plain.shared())
         .isFalse();
-    assertThat(plain.allocation()).isEqualTo('n');
+
     var odd = GroupAttributes.parse("r-xpas");
-    assertThat(odd.writeable() || odd.resizeable()).isFalse();
+    assertThat(odd.writeable()).isFalse();
     assertThat(odd.exported() && odd.partial() && odd.shared()).isTrue();
     assertThat(GroupAttributes.parse("wz--nc").clustered()).isTrue();
-    assertThat(GroupAttributes.parse("wz--n-P").reserved()).isTrue();
-    assertThat(plain.reserved()).isFalse();
+    assertThat(GroupAttributes.parse("wz--n-P")).isEqualTo(plain);
+  }
+
+  private static VolumeAttributes of(String letters) {
+    return new VolumeAttributes(new AttributeString(letters));
   }
 }

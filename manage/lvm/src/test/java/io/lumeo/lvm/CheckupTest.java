@@ -7,11 +7,9 @@ import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Plan;
-import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Symptom;
 import io.lumeo.storage.Trouble;
-import io.lumeo.storage.Volume;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.testing.Transcript;
 import java.nio.file.Path;
@@ -37,35 +35,38 @@ class CheckupTest {
         checkup(
             ScriptedCommands.answering(
                 command -> recorded.answer(command).orElseGet(() -> backups(command))));
-    var inventory = checkup.inventory();
-    assertThat(checkup.version()).matches("2\\.03\\.\\d\\d");
-    assertThat(checkup.watching().extendsSnapshots()).isFalse();
-
-    var main = inventory.pool("main").map(Pool::uuid).flatMap(checkup::group).orElseThrow();
+    var state = checkup.state();
+    var host =
+        CheckedHost.of(
+            new Advisor(InventoryMapping.of("host", state), _ -> null, List.of()), state);
+    var inventory = host.inventory();
+    assertThat(state.settings().snapshots().on()).isFalse();
+    var main = host.group(inventory.pool("main").orElseThrow());
     assertThat(main.spareBytes()).isEqualTo(4 * MIB);
-    assertThat(main.usable()).isTrue();
-    assertThat(main.moves()).isEmpty();
-    var half = inventory.pool("half").map(Pool::uuid).flatMap(checkup::group).orElseThrow();
-    assertThat(half.usable()).as("a device is missing").isFalse();
+    assertThat(InventoryMapping.canBeChanged(main.group(), "")).isTrue();
+    assertThat(main.volumes()).noneMatch(row -> row.attributes().isMove());
+    var half = host.group(inventory.pool("half").orElseThrow());
+    assertThat(InventoryMapping.canBeChanged(half.group(), "")).as("a device is missing").isFalse();
 
-    var pool = inventory.pool("pool").map(Pool::uuid).flatMap(checkup::thinPool).orElseThrow();
+    var pool = host.row(inventory.pool("pool").orElseThrow().uuid());
+    var running = (TargetStatus.ThinPool) state.status().get(pool.uuid());
     assertThat(pool.discards()).isEqualTo("passdown");
-    assertThat(pool.kernelTransaction()).isEqualTo(pool.reportedTransaction()).isPresent();
-    assertThat(pool.needsCheck()).isFalse();
-    assertThat(pool.metadataSnapshotHeld()).isFalse();
+    assertThat(pool.segments().getFirst().transactionId()).hasValue(running.transactionId());
+    assertThat(state.needsCheck(pool)).isFalse();
+    assertThat(running.metadataSnapshotHeld()).isFalse();
     assertThat(pool.active()).isTrue();
 
-    assertThat(volume(checkup, "main/grown").fileSystemBytes()).isEqualTo(20 * MIB);
-    assertThat(volume(checkup, "main/files-night").skipsActivation()).isTrue();
-    assertThat(volume(checkup, "main/before-upgrade").largestStoreBytes())
+    assertThat(state.contents().get(row(host, "main/grown").uuid()).sizeBytes())
+        .isEqualTo(20 * MIB);
+    assertThat(row(host, "main/files-night").skipsActivation()).isTrue();
+    assertThat(CowStore.of(row(host, "main/before-upgrade"), 4 * MIB).largestExtents())
         .as("48 MiB and their exception table")
-        .isEqualTo(52 * MIB);
-    assertThat(volume(checkup, "main/my-data").largestStoreBytes()).isZero();
-    assertThat(checkup.devices())
-        .filteredOn(Checkup.PhysicalVolume::missing)
-        .extracting(Checkup.PhysicalVolume::group)
+        .isEqualTo(13);
+    assertThat(state.report().devices())
+        .filteredOn(DeviceRow::missing)
+        .extracting(DeviceRow::group)
         .containsExactly("half");
-    assertThat(checkup.devices()).hasSize(6);
+    assertThat(inventory.devices()).hasSize(6);
   }
 
   @Test
@@ -77,8 +78,8 @@ class CheckupTest {
                 command -> recorded.answer(command).orElseGet(() -> backups(command))));
     var backups = checkup.backups();
     assertThat(backups.enabled()).isTrue();
-    assertThat(backups.sequence("main")).hasValue(17);
-    assertThat(backups.sequence("half")).isEmpty();
+    assertThat(backups.sequences()).containsOnly(Map.entry("main", 17L));
+
     assertThat(backups.archiveFolder()).isEqualTo("/var/lib/lvm/archive");
     assertThat(backups.archivedFiles()).isEqualTo(2);
   }
@@ -92,30 +93,19 @@ class CheckupTest {
             ScriptedCommands.answering(
                 command -> recorded.answer(command).orElseGet(() -> backups(command))));
     var faults =
-        Stream.of(Checkup.DeviceFault.Kind.values())
-            .map(kind -> new Checkup.DeviceFault(kind, "/dev/x", "/dev/x"))
+        Stream.of(DeviceStack.Fault.Kind.values())
+            .map(kind -> new DeviceStack.Fault(kind, "/dev/x", "/dev/x"))
             .toList();
     var warnings =
         Stream.of(LvmWarning.Kind.values())
             .map(kind -> new LvmWarning(kind, "/dev/x", ""))
             .toList();
-    var sick =
-        new Checkup(
-            seen.inventory(),
-            seen.version(),
-            seen.watching(),
-            seen.backups(),
-            seen.groups(),
-            seen.thinPools(),
-            seen.volumes(),
-            seen.devices(),
-            faults,
-            warnings,
-            Map.of());
+    var sick = new Checkup(seen.state(), seen.backups(), faults, warnings, Map.of());
+    var inventory = InventoryMapping.of("host", seen.state());
     var steps = List.of(new Plan.Step("do it", List.of(), List.of()));
     var advisor =
         new Advisor(
-            seen.inventory(),
+            inventory,
             change -> new Plan("", "", change, "", 0, List.of(), steps, List.of(), List.of()),
             List.of());
     var symptoms = sick.diagnose(advisor).symptoms();
@@ -125,7 +115,7 @@ class CheckupTest {
     assertThat(symptoms)
         .filteredOn(symptom -> symptom.trouble() == Trouble.FILE_SYSTEM_BEHIND)
         .extracting(Symptom::subject)
-        .contains(seen.inventory().volume("main/grown").orElseThrow().uuid());
+        .contains(inventory.volume("main/grown").orElseThrow().uuid());
   }
 
   private static CommandResult backups(Command command) {
@@ -152,12 +142,7 @@ class CheckupTest {
         .checkup();
   }
 
-  private static Checkup.LogicalVolume volume(Checkup checkup, String name) {
-    return checkup
-        .inventory()
-        .volume(name)
-        .map(Volume::uuid)
-        .flatMap(checkup::volume)
-        .orElseThrow();
+  private static VolumeRow row(CheckedHost host, String name) {
+    return host.row(host.inventory().volume(name).orElseThrow().uuid());
   }
 }

@@ -227,7 +227,7 @@ class DiagnosisTest {
                         volume(Map.of("lv_name", "s", "lv_attr", "swi-a-s---"))))),
             List.of(),
             List.of());
-    assertThat(AttributeCrossCheck.in(odd))
+    assertThat(VolumeAttributes.mismatches(odd))
         .hasSize(3)
         .anyMatch(line ->
             line.contains("Vri-aotz-k")

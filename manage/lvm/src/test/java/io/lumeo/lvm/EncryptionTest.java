@@ -136,7 +136,7 @@ class EncryptionTest {
     assertThat(volume.fileSystem().usage()).isNotNull();
     assertThat(system.inventory().volume("vg/other").orElseThrow().fileSystem().isLocked())
         .isTrue();
-    assertThat(system.checkup().volumes().get(secret.uuid).fileSystemBytes())
+    assertThat(system.checkup().state().contents().get(secret.uuid).sizeBytes())
         .as("with the header, as no growth was cut")
         .isEqualTo(200 * MIB);
     assertThat(volume.can(Capability.TRIM)).isFalse();

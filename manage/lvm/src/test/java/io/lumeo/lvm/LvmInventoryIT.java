@@ -57,7 +57,7 @@ class LvmInventoryIT {
     var reader = new LvmReader(commands, InstantSource.fixed(Instant.EPOCH));
     var state = reader.readInDetail();
     ExampleHost.check(state);
-    ExampleHost.checkSamples(state, new UsageReader(commands).usage(state));
+    ExampleHost.checkSamples(state, new LvmReader(commands, InstantSource.system()).usage(state));
     assertThat(reader.version().isAtLeast(2, 3, 16)).isTrue();
     if (System.getProperty("rewrite", "").equals("true")) {
       transcript.write(Transcript.fileOfLvmHost(recording));
@@ -81,26 +81,26 @@ class LvmInventoryIT {
   @Test
   void bothComplainInTheSameWords() throws Exception {
     for (var host : List.of(guest.commands(), guest.commands(LvmTools.ofDebian13()))) {
-      expectComplaint(host, LvmError.NoSpace.class, "lvcreate", "-l", "9999", "-n", "no", "main");
-      expectComplaint(host, LvmError.NoSpace.class, "lvextend", "-l", "9999", "main/grown");
-      expectComplaint(host, LvmError.NotLarger.class, "lvextend", "-l", "1", "main/grown");
-      expectComplaint(host, LvmError.Exists.class, "lvcreate", "-l", "1", "-n", "grown", "main");
-      expectComplaint(host, LvmError.OriginActive.class, "lvextend", "-l", "+1", "main/my-data");
       expectComplaint(
-          host, LvmError.SnapshotInvalid.class, "lvconvert", "--merge", "main/over-snap");
-      expectComplaint(host, LvmError.Gone.class, "lvremove", "main/none");
-      expectComplaint(host, LvmError.Gone.class, "lvchange", "-ay", "none/none");
-      expectComplaint(host, LvmError.InUse.class, "lvremove", "-y", "main/files");
-      expectComplaint(host, LvmError.UnexpectedPrompt.class, "lvremove", "wide/striped");
+          host, LvmError.NO_SPACE_FOR_NEW, "lvcreate", "-l", "9999", "-n", "no", "main");
+      expectComplaint(host, LvmError.NO_SPACE, "lvextend", "-l", "9999", "main/grown");
+      expectComplaint(host, LvmError.NOT_LARGER, "lvextend", "-l", "1", "main/grown");
+      expectComplaint(host, LvmError.EXISTS, "lvcreate", "-l", "1", "-n", "grown", "main");
+      expectComplaint(host, LvmError.ORIGIN_ACTIVE, "lvextend", "-l", "+1", "main/my-data");
+      expectComplaint(host, LvmError.SNAPSHOT_INVALID, "lvconvert", "--merge", "main/over-snap");
+      expectComplaint(host, LvmError.GONE, "lvremove", "main/none");
+      expectComplaint(host, LvmError.GONE, "lvchange", "-ay", "none/none");
+      expectComplaint(host, LvmError.IN_USE, "lvremove", "-y", "main/files");
+      expectComplaint(host, LvmError.UNEXPECTED_PROMPT, "lvremove", "wide/striped");
     }
   }
 
-  private static void expectComplaint(
-      Commands host, Class<? extends LvmError> complaint, String... command) throws Exception {
+  private static void expectComplaint(Commands host, LvmError complaint, String... command)
+      throws Exception {
     var line = LvmCommand.of(command[0], List.of(command).subList(1, command.length));
     var result = host.run(Command.of(line));
     assertThat(result.exit()).as(result.toString()).isEqualTo(5);
-    assertThat(LvmError.of(result.stderr())).as(result.stderr()).isInstanceOf(complaint);
+    assertThat(LvmError.of(result.stderr())).as(result.stderr()).isEqualTo(complaint);
   }
 
   @Test

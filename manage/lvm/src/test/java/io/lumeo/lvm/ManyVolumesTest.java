@@ -30,6 +30,6 @@ class ManyVolumesTest {
         .filteredOn(Pool::isThin)
         .allMatch(pool -> pool.data().usedBytes() == 700_000L * 65536);
     assertThat(state.warnings()).isEmpty();
-    assertThat(new UsageReader(host).usage(state)).hasSize(COUNT + 100);
+    assertThat(new LvmReader(host, InstantSource.system()).usage(state)).hasSize(COUNT + 100);
   }
 }

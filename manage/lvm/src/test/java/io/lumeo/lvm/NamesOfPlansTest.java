@@ -102,13 +102,13 @@ class NamesOfPlansTest {
         List.of(
             "Insufficient free space: 30 extents needed, but only 9 available",
             "Volume group \"vg\" has insufficient free space (9 extents): 30 required.")) {
-      var space = LvmError.of(said).failure("x", "y", 4 << 20);
+      var space = LvmError.failure(said, "x", "y", 4 << 20);
       assertThat(((StorageFailure.OutOfSpace) space).missingBytes()).isEqualTo(84L << 20);
     }
   }
 
   private static void check(String said, Class<? extends StorageFailure> type, String words) {
-    var failure = LvmError.of(said).failure("extend vg/a", said.strip(), 4 << 20);
+    var failure = LvmError.failure(said, "extend vg/a", said.strip(), 4 << 20);
     assertThat(failure).isInstanceOf(type);
     assertThat(failure.getMessage()).contains("extend vg/a").doesNotContain("\n");
     if (!words.equals("84 MiB")) {

@@ -28,14 +28,15 @@ class RecordedHostTest {
     var host = Transcript.ofLvmHost(recording).replay();
     var state = read(Transcript.ofLvmHost(recording));
     ExampleHost.check(state);
-    ExampleHost.checkSamples(state, new UsageReader(host).usage(state));
+    ExampleHost.checkSamples(state, new LvmReader(host, InstantSource.system()).usage(state));
     assertThat(state.takenAt()).isEqualTo(NOW);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
   void lettersAndFieldsAgreeAboutAllOfIt(String recording) throws StorageFailure {
-    assertThat(AttributeCrossCheck.in(read(Transcript.ofLvmHost(recording)).report())).isEmpty();
+    assertThat(VolumeAttributes.mismatches(read(Transcript.ofLvmHost(recording)).report()))
+        .isEmpty();
   }
 
   @ParameterizedTest
@@ -139,7 +140,7 @@ class RecordedHostTest {
       try {
         var state = new LvmReader(host, InstantSource.fixed(NOW)).read();
         InventoryMapping.of("host", state);
-        new UsageReader(host).usage(state);
+        new LvmReader(host, InstantSource.system()).usage(state);
       } catch (StorageFailure expected) {
         assertThat(host.happened()).as(expected.getMessage()).isNotEmpty();
       } finally {

@@ -83,7 +83,7 @@ class ReportParserTest {
     assertThat(row.sizeBytes()).isZero();
     assertThat(row.createdAt()).isNull();
     assertThat(row.dataPercent()).isEmpty();
-    assertThat(row.kernelMajor()).isEmpty();
+    assertThat(row.deviceNumber()).isEqualTo("none");
     assertThat(row.hidden()).isTrue();
     assertThat(row.name()).isEqualTo("v");
   }
@@ -160,7 +160,7 @@ class ReportParserTest {
         var report = ReportParser.parse(damaged.toString());
         report
             .groups()
-            .forEach(group -> group.volumes().forEach(volume -> volume.attributes().type()));
+            .forEach(group -> group.volumes().forEach(volume -> volume.attributes().isInvalid()));
       } catch (UnreadableReport refused) {
         assertThat(refused).hasMessageContaining("LVM");
       }

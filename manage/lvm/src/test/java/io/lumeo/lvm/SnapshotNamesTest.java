@@ -41,7 +41,7 @@ class SnapshotNamesTest {
       assertThat(names)
           .doesNotHaveDuplicates()
           .allMatch(name -> name.endsWith("-20260329T010000Z"))
-          .allMatch(name -> LvmNameRules.deviceNameLength(group, name + "-ab12") <= 105);
+          .allMatch(name -> LvmNameRules.deviceName(group, name + "-ab12").length() <= 105);
     }
   }
 
@@ -55,7 +55,7 @@ class SnapshotNamesTest {
       assertThat(made).doesNotHaveDuplicates().allMatch(name -> name.endsWith("20260329T010000Z"));
       assertThat(
               made.stream()
-                  .allMatch(name -> LvmNameRules.deviceNameLength(group, name + "-ab12") <= 121))
+                  .allMatch(name -> LvmNameRules.deviceName(group, name + "-ab12").length() <= 121))
           .as(group)
           .isEqualTo(names.whyNoRoom().isEmpty());
     }

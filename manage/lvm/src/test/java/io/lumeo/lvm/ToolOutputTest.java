@@ -11,6 +11,7 @@ import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.lvm.FileSystemSpan.Query;
 import io.lumeo.lvm.LvmSettings.Extension;
+import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.ScriptedCommands;
 import java.time.Duration;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.Test;
 class ToolOutputTest {
 
   @Test
-  void mountsAreFoundByNumberAndByPath() {
+  void mountsAreFoundByNumberAndByPath() throws InvalidJson {
     var table =
         MountTable.parse(
             """
@@ -55,7 +56,7 @@ class ToolOutputTest {
 
   /// XFS is grown by the place where it is mounted, which must not be another's by now.
   @Test
-  void aPlaceThatWasMountedOverLeadsElsewhere() {
+  void aPlaceThatWasMountedOverLeadsElsewhere() throws InvalidJson {
     var table =
         MountTable.parse(
             """
@@ -72,7 +73,7 @@ class ToolOutputTest {
 
   @Test
   void noMountAtAllIsNoFailureAndNoJsonIs() throws StorageFailure {
-    assertThat(MountTable.read(host(_ -> failure(1, ""))).mounts()).isEmpty();
+    assertThat(MountTable.read(host(_ -> failure(1, ""))).of("8:1", List.of())).isEmpty();
     assertThatThrownBy(() -> MountTable.read(host(_ -> success("mounted?"))))
         .isInstanceOf(StorageFailure.CommandFailed.class)
         .hasMessageContaining("findmnt");
@@ -377,7 +378,8 @@ class ToolOutputTest {
   @Test
   void versionsAreReadAndCompared() {
     var old = LvmVersion.parse("  LVM version:     2.03.16(2) (2022-05-18)\n").orElseThrow();
-    assertThat(old).hasToString("2.03.16").isLessThan(new LvmVersion(2, 3, 17));
+    assertThat(old).hasToString("2.03.16");
+    assertThat(old.isAtLeast(2, 3, 17)).isFalse();
     assertThat(old.isAtLeast(2, 3, 16)).isTrue();
     assertThat(old.isAtLeast(2, 4, 0)).isFalse();
     assertThat(LvmVersion.parse("bash: lvm: not found")).isEmpty();

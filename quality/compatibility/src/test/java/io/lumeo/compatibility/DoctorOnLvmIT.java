@@ -124,15 +124,14 @@ class DoctorOnLvmIT {
       makeSick(guest);
       var unchanged = remembering(guest.rig.commands());
       var system = LvmGuest.system(unchanged, folder, DriverRules.defaults().reservePercent());
-      var checkup = system.checkup();
-      var advisor = new Advisor(checkup.inventory(), system::preview, List.of());
-      var findings =
-          Doctor.examine(checkup.diagnose(advisor), advisor, Rules.defaults()).findings();
-      var now = checkup.inventory().takenAt();
+      var diagnosis = system.diagnose(seen -> new Advisor(seen, system::preview, List.of()));
+      var advisor = new Advisor(diagnosis.inventory(), system::preview, List.of());
+      var findings = Doctor.examine(diagnosis, advisor, Rules.defaults()).findings();
+      var now = diagnosis.inventory().takenAt();
       var alerts =
           Evaluator.evaluate(
                   AlertState.empty(),
-                  Observations.of(checkup.inventory(), List.of(), now),
+                  Observations.of(diagnosis.inventory(), List.of(), now),
                   _ -> Optional.of(advisor),
                   AlertSettings.defaults(),
                   now)

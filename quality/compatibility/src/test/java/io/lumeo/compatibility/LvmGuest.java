@@ -153,9 +153,9 @@ final class LvmGuest implements AutoCloseable {
 
   /// What the doctor says of it now.
   Examination examine() throws StorageFailure {
-    var checkup = system.checkup();
-    var advisor = new Advisor(checkup.inventory(), system::preview, List.of());
-    return Doctor.examine(checkup.diagnose(advisor), advisor, Rules.defaults());
+    var diagnosis = system.diagnose(seen -> new Advisor(seen, system::preview, List.of()));
+    var advisor = new Advisor(diagnosis.inventory(), system::preview, List.of());
+    return Doctor.examine(diagnosis, advisor, Rules.defaults());
   }
 
   Outcome apply(Change change) throws StorageFailure {

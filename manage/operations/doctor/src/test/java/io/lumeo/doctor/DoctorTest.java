@@ -15,7 +15,6 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.Rules;
 import io.lumeo.alerts.Severity;
-import io.lumeo.lvm.Checkup;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -308,17 +307,12 @@ class DoctorTest {
             "vg/old",
             host -> host.classic("old", 0.20).watching(true, true, 100),
             "snapshot_autoextend_threshold is 100",
-            "lumeo lvm snapshot extend vg/old 10272M"),
+            "lumeo lvm snapshot extend vg/old 10284M"),
         row(
             Trouble.SNAPSHOT_NOT_EXTENDED,
             INFO,
             "vg/old",
-            host ->
-                host.classic("old", 0.20)
-                    .facts(
-                        "old",
-                        new Checkup.LogicalVolume(
-                            false, false, false, false, false, 0, null, false, false, null)),
+            host -> host.classic("old", 0.20).lvm.set("old", "seg_monitor", "not monitored"),
             "dmeventd was not told to watch it",
             "lumeo lvm maintain monitor vg/old"),
         row(
@@ -331,7 +325,7 @@ class DoctorTest {
             Trouble.AMBIGUOUS_AT_BOOT,
             WARNING,
             "vg/root",
-            host -> host.ambiguousAtBoot("root", "LABEL=root in /etc/fstab"),
+            host -> host.lvm.ambiguousAtBoot("root", "LABEL=root in /etc/fstab"),
             "LABEL=root in /etc/fstab matches both vg/root and a snapshot"),
         row(
             Trouble.TOO_MANY_CLASSIC_SNAPSHOTS,
@@ -364,11 +358,7 @@ class DoctorTest {
             Trouble.MERGE_WAITING,
             WARNING,
             "vg/night",
-            host ->
-                host.facts(
-                    "night",
-                    new Checkup.LogicalVolume(
-                        true, true, false, false, false, 0, null, false, false, null)),
+            host -> host.lvm.set("night", "lv_name", "[night]").set("night", "lv_merging", 1),
             "is to be merged into vg/data, and is not yet",
             "lumeo lvm volume activate vg/data"),
         row(
@@ -376,11 +366,9 @@ class DoctorTest {
             CRITICAL,
             "vg/night",
             host ->
-                host.facts(
-                        "night",
-                        new Checkup.LogicalVolume(
-                            true, true, true, false, false, 0, null, false, false, null))
-                    .change("night", v -> with(v, new Health(Health.State.FAILED, "merge failed"))),
+                host.change("night", v -> with(v, new Health(Health.State.FAILED, "merge failed")))
+                    .lvm
+                    .set("night", "lv_merge_failed", 1),
             "merge failed"));
   }
 
@@ -420,47 +408,33 @@ class DoctorTest {
             "vg/my-root",
             host ->
                 host.volume(SampleHost.volume("my-root", Volume.Kind.THICK, "G", GIB))
-                    .facts(
-                        "my-root",
-                        new Checkup.LogicalVolume(
-                            true, false, false, false, true, 0, null, false, false, null)),
+                    .lvm
+                    .set("my-root", "lv_suspended", 1),
             "is suspended"),
         row(
             Trouble.ACTIVATION_SKIPPED,
             WARNING,
             "vg/data",
-            host ->
-                host.facts(
-                    "data",
-                    new Checkup.LogicalVolume(
-                        true, false, false, true, false, 0, null, false, false, null)),
+            host -> host.lvm.set("data", "lv_skip_activation", 1),
             "marked to be skipped",
             "lumeo lvm maintain autoactivate vg/data"),
         row(
             Trouble.SIGNATURES_AMBIGUOUS,
             WARNING,
             "vg/data",
-            host ->
-                host.facts(
-                    "data",
-                    new Checkup.LogicalVolume(
-                        true, false, false, false, false, 0, null, false, true, null)),
+            host -> host.lvm.content("data", null, false, true),
             "signatures of several"),
         row(
             Trouble.MOUNTED_READ_ONLY,
             INFO,
             "vg/data",
-            host ->
-                host.facts(
-                    "data",
-                    new Checkup.LogicalVolume(
-                        true, false, false, false, false, 0, null, true, false, null)),
+            host -> host.lvm.content("data", null, true, false),
             "mounted read-only at /srv/data"),
         row(
             Trouble.FILE_SYSTEM_BEHIND,
             WARNING,
             "vg/data",
-            host -> host.facts("data", reaching(20 * GIB)),
+            host -> host.lvm.content("data", 20 * GIB, false, false),
             "has 30 GiB and its ext4 file system only 20 GiB",
             "lumeo volume resize vg/data"),
         row(
@@ -507,11 +481,6 @@ class DoctorTest {
             "vg/pool_meta0",
             host -> host.volume(SampleHost.volume("pool_meta0", Volume.Kind.THICK, "G", MIB)),
             "before it was repaired"));
-  }
-
-  private static Checkup.LogicalVolume reaching(long bytes) {
-    return new Checkup.LogicalVolume(
-        true, false, false, false, false, 0, bytes, false, false, null);
   }
 
   private static Stream<Row> groups() {
@@ -593,27 +562,27 @@ class DoctorTest {
             Trouble.BACKUPS_OFF,
             WARNING,
             "here",
-            host -> host.backups(false, 0, 0),
+            host -> host.lvm.backups(false, 0, 0),
             "backup/backup is 0"),
         row(
             Trouble.BACKUP_OUTDATED,
             WARNING,
             "vg",
-            host -> host.backups(true, 5, 0),
+            host -> host.lvm.backups(true, 5, 0),
             "at sequence 5 and the group at 7",
             "lumeo lvm maintain backup vg"),
         row(
             Trouble.BACKUP_OUTDATED,
             WARNING,
             "vg",
-            host -> host.backups(true, 0, 0),
+            host -> host.lvm.backups(true, 0, 0),
             "there is no backup of the metadata of group vg in /etc/lvm/backup",
             "lumeo lvm maintain backup vg"),
         row(
             Trouble.ARCHIVE_CROWDED,
             INFO,
             "/etc/lvm/archive",
-            host -> host.backups(true, 7, 5001),
+            host -> host.lvm.backups(true, 7, 5001),
             "5001 files"),
         row(
             Trouble.MOVE_UNFINISHED,
@@ -648,31 +617,31 @@ class DoctorTest {
             Trouble.DEVICE_OFFLINE,
             CRITICAL,
             "/dev/lower",
-            host -> host.fault(Checkup.DeviceFault.Kind.OFFLINE),
+            host -> host.lvm.fault("OFFLINE"),
             "below physical volume /dev/sda"),
         row(
             Trouble.DEVICE_READ_ONLY,
             CRITICAL,
             "/dev/lower",
-            host -> host.fault(Checkup.DeviceFault.Kind.READ_ONLY),
+            host -> host.lvm.fault("READ_ONLY"),
             "below physical volume /dev/sda"),
         row(
             Trouble.DEVICE_FILE_DELETED,
             CRITICAL,
             "/dev/lower",
-            host -> host.fault(Checkup.DeviceFault.Kind.FILE_DELETED),
+            host -> host.lvm.fault("FILE_DELETED"),
             "below physical volume /dev/sda"),
         row(
             Trouble.ARRAY_DEGRADED,
             WARNING,
             "/dev/lower",
-            host -> host.fault(Checkup.DeviceFault.Kind.ARRAY_DEGRADED),
+            host -> host.lvm.fault("ARRAY_DEGRADED"),
             "below physical volume /dev/sda"),
         row(
             Trouble.PATH_FAILED,
             WARNING,
             "/dev/lower",
-            host -> host.fault(Checkup.DeviceFault.Kind.PATH_FAILED),
+            host -> host.lvm.fault("PATH_FAILED"),
             "below physical volume /dev/sda"),
         row(
             Trouble.DEVICE_SHRUNK,
@@ -802,13 +771,8 @@ class DoctorTest {
 
   @Test
   void aSnapshotThatCannotOverflowIsLeftAlone() {
-    var host =
-        new SampleHost()
-            .classic("old", 0.99)
-            .facts(
-                "old",
-                new Checkup.LogicalVolume(
-                    false, false, false, false, false, GIB, null, false, false, null));
+    var host = new SampleHost().classic("old", 0.99);
+    host.lvm.set("old", "origin_size", 512 * MIB).set("old", "seg_monitor", "not monitored");
     assertThat(host.examine().findings()).isEmpty();
   }
 
@@ -839,9 +803,9 @@ class DoctorTest {
             inventory.volumes().stream().filter(v -> v.pool().equals("G")).toList(),
             inventory.devices(),
             List.of());
-    var checkup = new SampleHost().checkup(withoutPool);
+    var lvm = new SampleHost().lvm;
     var advisor = SampleHost.accepting(withoutPool);
-    assertThat(Doctor.examine(checkup.diagnose(advisor), advisor, Rules.defaults()).findings())
+    assertThat(Doctor.examine(lvm.diagnose(advisor), advisor, Rules.defaults()).findings())
         .extracting(Finding::trouble, Finding::severity)
         .containsExactly(tuple(Trouble.GROUP_FULL, INFO));
   }

@@ -84,9 +84,9 @@ class RecordedHostTest {
   }
 
   private static Examination examine(LvmSystem system) throws StorageFailure {
-    var checkup = system.checkup();
-    var advisor = new Advisor(checkup.inventory(), system::preview, List.of());
-    return Doctor.examine(checkup.diagnose(advisor), advisor, Rules.defaults());
+    var diagnosis = system.diagnose(seen -> new Advisor(seen, system::preview, List.of()));
+    var advisor = new Advisor(diagnosis.inventory(), system::preview, List.of());
+    return Doctor.examine(diagnosis, advisor, Rules.defaults());
   }
 
   private LvmSystem system(Commands commands) {

@@ -2,9 +2,8 @@ package io.lumeo.doctor;
 
 import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.Rules;
-import io.lumeo.lvm.Checkup;
 import io.lumeo.lvm.LvmTraits;
-import io.lumeo.lvm.LvmWarning;
+import io.lumeo.lvm.SampleReport;
 import io.lumeo.storage.Advice;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.CheckResult;
@@ -21,7 +20,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
@@ -36,18 +34,10 @@ final class SampleHost {
   private final List<Pool> pools = new ArrayList<>();
   private final Map<String, Volume> volumes = new HashMap<>();
   private final List<Inventory.Device> devices = new ArrayList<>();
-  private final List<Checkup.PhysicalVolume> physical = new ArrayList<>();
-  private final List<Checkup.DeviceFault> faults = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
-  private final Map<String, Checkup.LogicalVolume> facts = new HashMap<>();
-  private final Map<String, String> ambiguousAtBoot = new HashMap<>();
-  private Checkup.Watching watching = new Checkup.Watching(true, true, 70);
-  private Checkup.Backups backups =
-      new Checkup.Backups(true, "/etc/lvm/backup", Map.of("vg", 7L), "/etc/lvm/archive", 12);
-  private Checkup.Group group = new Checkup.Group(128 * MIB, true, List.of());
-  private Checkup.ThinPool thinPool =
-      new Checkup.ThinPool(
-          "passdown", true, "", OptionalLong.of(4), OptionalLong.of(4), false, false, true);
+
+  /// What only LVM says of it.
+  final SampleReport lvm = new SampleReport();
 
   SampleHost() {
     pools.add(group(new Usage(100 * GIB, 60 * GIB), Health.ok()));
@@ -60,7 +50,7 @@ final class SampleHost {
     add(volume("root", Volume.Kind.THICK, "G", 10 * GIB), "/", new Usage(9 * GIB, 4 * GIB));
     add(volume("data", Volume.Kind.THIN, "P", 30 * GIB), "/srv/data", new Usage(28 * GIB, GIB));
     volumes.put("night", night());
-    facts.put("night", plain());
+
     device("/dev/sda", "vg", 100 * GIB, 40 * GIB, 100 * GIB + 4 * MIB, true, false);
   }
 
@@ -141,16 +131,7 @@ final class SampleHost {
 
   private void add(Volume volume, String mountPoint, Usage usage) {
     volumes.put(volume.uuid(), with(volume, new FileSystem("ext4", "fs", mountPoint, usage)));
-    facts.put(volume.uuid(), spanning(volume.sizeBytes()));
-  }
-
-  static Checkup.LogicalVolume plain() {
-    return new Checkup.LogicalVolume(true, false, false, false, false, 0, null, false, false, null);
-  }
-
-  private static Checkup.LogicalVolume spanning(long bytes) {
-    return new Checkup.LogicalVolume(
-        false, false, false, false, false, 0, bytes, false, false, null);
+    lvm.content(volume.uuid(), volume.sizeBytes(), false, false);
   }
 
   // --- what is made wrong
@@ -162,11 +143,6 @@ final class SampleHost {
 
   SampleHost pool(UnaryOperator<Pool> change) {
     pools.set(1, change.apply(pools.get(1)));
-    return this;
-  }
-
-  SampleHost ambiguousAtBoot(String volume, String reference) {
-    ambiguousAtBoot.put(volume, reference);
     return this;
   }
 
@@ -217,53 +193,24 @@ final class SampleHost {
     return pool(p -> pool(p.data(), p.metadata(), rule, p.health()));
   }
 
-  SampleHost thinPool(UnaryOperator<Checkup.ThinPool> change) {
-    thinPool = change.apply(thinPool);
+  SampleHost transactions(long reported, long kernel) {
+    lvm.set("P", "transaction_id", reported).poolStatus(kernel + " 1/2 3/4 - rw");
     return this;
   }
 
-  SampleHost transactions(long reported, long kernel) {
-    return thinPool(p ->
-        new Checkup.ThinPool(
-            p.discards(),
-            p.monitored(),
-            p.profile(),
-            OptionalLong.of(reported),
-            OptionalLong.of(kernel),
-            p.metadataSnapshotHeld(),
-            p.needsCheck(),
-            p.active()));
-  }
-
   SampleHost needsCheck() {
-    return thinPool(p ->
-        new Checkup.ThinPool(
-            p.discards(),
-            p.monitored(),
-            p.profile(),
-            p.reportedTransaction(),
-            p.kernelTransaction(),
-            p.metadataSnapshotHeld(),
-            true,
-            p.active()));
+    lvm.poolStatus("4 1/2 3/4 - rw needs_check");
+    return this;
   }
 
   SampleHost discards(String discards, boolean held) {
-    return thinPool(p ->
-        new Checkup.ThinPool(
-            discards,
-            p.monitored(),
-            p.profile(),
-            p.reportedTransaction(),
-            p.kernelTransaction(),
-            held,
-            p.needsCheck(),
-            p.active()));
+    lvm.set("P", "discards", discards).poolStatus("4 1/2 3/4 %s rw".formatted(held ? "77" : "-"));
+    return this;
   }
 
   SampleHost volume(Volume volume) {
     volumes.put(volume.uuid(), volume);
-    facts.putIfAbsent(volume.uuid(), plain());
+
     return this;
   }
 
@@ -272,18 +219,9 @@ final class SampleHost {
     return this;
   }
 
-  SampleHost facts(String name, Checkup.LogicalVolume newFacts) {
-    facts.put(name, newFacts);
-    return this;
-  }
-
   /// A classic snapshot of `root` that is a day old.
   SampleHost classic(String name, double fill) {
-    return volume(classicOf("root", name, fill, 1))
-        .facts(
-            name,
-            new Checkup.LogicalVolume(
-                true, false, false, false, false, 10 * GIB + 32 * MIB, null, false, false, null));
+    return volume(classicOf("root", name, fill, 1));
   }
 
   static Volume classicOf(String origin, String name, double fill, int days) {
@@ -308,28 +246,13 @@ final class SampleHost {
   }
 
   SampleHost watching(boolean monitoring, boolean daemonRuns, int snapshotThreshold) {
-    watching = new Checkup.Watching(monitoring, daemonRuns, snapshotThreshold);
-    return this;
-  }
-
-  SampleHost backups(boolean enabled, long sequence, int archived) {
-    backups =
-        new Checkup.Backups(
-            enabled,
-            "/etc/lvm/backup",
-            sequence == 0 ? Map.of() : Map.of("vg", sequence),
-            "/etc/lvm/archive",
-            archived);
+    lvm.watching(monitoring, daemonRuns, snapshotThreshold);
     return this;
   }
 
   SampleHost groupFacts(long spareBytes, String... moves) {
-    group = new Checkup.Group(spareBytes, true, List.of(moves));
-    return this;
-  }
-
-  SampleHost fault(Checkup.DeviceFault.Kind kind) {
-    faults.add(new Checkup.DeviceFault(kind, "/dev/lower", "/dev/sda"));
+    lvm.set("spare", "lv_size", spareBytes);
+    List.of(moves).forEach(move -> lvm.set(move, "lv_attr", "pwC---m---"));
     return this;
   }
 
@@ -346,8 +269,9 @@ final class SampleHost {
       long device,
       boolean allocatable,
       boolean missing) {
-    physical.add(
-        new Checkup.PhysicalVolume(path, groupName, size, free, device, allocatable, missing));
+    if (!groupName.isEmpty()) {
+      lvm.device(path, size, free, device, allocatable);
+    }
     devices.add(
         new Inventory.Device(
             path, path, groupName.isEmpty() ? "" : "G", new Usage(size, size - free), missing));
@@ -449,28 +373,13 @@ final class SampleHost {
         "here", NOW, pools, List.copyOf(volumes.values()), devices, List.copyOf(warnings));
   }
 
-  Checkup checkup(Inventory inventory) {
-    return new Checkup(
-        inventory,
-        "2.03.16",
-        watching,
-        backups,
-        Map.of("G", group),
-        Map.of("P", thinPool),
-        facts,
-        physical,
-        faults,
-        LvmWarning.in(warnings),
-        ambiguousAtBoot);
-  }
-
   Examination examine() {
     return examine(Rules.defaults());
   }
 
   Examination examine(List<Rule> rules) {
     var advisor = accepting(inventory());
-    return Doctor.examine(checkup(advisor.inventory()).diagnose(advisor), advisor, rules);
+    return Doctor.examine(lvm.diagnose(advisor), advisor, rules);
   }
 
   static Examination examine(Inventory inventory) {

@@ -1,8 +1,6 @@
 package io.lumeo.tuning;
 
-import io.lumeo.commands.Command;
 import io.lumeo.lvm.HostCommands;
-import io.lumeo.lvm.LvmCommand;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Refused;
 import java.util.List;
@@ -28,14 +26,7 @@ final class Devices {
   /// The devices of a group.
   static List<String> of(HostCommands host, String group) throws StorageFailure {
     var devices =
-        host.expectSuccess(
-                Command.of(
-                    LvmCommand.of(
-                        "pvs", "--noheadings", "-o", "pv_name", "--select", "vg_name=" + group)))
-            .lines()
-            .map(String::strip)
-            .filter(line -> !line.isEmpty())
-            .toList();
+        Leftover.run(host, "pvs", "--noheadings", "-o", "pv_name", "--select", "vg_name=" + group);
     if (devices.isEmpty() || !devices.stream().allMatch(Devices::isPath)) {
       throw new StorageFailure.CommandFailed(
           "LVM on %s does not say which devices group %s has; if one is missing, bring it back first"

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.UUID;
 import java.util.regex.Pattern;
 
 /// A scratch volume, pool or group with the tuning tag, from this study or a killed one. The
@@ -60,28 +61,23 @@ record Leftover(Kind kind, String uuid, String name, List<String> devices) {
   private static List<String[]> report(
       HostCommands host, String command, String tags, String fields) throws StorageFailure {
     var columns = fields.split(",", -1).length;
-    return lines(
-            host.expectSuccess(
-                Command.of(
-                    LvmCommand.of(
-                        command,
-                        "--noheadings",
-                        "--separator",
-                        SEPARATOR,
-                        "-o",
-                        fields,
-                        "--select",
-                        tags + "={\"" + TAG + "\"}"))))
+    var select = tags + "={\"" + TAG + "\"}";
+    return run(
+            host,
+            command,
+            "--noheadings",
+            "--separator",
+            SEPARATOR,
+            "-o",
+            fields,
+            "--select",
+            select)
         .stream()
         .map(line -> line.split(SEPARATOR, -1))
         .filter(words -> words.length == columns)
         .map(words -> Arrays.stream(words).map(String::strip).toArray(String[]::new))
         .filter(words -> UUID.matcher(words[0]).matches() && NAME.matcher(words[1]).matches())
         .toList();
-  }
-
-  private static List<String> lines(String output) {
-    return output.lines().map(String::strip).filter(line -> !line.isEmpty()).toList();
   }
 
   /// Removes it if it is unchanged: LVM selects by uuid and tag, and refuses open volumes.
@@ -94,12 +90,8 @@ record Leftover(Kind kind, String uuid, String name, List<String> devices) {
       case SNAPSHOT, VOLUME -> removeVolume(host);
 
       case GROUP -> {
-        run(
-            host,
-            "vgremove",
-            "-y",
-            "--select",
-            "vg_uuid=%s && vg_tags={\"%s\"}".formatted(uuid, TAG));
+        var select = "vg_uuid=%s && vg_tags={\"%s\"}".formatted(uuid, TAG);
+        run(host, "vgremove", "-y", "--select", select);
         for (var device : devices) {
           run(host, "pvremove", "-y", device);
         }
@@ -114,16 +106,7 @@ record Leftover(Kind kind, String uuid, String name, List<String> devices) {
   /// Removing a pool removes its content, so it must hold nothing foreign.
   private void checkNobodyElse(HostCommands host) throws StorageFailure {
     var inside =
-        lines(
-            host.expectSuccess(
-                Command.of(
-                    LvmCommand.of(
-                        "lvs",
-                        "--noheadings",
-                        "-o",
-                        "lv_full_name",
-                        "--select",
-                        "pool_lv_uuid=" + uuid))));
+        run(host, "lvs", "--noheadings", "-o", "lv_full_name", "--select", "pool_lv_uuid=" + uuid);
     if (!inside.isEmpty()) {
       throw new StorageFailure.Refused(
           "the scratch pool %s is not removed: %s is in it, which no study made"
@@ -131,8 +114,10 @@ record Leftover(Kind kind, String uuid, String name, List<String> devices) {
     }
   }
 
-  private static void run(HostCommands host, String command, String... arguments)
+  /// Runs an LVM command, and returns the lines of its output that are not blank.
+  static List<String> run(HostCommands host, String command, String... arguments)
       throws StorageFailure {
-    host.expectSuccess(Command.of(LvmCommand.of(command, arguments)));
+    var output = host.expectSuccess(Command.of(LvmCommand.of(command, arguments)));
+    return output.lines().map(String::strip).filter(line -> !line.isEmpty()).toList();
   }
 }

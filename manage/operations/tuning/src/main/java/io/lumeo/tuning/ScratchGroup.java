@@ -5,6 +5,7 @@ import static io.lumeo.storage.Words.roughBytes;
 import io.lumeo.commands.Command;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.LvmCommand;
+import io.lumeo.storage.DeferredInterrupt;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
 import io.lumeo.storage.StorageFailure.Partial;
@@ -128,8 +129,9 @@ final class ScratchGroup implements AutoCloseable {
       bench.checkRoomOnDevices(neededBytes);
       return bench;
     } catch (StorageFailure failure) {
-      bench.closeAfter(failure);
-      throw failure;
+      try (bench) {
+        throw failure;
+      }
     }
   }
 
@@ -141,14 +143,6 @@ final class ScratchGroup implements AutoCloseable {
           "the study needs %s and the devices have %s; measure less, or give it more devices"
               .formatted(roughBytes(neededBytes), roughBytes(usable)),
           neededBytes - usable);
-    }
-  }
-
-  private void closeAfter(StorageFailure failure) {
-    try {
-      close();
-    } catch (StorageFailure left) {
-      failure.addSuppressed(left);
     }
   }
 
@@ -206,18 +200,9 @@ final class ScratchGroup implements AutoCloseable {
 
   /// @param metadataBytes at least 2 MiB
   Scratch pool(long bytes, long chunkBytes, long metadataBytes) throws StorageFailure {
-    return create(
-        "pool",
-        List.of(
-            "--type",
-            "thin-pool",
-            "-L",
-            size(bytes),
-            "-c",
-            chunkBytes / 1024 + "k",
-            "--poolmetadatasize",
-            size(metadataBytes)),
-        devices);
+    var options = new ArrayList<>(List.of("--type", "thin-pool", "-L", size(bytes)));
+    options.addAll(List.of("-c", size(chunkBytes), "--poolmetadatasize", size(metadataBytes)));
+    return create("pool", options, devices);
   }
 
   /// The same with its metadata on the fast device.
@@ -229,17 +214,9 @@ final class ScratchGroup implements AutoCloseable {
             List.of("--type", "linear", "-L", size(metadataBytes)),
             List.of(fast.orElseThrow()));
     var data = create("pool", List.of("--type", "linear", "-L", size(bytes)), devices);
-    host.expectSuccess(
-        lvm(
-            "lvconvert",
-            "-y",
-            "--type",
-            "thin-pool",
-            "-c",
-            chunkBytes / 1024 + "k",
-            "--poolmetadata",
-            metadata.fullName(),
-            data.fullName()));
+    var options = new ArrayList<>(List.of("-y", "--type", "thin-pool", "-c", size(chunkBytes)));
+    options.addAll(List.of("--poolmetadata", metadata.fullName(), data.fullName()));
+    host.expectSuccess(Command.of(LvmCommand.of("lvconvert", options)));
     there.remove(metadata.fullName());
     // The conversion leaves the tag behind on a hidden part.
     host.expectSuccess(lvm("lvchange", "--addtag", Leftover.TAG, data.fullName()));
@@ -252,36 +229,19 @@ final class ScratchGroup implements AutoCloseable {
   }
 
   Scratch thinSnapshot(Scratch of) throws StorageFailure {
-    var snapshot = next("snap");
-    host.expectSuccess(
-        lvm(
-            "lvcreate",
-            "-y",
-            "-s",
-            "-kn",
-            "-n",
-            snapshot.name(),
-            "--addtag",
-            Leftover.TAG,
-            of.fullName()));
-    return made(snapshot);
+    return snapshot("snap", List.of("-kn"), of);
   }
 
   Scratch classicSnapshot(Scratch of, long storeBytes) throws StorageFailure {
-    var snapshot = next("cow");
-    host.expectSuccess(
-        lvm(
-            "lvcreate",
-            "-y",
-            "-s",
-            "-L",
-            size(storeBytes),
-            "-n",
-            snapshot.name(),
-            "--addtag",
-            Leftover.TAG,
-            of.fullName()));
-    return made(snapshot);
+    return snapshot("cow", List.of("-L", size(storeBytes)), of);
+  }
+
+  private Scratch snapshot(String what, List<String> options, Scratch of) throws StorageFailure {
+    var snapshot = next(what);
+    var all = new ArrayList<>(List.of("-y", "-s"));
+    all.addAll(options);
+    all.addAll(List.of("-n", snapshot.name(), "--addtag", Leftover.TAG, of.fullName()));
+    return lvcreate(snapshot, all);
   }
 
   private Scratch create(String what, List<String> arguments, List<String> where)
@@ -291,11 +251,11 @@ final class ScratchGroup implements AutoCloseable {
     all.addAll(arguments);
     all.add(group);
     all.addAll(where);
-    host.expectSuccess(Command.of(LvmCommand.of("lvcreate", all)));
-    return made(scratch);
+    return lvcreate(scratch, all);
   }
 
-  private Scratch made(Scratch scratch) {
+  private Scratch lvcreate(Scratch scratch, List<String> arguments) throws StorageFailure {
+    host.expectSuccess(Command.of(LvmCommand.of("lvcreate", arguments)));
     there.add(scratch.fullName());
     return scratch;
   }
@@ -323,13 +283,8 @@ final class ScratchGroup implements AutoCloseable {
 
   @Override
   public void close() throws StorageFailure {
-    boolean interrupted = Thread.interrupted();
-    try {
+    try (var _ = DeferredInterrupt.begin()) {
       removeAll(_ -> true);
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
     }
   }
 

@@ -34,8 +34,7 @@ final class StudyRun {
   }
 
   /// Measures a workload over the whole region.
-  SortedMap<String, Double> run(
-      SortedMap<String, String> parameters, Workload workload, Scratch volume)
+  SortedMap<String, Double> run(Map<String, String> parameters, Workload workload, Scratch volume)
       throws StorageFailure {
     return run(parameters, workload, volume, effort.regionBytes());
   }
@@ -45,7 +44,7 @@ final class StudyRun {
   /// @param totalBytes how much of the region is written or read
   /// @return what came out, which more can be added to
   SortedMap<String, Double> run(
-      SortedMap<String, String> parameters, Workload workload, Scratch volume, long totalBytes)
+      Map<String, String> parameters, Workload workload, Scratch volume, long totalBytes)
       throws StorageFailure {
     var with = new TreeMap<>(parameters);
     with.put("workload", workload.label());

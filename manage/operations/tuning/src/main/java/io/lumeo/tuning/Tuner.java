@@ -8,9 +8,10 @@ import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.Map;
+import java.util.function.Function;
 
 /// Benchmarks a host's storage: creates scratch volumes, runs fio on them, and always removes them.
 /// What was measured is kept in the baseline database.
@@ -26,6 +27,8 @@ public final class Tuner {
   private static final int RANDOM_SHARE = 16;
 
   private static final long LEAST_METADATA_BYTES = 4 << 20;
+
+  private static final long USUAL_CHUNK_BYTES = 64 << 10;
 
   /// What LVM plans per chunk of a pool.
   private static final int METADATA_BYTES_PER_CHUNK = 64;
@@ -87,27 +90,17 @@ public final class Tuner {
     removeLeftovers();
   }
 
-  private Study end(StudyRun studyRun, String kind, Advice advice) {
-    var results = studyRun.results(host.host(), clock.instant());
+  private Study end(
+      StudyRun study, String kind, Function<List<TuningResult>, List<Recommendation>> advice) {
+    var results = study.results(host.host(), clock.instant());
     baseline.add(results);
-    return new Study(kind, results, advice.of(results));
-  }
-
-  @FunctionalInterface
-  private interface Advice {
-    List<Recommendation> of(List<TuningResult> results);
-  }
-
-  private static SortedMap<String, String> parameters(String name, String value) {
-    var parameters = new TreeMap<String, String>();
-    parameters.put(name, value);
-    return parameters;
+    return new Study(kind, results, advice.apply(results));
   }
 
   /// Each round begins with another candidate, so that none always has the coldest disk.
   private static <T> List<T> rotated(List<T> candidates, int round) {
-    var rotated = new ArrayList<>(candidates.subList(round % candidates.size(), candidates.size()));
-    rotated.addAll(candidates.subList(0, round % candidates.size()));
+    var rotated = new ArrayList<>(candidates);
+    Collections.rotate(rotated, -round);
     return rotated;
   }
 
@@ -129,17 +122,17 @@ public final class Tuner {
     long poolBytes = 3 * effort.regionBytes() + SLACK_BYTES;
     long smallest = chunkBytes.stream().min(Long::compare).orElseThrow();
     long needed = poolBytes + 2 * metadataBytes(poolBytes, smallest) + SLACK_BYTES;
-    var studyRun =
+    var study =
         new StudyRun(CHUNK_SIZE, fio, effort, progress, effort.rounds() * chunkBytes.size() * 5);
-    try (var scratchGroup = ScratchGroup.open(host, place, needed, consent)) {
+    try (var group = ScratchGroup.open(host, place, needed, consent)) {
       for (int round = 0; round < effort.rounds(); round++) {
         for (var chunk : rotated(chunkBytes, round)) {
-          chunk(scratchGroup, studyRun, chunk, poolBytes, effort);
-          scratchGroup.clear();
+          chunk(group, study, chunk, poolBytes, effort);
+          group.clear();
         }
       }
     }
-    return end(studyRun, CHUNK_SIZE, ChunkSizeAdvice::of);
+    return end(study, CHUNK_SIZE, ChunkSizeAdvice::of);
   }
 
   private static void checkChunks(List<Long> chunkBytes) throws StorageFailure {
@@ -151,24 +144,23 @@ public final class Tuner {
     }
   }
 
-  private void chunk(
-      ScratchGroup scratchGroup, StudyRun studyRun, long chunk, long poolBytes, Effort effort)
+  private void chunk(ScratchGroup group, StudyRun study, long chunk, long poolBytes, Effort effort)
       throws StorageFailure {
-    var with = parameters("chunk", Words.chunk(chunk));
+    var with = Map.of("chunk", Words.chunk(chunk));
     long some = effort.regionBytes() / RANDOM_SHARE;
-    var pool = scratchGroup.pool(poolBytes, chunk, metadataBytes(poolBytes, chunk));
+    var pool = group.pool(poolBytes, chunk, metadataBytes(poolBytes, chunk));
 
-    var sparse = scratchGroup.thin(pool, effort.regionBytes());
-    var first = studyRun.run(with, Workload.FIRST_WRITE_RANDOM, sparse, some);
+    var sparse = group.thin(pool, effort.regionBytes());
+    var first = study.run(with, Workload.FIRST_WRITE_RANDOM, sparse, some);
     var written = Math.max(1, first.getOrDefault("done_bytes", 0.0));
     first.put("space_ratio", PoolUse.read(host, pool, chunk).dataBytes() / written);
 
-    var whole = scratchGroup.thin(pool, effort.regionBytes());
-    studyRun.run(with, Workload.FIRST_WRITE_SEQUENTIAL, whole);
-    studyRun.run(with, Workload.READ_RANDOM, whole, some);
-    studyRun.run(with, Workload.OVERWRITE_RANDOM, whole, some);
-    scratchGroup.thinSnapshot(whole);
-    studyRun.run(with, Workload.WRITE_AFTER_SNAPSHOT, whole, some);
+    var whole = group.thin(pool, effort.regionBytes());
+    study.run(with, Workload.FIRST_WRITE_SEQUENTIAL, whole);
+    study.run(with, Workload.READ_RANDOM, whole, some);
+    study.run(with, Workload.OVERWRITE_RANDOM, whole, some);
+    group.thinSnapshot(whole);
+    study.run(with, Workload.WRITE_AFTER_SNAPSHOT, whole, some);
   }
 
   // --- what snapshots cost
@@ -181,58 +173,41 @@ public final class Tuner {
     long region = effort.regionBytes();
     long store = region + region / 8 + SLACK_BYTES;
     long poolBytes = 4 * region + SLACK_BYTES;
-    long needed =
-        Math.max(region + 2 * store, poolBytes + 2 * metadataBytes(poolBytes, 64 << 10))
-            + SLACK_BYTES;
-    var studyRun =
+    long metadata = metadataBytes(poolBytes, USUAL_CHUNK_BYTES);
+    long needed = Math.max(region + 2 * store, poolBytes + 2 * metadata) + SLACK_BYTES;
+    var study =
         new StudyRun(SNAPSHOT_COST, fio, effort, progress, effort.rounds() * 2 * (1 + 3 * 2));
-    try (var scratchGroup = ScratchGroup.open(host, place, needed, consent)) {
+    try (var group = ScratchGroup.open(host, place, needed, consent)) {
       for (int round = 0; round < effort.rounds(); round++) {
-        thickWithSnapshots(scratchGroup, studyRun, region, store);
-        scratchGroup.clear();
-        thinWithSnapshots(scratchGroup, studyRun, region, poolBytes);
-        scratchGroup.clear();
+        var thick = group.linear(region);
+        writes(study, "classic", thick, region, () -> group.classicSnapshot(thick, store));
+        group.clear();
+        var thin = group.thin(group.pool(poolBytes, USUAL_CHUNK_BYTES, metadata), region);
+        writes(study, "thin", thin, region, () -> group.thinSnapshot(thin));
+        group.clear();
       }
     }
-    return end(studyRun, SNAPSHOT_COST, SnapshotCostAdvice::of);
-  }
-
-  private static void thickWithSnapshots(
-      ScratchGroup scratchGroup, StudyRun studyRun, long region, long store) throws StorageFailure {
-    var volume = scratchGroup.linear(region);
-    writes(studyRun, "classic", volume, region, () -> scratchGroup.classicSnapshot(volume, store));
-  }
-
-  private static void thinWithSnapshots(
-      ScratchGroup scratchGroup, StudyRun studyRun, long region, long poolBytes)
-      throws StorageFailure {
-    long chunk = 64 << 10;
-    var volume =
-        scratchGroup.thin(
-            scratchGroup.pool(poolBytes, chunk, metadataBytes(poolBytes, chunk)), region);
-    writes(studyRun, "thin", volume, region, () -> scratchGroup.thinSnapshot(volume));
+    return end(study, SNAPSHOT_COST, SnapshotCostAdvice::of);
   }
 
   @FunctionalInterface
-  private interface SnapshotMaker {
+  private interface VolumeMaker {
     Scratch make() throws StorageFailure;
   }
 
   /// The volume is written to once before, so that no first write is among what is compared.
   private static void writes(
-      StudyRun studyRun, String kind, Scratch volume, long region, SnapshotMaker snapshot)
+      StudyRun study, String kind, Scratch volume, long region, VolumeMaker snapshot)
       throws StorageFailure {
     long some = region / RANDOM_SHARE;
-    var with = parameters("snapshot", kind);
-    with.put("snapshots", "0");
-    studyRun.run(with, Workload.WRITE_SEQUENTIAL, volume);
+    study.run(Map.of("snapshot", kind, "snapshots", "0"), Workload.WRITE_SEQUENTIAL, volume);
     for (int snapshots = 0; snapshots <= 2; snapshots++) {
       if (snapshots > 0) {
         snapshot.make();
       }
-      with.put("snapshots", Integer.toString(snapshots));
-      studyRun.run(with, Workload.WRITE_AFTER_SNAPSHOT, volume, some);
-      studyRun.run(with, Workload.WRITE_AGAIN, volume, some);
+      var with = Map.of("snapshot", kind, "snapshots", Integer.toString(snapshots));
+      study.run(with, Workload.WRITE_AFTER_SNAPSHOT, volume, some);
+      study.run(with, Workload.WRITE_AGAIN, volume, some);
     }
   }
 
@@ -246,54 +221,49 @@ public final class Tuner {
     begin();
     long region = effort.regionBytes();
     long needed = 2 * region + 3 * LEAST_METADATA_BYTES + 3 * SLACK_BYTES;
-    try (var scratchGroup = ScratchGroup.open(host, place, needed, consent)) {
-      var layouts = layouts(scratchGroup, region);
-      var studyRun =
-          new StudyRun(LAYOUT, fio, effort, progress, effort.rounds() * layouts.size() * 4);
+    try (var group = ScratchGroup.open(host, place, needed, consent)) {
+      var layouts = layouts(group, region);
+      var study = new StudyRun(LAYOUT, fio, effort, progress, effort.rounds() * layouts.size() * 4);
       for (int round = 0; round < effort.rounds(); round++) {
         for (var layout : rotated(layouts, round)) {
-          layout(studyRun, layout, region / RANDOM_SHARE);
-          scratchGroup.clear();
+          layout(study, layout, region / RANDOM_SHARE);
+          group.clear();
         }
       }
-      return end(studyRun, LAYOUT, LayoutAdvice::of);
+      return end(study, LAYOUT, LayoutAdvice::of);
     }
   }
 
   /// A way to lay out a volume.
-  private record Layout(String name, SnapshotMaker maker) {}
+  private record Layout(String name, VolumeMaker maker) {}
 
-  private static List<Layout> layouts(ScratchGroup scratchGroup, long region) {
+  private static List<Layout> layouts(ScratchGroup group, long region) {
     var layouts = new ArrayList<Layout>();
-    layouts.add(new Layout("linear", () -> scratchGroup.linear(region)));
-    if (scratchGroup.deviceCount() > 1) {
-      layouts.add(new Layout("striped", () -> scratchGroup.striped(region)));
-      layouts.add(new Layout("mirrored", () -> scratchGroup.mirrored(region)));
+    layouts.add(new Layout("linear", () -> group.linear(region)));
+    if (group.deviceCount() > 1) {
+      layouts.add(new Layout("striped", () -> group.striped(region)));
+      layouts.add(new Layout("mirrored", () -> group.mirrored(region)));
     }
-    long chunk = 64 << 10;
+    long chunk = USUAL_CHUNK_BYTES;
     long poolBytes = region + SLACK_BYTES;
     long metadata = metadataBytes(poolBytes, chunk);
     layouts.add(
-        new Layout(
-            "thin",
-            () -> scratchGroup.thin(scratchGroup.pool(poolBytes, chunk, metadata), region)));
-    if (scratchGroup.hasFastDevice()) {
+        new Layout("thin", () -> group.thin(group.pool(poolBytes, chunk, metadata), region)));
+    if (group.hasFastDevice()) {
       layouts.add(
           new Layout(
               "thin-fast-metadata",
-              () ->
-                  scratchGroup.thin(
-                      scratchGroup.poolWithFastMetadata(poolBytes, chunk, metadata), region)));
+              () -> group.thin(group.poolWithFastMetadata(poolBytes, chunk, metadata), region)));
     }
     return layouts;
   }
 
-  private static void layout(StudyRun studyRun, Layout layout, long some) throws StorageFailure {
+  private static void layout(StudyRun study, Layout layout, long some) throws StorageFailure {
     var volume = layout.maker().make();
-    var with = parameters("layout", layout.name());
-    studyRun.run(with, Workload.WRITE_SEQUENTIAL, volume);
-    studyRun.run(with, Workload.READ_SEQUENTIAL, volume);
-    studyRun.run(with, Workload.OVERWRITE_RANDOM, volume, some);
-    studyRun.run(with, Workload.READ_RANDOM, volume, some);
+    var with = Map.of("layout", layout.name());
+    study.run(with, Workload.WRITE_SEQUENTIAL, volume);
+    study.run(with, Workload.READ_SEQUENTIAL, volume);
+    study.run(with, Workload.OVERWRITE_RANDOM, volume, some);
+    study.run(with, Workload.READ_RANDOM, volume, some);
   }
 }

@@ -49,8 +49,4 @@ enum Workload {
   boolean writes() {
     return pattern.endsWith("write");
   }
-
-  boolean isRandom() {
-    return pattern.startsWith("rand");
-  }
 }
