@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
 
 /// Every file of a pool's folder as a link and as a stranger's, before the commands that use it. A
 /// new file fails the first test until it has its line here. Needs root.
@@ -157,7 +158,7 @@ class HostileFolderTest {
   void rootChangesAnotherUsersPoolOnlyWhileItIsServed() throws Exception {
     ok(UP);
     var record = Files.readString(pool.resolve("state/audit.jsonl"));
-    var options = new SystemOptions(pool, null, false, null);
+    var options = CommandLine.populateCommand(new SystemOptions(), "--dir", pool.toString());
     StorageSystem system;
     try (var _ = Server.start(ServerOptions.onFreePorts(pool))) {
       Files.writeString(pool.resolve("lumeo.yaml"), "not read: [");

@@ -45,14 +45,11 @@ final class CompletionCommand implements Runnable {
   @Override
   public void run() {
     var lumeo = spec.root();
-    console
-        .out()
-        .print(
-            switch (shell) {
-              // Zsh understands the same script, which begins with what it takes for that.
-              case BASH, ZSH -> AutoComplete.bash(lumeo.name(), lumeo.commandLine());
-              case FISH -> FishCompletion.of(lumeo);
-            });
-    console.out().flush();
+    console.print(
+        switch (shell) {
+          // Zsh understands the same script, which begins with what it takes for that.
+          case BASH, ZSH -> AutoComplete.bash(lumeo.name(), lumeo.commandLine());
+          case FISH -> FishCompletion.of(lumeo);
+        });
   }
 }

@@ -97,6 +97,12 @@ public record Console(
     err.flush();
   }
 
+  /// Prints a text as it is, at once.
+  public void print(String text) {
+    out.print(text);
+    out.flush();
+  }
+
   /// Whether a person sits there.
   public boolean interactive() {
     return terminal.getAsBoolean();

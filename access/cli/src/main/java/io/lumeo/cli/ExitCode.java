@@ -7,6 +7,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
+import java.util.List;
 import java.util.Locale;
 
 /// The exit codes. Scripts depend on them, so they are only added, never changed. Up to 10 they
@@ -46,6 +47,23 @@ public enum ExitCode {
 
   public String meaning() {
     return meaning;
+  }
+
+  /// The code of several results: the one that all share, else that work remains or that a part
+  /// succeeded.
+  public static int overall(List<Integer> codes) {
+    if (codes.stream().distinct().count() < 2) {
+      return codes.isEmpty() ? OK.code : codes.getFirst();
+    }
+    if (codes.stream().allMatch(ExitCode::isSuccess)) {
+      return WOULD_CHANGE.code;
+    }
+    return (codes.stream().anyMatch(ExitCode::isSuccess) ? HALF_DONE : FAILED).code;
+  }
+
+  /// Whether a code says that it was done, or would be.
+  public static boolean isSuccess(int code) {
+    return code == OK.code || code == WOULD_CHANGE.code;
   }
 
   /// The one place that maps failures to exit codes.

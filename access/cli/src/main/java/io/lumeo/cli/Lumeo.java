@@ -14,6 +14,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -129,6 +130,8 @@ public final class Lumeo {
     line.setOut(console.out())
         .setErr(console.err())
         .registerConverter(Address.class, new AddressOption())
+        .registerConverter(Duration.class, new DurationOption())
+        .registerConverter(Size.class, new Size.Converter())
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setUsageHelpWidth(USAGE_WIDTH)
         .setParameterExceptionHandler(lumeo.misused())

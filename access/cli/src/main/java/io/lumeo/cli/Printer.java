@@ -173,6 +173,14 @@ public final class Printer {
     out.println(oneLine(text));
   }
 
+  /// Commands to paste, or other steps, indented below a heading. Nothing if there are none.
+  public void steps(String heading, List<String> steps) {
+    if (!steps.isEmpty()) {
+      line(heading);
+      steps.forEach(step -> line("  " + step));
+    }
+  }
+
   /// Without characters that a terminal would obey: names and messages come from hosts. Line feeds
   /// and tabs stay.
   public static String plain(String text) {

@@ -14,28 +14,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /// The options that choose a storage system when an address names none.
-public final class SystemOptions {
-  @Option(names = "--dir", paramLabel = "DIR", description = PoolLocation.DIRECTORY)
-  private @Nullable Path directory;
-
+public class SystemOptions extends HostOptions {
   @Mixin private TwoFiles twoFiles = new TwoFiles();
-
-  @Option(
-      names = "--host",
-      paramLabel = "HOST",
-      description = "A host of the configuration, any that your ssh reaches, or 'local'.")
-  private @Nullable String host;
-
-  @Option(names = "--sudo", description = "Run the host's commands through 'sudo -n'.")
-  private boolean sudo;
-
-  @Option(
-      names = "--config",
-      paramLabel = "FILE",
-      description =
-          "The configuration that names the hosts (default: $LUMEO_CONFIG, else"
-              + " /etc/lumeo/lumeo.yaml if it is there).")
-  private @Nullable Path configuration;
 
   @Option(
       names = "--state",
@@ -48,17 +28,12 @@ public final class SystemOptions {
   /// Made by picocli, which then fills it.
   public SystemOptions() {}
 
-  /// The same from the values of another command's options.
-  public SystemOptions(
-      @Nullable Path directory, @Nullable String host, boolean sudo, @Nullable Path configuration) {
-    this.directory = directory;
-    this.host = host;
-    this.sudo = sudo;
-    this.configuration = configuration;
-  }
-
-  public Optional<Path> directory() {
-    return Optional.ofNullable(directory);
+  /// The same from the options of a command that has fewer.
+  public SystemOptions(HostOptions given) {
+    directory = given.directory;
+    configuration = given.configuration;
+    host = given.host;
+    sudo = given.sudo;
   }
 
   /// The catalogue of the pool that `--meta` and `--data` name.
@@ -98,19 +73,6 @@ public final class SystemOptions {
     var where = new PoolLocation();
     where.twoFiles = twoFiles;
     return where;
-  }
-
-  public Optional<String> host() {
-    return Optional.ofNullable(host);
-  }
-
-  public boolean sudo() {
-    return sudo;
-  }
-
-  /// The configuration, or null for the usual one.
-  public @Nullable Path configuration() {
-    return configuration;
   }
 
   /// The state folder, or null for the usual one.

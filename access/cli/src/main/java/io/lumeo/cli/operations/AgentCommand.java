@@ -1,11 +1,8 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.Agent;
 import io.lumeo.agent.AgentProcess;
 import io.lumeo.agent.Monitoring;
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.StopSignal;
-import io.lumeo.configuration.Secrets;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -24,7 +21,6 @@ import picocli.CommandLine.Option;
     })
 final class AgentCommand implements Callable<Integer> {
   private final OperationsSession session;
-  private final StopSignal stop;
   private final Monitoring.Factory monitoring;
 
   @Option(
@@ -33,34 +29,24 @@ final class AgentCommand implements Callable<Integer> {
       description = "The configuration (default: $LUMEO_CONFIG, else /etc/lumeo/lumeo.yaml).")
   private @Nullable Path configuration;
 
-  AgentCommand(OperationsSession session, StopSignal stop, Monitoring.Factory monitoring) {
+  AgentCommand(OperationsSession session, Monitoring.Factory monitoring) {
     this.session = session;
-    this.stop = stop;
     this.monitoring = monitoring;
   }
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    var around = session.surroundings();
-    var file = ConfigurationFile.of(configuration, around);
-    var read = file.read();
-    var other = new RunningAgent(around.statePlace(read), around.connections()).id();
+    var environment = session.environment();
+    var file = ConfigurationFile.of(configuration, environment);
+    var other = environment.agentOf(file.read());
     if (other.isPresent()) {
       throw new StorageException.Busy(
           "an agent looks after this already, process %d; stop that one first"
               .formatted(other.getAsLong()));
     }
-    session.console().out().println("looking after the hosts of " + file.path());
-    session.console().out().flush();
-    stop.arm();
-    AgentProcess.run(
-        file.path(),
-        new Agent.Parts(
-            around.time(),
-            around.random(),
-            new ConfiguredHosts(around).ofAgent(),
-            monitoring,
-            new Secrets(around.environment())));
+    session.console().print("looking after the hosts of %s%n".formatted(file.path()));
+    session.stop().arm();
+    AgentProcess.run(file.path(), new ConfiguredHosts(environment).agentParts(monitoring));
     return 0;
   }
 }

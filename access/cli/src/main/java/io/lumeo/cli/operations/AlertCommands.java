@@ -4,11 +4,10 @@ import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.alerts.Delivery;
 import io.lumeo.alerts.Notice;
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.DurationOption;
+import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.configuration.ChannelSettings;
-import io.lumeo.configuration.Secrets;
 import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.time.Duration;
@@ -25,27 +24,20 @@ import picocli.CommandLine.Parameters;
 
 /// `lumeo alerts …`
 @Command(name = "alerts", synopsisSubcommandLabel = "COMMAND")
-final class AlertCommands {
+record AlertCommands(OperationsSession session) {
   private static final List<Column<Line>> COLUMNS =
       List.of(
           Column.text("SEVERITY", Line::severity),
           Column.text("ALERT", Line::alert),
           Column.text("SINCE", line -> line.since().truncatedTo(ChronoUnit.SECONDS)),
           Column.text("WHAT", Line::title),
-          Column.text("MEANS", Line::meaning).ifWide(),
-          Column.text("NEXT", (Line line) -> String.join("; ", line.next())).ifWide());
+          Column.text("MEANS", Line::meaning).ifWide());
 
   private static final List<Column<Tested>> TESTED =
       List.of(
           Column.text("CHANNEL", Tested::channel),
           Column.text("RESULT", Tested::result),
           Column.text("REASON", Tested::reason));
-
-  private final OperationsSession session;
-
-  AlertCommands(OperationsSession session) {
-    this.session = session;
-  }
 
   /// An alert that fires.
   public record Line(
@@ -77,16 +69,22 @@ final class AlertCommands {
           "Lists what fires and is not silenced, as the agent saw it last, gravest first.")
   void list(@Mixin ConfigurationOptions options) throws IOException {
     var configuration = session.configuration(options);
-    var state = session.stateOf(configuration, "alerts");
+    var state = session.environment().stateOf(configuration, "alerts");
     if (state.isEmpty()) {
       throw new StorageException.NotFound(
           "no agent has ever looked, so nothing is known to fire; 'lumeo doctor' looks now");
     }
     try (var database = state.get()) {
-      var standing =
-          new OnDemandMonitoring(configuration, database, List.of())
-              .standing(session.surroundings().time().instant());
-      session.printer(options).list(standing.stream().map(Line::of).toList(), COLUMNS);
+      var firing =
+          new OnDemandMonitoring(configuration, database, List.of()).standing(session.now());
+      var lines = firing.stream().map(Line::of).toList();
+      var printer = session.printer(options);
+      printer.document(
+          lines,
+          () -> {
+            printer.table(lines, COLUMNS);
+            lines.forEach(line -> printer.steps(line.title() + ":", line.next()));
+          });
     }
   }
 
@@ -99,12 +97,11 @@ final class AlertCommands {
         "The silence is written to conf.d/silences.yaml beside the configuration, and put in force."
       })
   int silence(
-      @Mixin ConfigurationChange options,
+      @Mixin EditOptions options,
       @Option(
               names = "--for",
               required = true,
               paramLabel = "TIME",
-              converter = DurationOption.class,
               description = "How long: 2h, 3d.")
           Duration length,
       @Mixin SilenceOptions which)
@@ -116,23 +113,25 @@ final class AlertCommands {
     if (options.reason.isBlank()) {
       throw new StorageException.InvalidArgument("say why, for whoever wonders: --reason TEXT");
     }
-    var inForce = session.activation(options);
-    var from = session.surroundings().time().instant().truncatedTo(ChronoUnit.SECONDS);
+    var activation = session.activation(options);
+    var from = session.now().truncatedTo(ChronoUnit.SECONDS);
     var until = from.plus(length);
     var silence = new ArrayList<>(which.lines());
     silence.add(SilenceFile.line("from", from.toString()));
     silence.add(SilenceFile.line("until", until.toString()));
-    silence.add(SilenceFile.line("author", session.author()));
+    silence.add(SilenceFile.line("author", session.environment().author()));
     silence.add(SilenceFile.line("reason", options.reason));
-    var now = inForce.file().sources();
+    var now = activation.file().sources();
     var sources = SilenceFile.in(now).with(silence).replacedIn(now);
-    inForce.valid(sources);
+    activation.file().parse(sources);
     if (options.dryRun) {
       return session.printer(options).would("be silent until " + until);
     }
     session
         .printer(options)
-        .done("silent until " + until, inForce.replace(now, sources, "silence: " + options.reason));
+        .done(
+            "silent until " + until,
+            activation.replace(now, sources, "silence: " + options.reason));
     return ExitCode.OK.code();
   }
 
@@ -142,10 +141,9 @@ final class AlertCommands {
         "Ends the silences that 'lumeo alerts silence' began with the same --on, --object and"
             + " --rule."
       })
-  int unsilence(@Mixin ConfigurationChange options, @Mixin SilenceOptions which)
-      throws IOException {
-    var inForce = session.activation(options);
-    var now = inForce.file().sources();
+  int unsilence(@Mixin EditOptions options, @Mixin SilenceOptions which) throws IOException {
+    var activation = session.activation(options);
+    var now = activation.file().sources();
     var silences = SilenceFile.in(now);
     var left = silences.without(which.lines());
     var ended = silences.silences().size() - left.silences().size();
@@ -163,7 +161,7 @@ final class AlertCommands {
         .printer(options)
         .done(
             what + " ended",
-            inForce.replace(
+            activation.replace(
                 now,
                 left.replacedIn(now),
                 options.reason.isBlank() ? "silence ended" : "silence ended: " + options.reason));
@@ -203,7 +201,7 @@ final class AlertCommands {
               ? "the configuration has no channels"
               : "the configuration has no channel '%s'".formatted(channel));
     }
-    var around = session.surroundings();
+    var environment = session.environment();
     var tested = new ArrayList<Tested>();
     for (var name : names) {
       tested.add(
@@ -211,9 +209,9 @@ final class AlertCommands {
               OnDemandMonitoring.test(
                   configuration,
                   name,
-                  new Secrets(around.environment()),
-                  around.connections().local(false),
-                  around.time())));
+                  environment.secrets(),
+                  environment.connections().local(false),
+                  environment.time())));
     }
     session.printer(options).list(tested, TESTED);
     if (tested.stream().allMatch(Tested::isDelivered)) {

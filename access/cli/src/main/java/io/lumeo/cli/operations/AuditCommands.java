@@ -1,6 +1,5 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
@@ -8,7 +7,7 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.Executed;
 import io.lumeo.audit.Verification;
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.DurationOption;
+import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.storage.Words;
@@ -31,12 +30,7 @@ import picocli.CommandLine.Option;
 
 /// `lumeo audit …`
 @Command(name = "audit", synopsisSubcommandLabel = "COMMAND")
-final class AuditCommands {
-  private final OperationsSession session;
-
-  AuditCommands(OperationsSession session) {
-    this.session = session;
-  }
+record AuditCommands(OperationsSession session) {
 
   /// A record as programs read it.
   public record Line(
@@ -91,11 +85,7 @@ final class AuditCommands {
       description = "Lists what was decided and done, refused and dry ones too, the latest first.")
   void list(
       @Mixin ConfigurationOptions options,
-      @Option(
-              names = "--since",
-              paramLabel = "TIME",
-              converter = DurationOption.class,
-              description = "Only of the last 12h, 7d, …")
+      @Option(names = "--since", paramLabel = "TIME", description = "Only of the last 12h, 7d, …")
           @Nullable Duration since,
       @Option(names = "--actor", paramLabel = "ACTOR", description = "Only by policy:ID, agent, …")
           @Nullable String actor,
@@ -126,7 +116,7 @@ final class AuditCommands {
       throw new StorageException.InvalidArgument(
           "--limit %d is negative; write how many records to show".formatted(limit));
     }
-    var from = Optional.ofNullable(since).map(session.surroundings().time().instant()::minus);
+    var from = Optional.ofNullable(since).map(session.now()::minus);
     Function<Optional<String>, AuditQuery> about =
         object ->
             new AuditQuery(
@@ -156,15 +146,14 @@ final class AuditCommands {
   /// The records that match one of the queries, the latest first.
   private List<Line> find(Configuration configuration, List<AuditQuery> queries)
       throws IOException {
-    var state = session.stateOf(configuration, "audit");
-    if (state.isEmpty() || Files.notExists(configuration.audit().file())) {
-      return List.of();
-    }
+    var state = session.environment().stateOf(configuration, "audit");
     var found = new TreeMap<Long, Line>();
-    try (var database = state.get()) {
-      for (var query : queries) {
-        AuditLog.search(place(configuration), database, query)
-            .forEach(item -> found.put(item.sequence(), Line.of(item)));
+    try (var database = state.orElse(null)) {
+      if (database != null && Files.exists(configuration.audit().file())) {
+        for (var query : queries) {
+          AuditLog.search(LocalOperations.auditLocation(configuration), database, query)
+              .forEach(item -> found.put(item.sequence(), Line.of(item)));
+        }
       }
     }
     return List.copyOf(found.descendingMap().values());
@@ -203,9 +192,9 @@ final class AuditCommands {
       })
   void verify(@Mixin ConfigurationOptions options) throws IOException {
     var configuration = session.configuration(options);
-    var state = session.stateOf(configuration, "audit");
-    try {
-      switch (AuditLog.verify(place(configuration), state)) {
+    try (var state = session.environment().stateOf(configuration, "audit").orElse(null)) {
+      var location = LocalOperations.auditLocation(configuration);
+      switch (AuditLog.verify(location, Optional.ofNullable(state))) {
         case Verification.Broken broken ->
             throw new StorageException.Damaged(
                 "the record was changed: %s; compare it with a copy of yours".formatted(broken));
@@ -220,14 +209,7 @@ final class AuditCommands {
           session.printer(options).done(sentence(intact), checked);
         }
       }
-    } finally {
-      state.ifPresent(database -> database.close());
     }
-  }
-
-  private static AuditLocation place(Configuration configuration) {
-    var settings = configuration.audit();
-    return new AuditLocation(settings.file(), settings.anchor(), settings.rotateAtBytes());
   }
 
   private static String sentence(Verification.Intact intact) {

@@ -1,75 +1,61 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandFailure;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationHistory.Version;
+import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ConfigurationSource;
-import io.lumeo.configuration.Mistake;
-import io.lumeo.configuration.ReadResult;
 import io.lumeo.configuration.SourceText;
 import io.lumeo.state.Database;
 import io.lumeo.storage.ChangeLocks;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
+import java.util.function.Function;
 
 /// Activates a configuration: through the running agent, or in the history if none runs.
-record ConfigurationActivation(OperationsSession session, ConfigurationFile file) {
+record ConfigurationActivation(ProcessEnvironment environment, ConfigurationFile file) {
+  private static final int RELOAD_POLLS = 600;
+  private static final Duration BETWEEN_POLLS = Duration.ofMillis(100);
 
-  /// The configuration in these files, if valid.
-  ///
-  /// @throws StorageException.InvalidArgument if they are not
-  Configuration valid(List<SourceText> sources) throws StorageException {
-    return switch (ConfigurationFile.reader().read(sources)) {
-      case ReadResult.Valid(var configuration) -> configuration;
-      case ReadResult.Refused(var mistakes) -> throw refused(file.path(), mistakes);
-    };
-  }
-
-  static StorageException.InvalidArgument refused(Path file, List<Mistake> mistakes) {
-    return new StorageException.InvalidArgument(
-        mistakes.size() == 1
-            ? "%s is refused: %s".formatted(file, mistakes.getFirst())
-            : "%s is refused for %d mistakes; the first is %s"
-                .formatted(file, mistakes.size(), mistakes.getFirst()));
-  }
-
-  /// The version that is in force, if it is of just these files, which have to be right.
+  /// The version in force, if it has exactly these texts, which must be valid.
   Optional<Version> latestIfSame(List<SourceText> sources) throws IOException {
-    var state = session.stateOf(valid(sources), "configuration");
-    if (state.isEmpty()) {
-      return Optional.empty();
-    }
-    try (var database = state.get()) {
-      var history = ConfigurationHistory.view(database);
-      return history.versions().stream()
-          .findFirst()
-          .filter(latest -> history.sources(latest.number()).filter(sources::equals).isPresent());
-    }
+    return environment
+        .query(file.parse(sources), "configuration", database -> latestIfSame(database, sources))
+        .flatMap(version -> version);
+  }
+
+  private static Optional<Version> latestIfSame(Database database, List<SourceText> sources) {
+    var history = ConfigurationHistory.view(database);
+    return history.versions().stream()
+        .findFirst()
+        .filter(latest -> history.sources(latest.number()).filter(sources::equals).isPresent());
   }
 
   /// Puts the files in force as they are.
   Version apply(String reason) throws IOException {
     var sources = file.folder().read();
-    var configuration = valid(sources);
-    var id = agent(configuration).id();
-    return id.isPresent()
-        ? told(id.getAsLong(), configuration, sources, reason)
-        : applied(configuration, source -> source.reload(session.author(), reason));
+    var configuration = file.parse(sources);
+    var agent = environment.agentOf(configuration);
+    return agent.isPresent()
+        ? throughAgent(agent.getAsLong(), configuration, sources, reason)
+        : withoutAgent(configuration, source -> source.reload(environment.author(), reason));
   }
 
-  /// Writes other files, and puts them in force. Nothing is written if they are not right.
+  /// Writes other files, and puts them in force. Nothing is written if they have mistakes.
   ///
   /// @param before the files that `sources` were made from
   /// @throws StorageException.Busy if they have changed since: that change would be lost
   Version replace(List<SourceText> before, List<SourceText> sources, String reason)
       throws IOException {
-    var locks = new ChangeLocks(valid(sources).state());
+    var locks = new ChangeLocks(file.parse(sources).state());
     try (var _ = locks.take("configuration", file.path().toString())) {
       if (!file.folder().read().equals(before)) {
         throw new StorageException.Busy(
@@ -86,27 +72,32 @@ record ConfigurationActivation(OperationsSession session, ConfigurationFile file
   /// Puts a version of the history in force again.
   Version rollBack(int number, ConfigurationHistory history, String reason) throws IOException {
     var now = file.folder().read();
-    var configuration = valid(now);
-    var sources = sources(history, number);
-    OptionalLong id = agent(configuration).id();
-    if (id.isEmpty()) {
-      return applied(configuration, source -> source.rollBack(number, session.author(), reason));
+    var configuration = file.parse(now);
+    var agent = environment.agentOf(configuration);
+    if (agent.isEmpty()) {
+      return withoutAgent(
+          configuration, source -> source.rollBack(number, environment.author(), reason));
     }
     if (!sources(history, latest(history)).equals(now)) {
       throw new StorageException.Busy(
           "the files hold what no version does, and would lose it; 'lumeo config apply' first");
     }
+    var sources = sources(history, number);
     file.folder().replace(sources);
-    return told(id.getAsLong(), configuration, sources, "back to %d: %s".formatted(number, reason));
+    return throughAgent(
+        agent.getAsLong(), configuration, sources, "back to %d: %s".formatted(number, reason));
   }
 
   static int latest(ConfigurationHistory history) throws StorageException {
     return history.versions().stream()
         .findFirst()
-        .map(Version::number)
-        .orElseThrow(() ->
-            new StorageException.NotFound(
-                "there is no version yet; 'lumeo config apply' makes the first"));
+        .orElseThrow(ConfigurationActivation::noVersion)
+        .number();
+  }
+
+  static StorageException noVersion() {
+    return new StorageException.NotFound(
+        "there is no version yet; 'lumeo config apply' makes the first");
   }
 
   static List<SourceText> sources(ConfigurationHistory history, int number)
@@ -118,42 +109,56 @@ record ConfigurationActivation(OperationsSession session, ConfigurationFile file
                 "there is no version %d; see 'lumeo config history'".formatted(number)));
   }
 
-  private RunningAgent agent(Configuration configuration) {
-    return new RunningAgent(
-        session.surroundings().statePlace(configuration), session.surroundings().connections());
-  }
-
-  /// A change of what is in force, where no agent runs.
-  @FunctionalInterface
-  private interface Act {
-    ConfigurationSource.Change on(ConfigurationSource source);
-  }
-
-  private Version applied(Configuration configuration, Act act) throws IOException {
+  private Version withoutAgent(
+      Configuration configuration, Function<ConfigurationSource, ConfigurationSource.Change> change)
+      throws IOException {
     Files.createDirectories(configuration.state());
-    try (var database = Database.open(session.surroundings().statePlace(configuration))) {
-      var history = ConfigurationHistory.open(database, session.surroundings().time());
-      var source = new ConfigurationSource(file.folder(), ConfigurationFile.reader(), history);
-      return switch (act.on(source)) {
+    try (var database = Database.open(environment.statePlace(configuration))) {
+      var history = ConfigurationHistory.open(database, environment.time());
+      var source = new ConfigurationSource(file.folder(), new ConfigurationReader(), history);
+      return switch (change.apply(source)) {
         case ConfigurationSource.Change.Applied(var version, _) -> version;
-        case ConfigurationSource.Change.Refused(var mistakes) ->
-            throw refused(file.path(), mistakes);
+        case ConfigurationSource.Change.Refused(var mistakes) -> throw file.refused(mistakes);
       };
     }
   }
 
-  /// Has the agent read the files, and waits until its history has them, with their author.
-  private Version told(
-      long id, Configuration configuration, List<SourceText> sources, String reason)
+  /// Has the agent reload the files, and waits a minute for its history to have them, with their
+  /// author.
+  private Version throughAgent(
+      long pid, Configuration configuration, List<SourceText> sources, String reason)
       throws IOException {
-    try (var database = Database.openBeside(session.surroundings().statePlace(configuration))) {
-      ConfigurationHistory.open(database, session.surroundings().time())
-          .announce(sources, session.author(), reason);
+    try (var database = Database.openBeside(environment.statePlace(configuration))) {
+      ConfigurationHistory.open(database, environment.time())
+          .announce(sources, environment.author(), reason);
+      hangUp(pid);
+      for (int i = 0; i < RELOAD_POLLS; i++) {
+        var version = latestIfSame(database, sources);
+        if (version.isPresent()) {
+          return version.get();
+        }
+        environment.time().newBell().await(BETWEEN_POLLS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted");
     }
-    agent(configuration).reload(id);
-    try (var database = Database.openToRead(session.surroundings().statePlace(configuration))) {
-      return new ReloadWait(ConfigurationHistory.view(database), session.surroundings().time())
-          .await(sources, id);
+    throw new StorageException.Failed(
+        "the agent, process %d, was told and has not put the files in force; see what it says"
+            .formatted(pid));
+  }
+
+  private void hangUp(long pid) throws IOException, InterruptedException {
+    var kill = Command.of("kill", "-HUP", Long.toString(pid)).within(Duration.ofSeconds(10));
+    try {
+      var result = environment.connections().local(false).run(kill);
+      if (!result.succeeded()) {
+        throw new IOException(
+            "the agent, process %d, could not be told: %s".formatted(pid, result.complaint()));
+      }
+    } catch (CommandFailure e) {
+      throw new IOException(
+          "the agent, process %d, could not be told: %s".formatted(pid, e.getMessage()), e);
     }
   }
 }

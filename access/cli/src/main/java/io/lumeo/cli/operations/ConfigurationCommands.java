@@ -1,6 +1,7 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
@@ -9,6 +10,7 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDiff;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationHistory.Version;
+import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ConfigurationSchema;
 import io.lumeo.configuration.Mistake;
 import io.lumeo.configuration.ReadResult;
@@ -28,7 +30,7 @@ import picocli.CommandLine.Parameters;
 
 /// `lumeo config …`
 @Command(name = "config", synopsisSubcommandLabel = "COMMAND")
-final class ConfigurationCommands {
+record ConfigurationCommands(OperationsSession session) {
   private static final List<Column<Version>> VERSIONS =
       List.of(
           Column.number("VERSION", Version::number),
@@ -41,12 +43,6 @@ final class ConfigurationCommands {
           Column.text("WHERE", m -> "%s:%d:%d".formatted(m.file(), m.line(), m.column())),
           Column.text("KEY", Mistake::path),
           Column.text("MISTAKE", Mistake::message));
-
-  private final OperationsSession session;
-
-  ConfigurationCommands(OperationsSession session) {
-    this.session = session;
-  }
 
   /// The contents of a valid configuration.
   public record Checked(
@@ -72,14 +68,14 @@ final class ConfigurationCommands {
       description = "Reads the configuration and lists everything that is wrong with it at once.")
   void check(@Mixin ConfigurationOptions options) throws IOException {
     var file = session.file(options);
-    switch (ConfigurationFile.reader().read(file.sources())) {
+    switch (new ConfigurationReader().read(file.sources())) {
       case ReadResult.Valid(var configuration) -> {
         var checked = Checked.of(file.path(), configuration);
         session.printer(options).done(checked.sentence(), checked);
       }
       case ReadResult.Refused(var mistakes) -> {
         session.printer(options).list(mistakes, MISTAKES);
-        throw ConfigurationActivation.refused(file.path(), mistakes);
+        throw file.refused(mistakes);
       }
     }
   }
@@ -98,13 +94,12 @@ final class ConfigurationCommands {
   private void print(ConfigurationOptions options, String text) {
     session
         .printer(options)
-        .document(new Text(text), () -> session.console().out().print(Printer.plain(text)));
+        .document(new Text(text), () -> session.console().print(Printer.plain(text)));
   }
 
   @Command(name = "schema", description = "Prints the JSON Schema of the configuration.")
   void schema() {
-    session.console().out().print(ConfigurationSchema.text());
-    session.console().out().flush();
+    session.console().print(ConfigurationSchema.text());
   }
 
   // --- putting in force
@@ -116,15 +111,15 @@ final class ConfigurationCommands {
         "A running agent is told to read them. Files with a mistake are refused and the old ones go"
             + " on."
       })
-  int apply(@Mixin ConfigurationChange options) throws IOException {
-    var inForce = session.activation(options);
+  int apply(@Mixin EditOptions options) throws IOException {
+    var activation = session.activation(options);
     if (options.dryRun) {
       return would(
           options,
-          inForce.latestIfSame(inForce.file().sources()),
-          "put %s in force".formatted(inForce.file().path()));
+          activation.latestIfSame(activation.file().sources()),
+          "put %s in force".formatted(activation.file().path()));
     }
-    return report(options, inForce.apply(options.reason));
+    return report(options, activation.apply(options.reason));
   }
 
   /// @param same the version in force, if nothing would be another by it
@@ -141,15 +136,14 @@ final class ConfigurationCommands {
 
   @Command(name = "history", description = "Lists the versions that were in force.")
   void history(@Mixin ConfigurationOptions options) throws IOException {
-    var configuration = session.configuration(options);
-    var state = session.stateOf(configuration, "configuration");
-    if (state.isEmpty()) {
-      session.printer(options).list(List.of(), VERSIONS);
-      return;
-    }
-    try (var database = state.get()) {
-      session.printer(options).list(ConfigurationHistory.view(database).versions(), VERSIONS);
-    }
+    var versions =
+        session
+            .environment()
+            .query(
+                session.configuration(options),
+                "configuration",
+                state -> ConfigurationHistory.view(state).versions());
+    session.printer(options).list(versions.orElse(List.of()), VERSIONS);
   }
 
   @Command(
@@ -169,28 +163,18 @@ final class ConfigurationCommands {
     try (var database = past(options)) {
       var history = ConfigurationHistory.view(database);
       var first = from == null ? ConfigurationActivation.latest(history) : from;
-      var text =
-          to == null
-              ? ConfigurationDiff.between(
-                  "version " + first,
-                  ConfigurationActivation.sources(history, first),
-                  "now",
-                  file.folder().read())
-              : ConfigurationDiff.between(
-                  "version " + first,
-                  ConfigurationActivation.sources(history, first),
-                  "version " + to,
-                  ConfigurationActivation.sources(history, to));
-      print(options, text);
+      var before = ConfigurationActivation.sources(history, first);
+      var after = to == null ? file.folder().read() : ConfigurationActivation.sources(history, to);
+      var toName = to == null ? "now" : "version " + to;
+      print(options, ConfigurationDiff.between("version " + first, before, toName, after));
     }
   }
 
   private Database past(ConfigurationOptions options) throws IOException {
     return session
+        .environment()
         .stateOf(session.configuration(options), "configuration")
-        .orElseThrow(() ->
-            new StorageException.NotFound(
-                "there is no version yet; 'lumeo config apply' makes the first"));
+        .orElseThrow(ConfigurationActivation::noVersion);
   }
 
   @Command(
@@ -200,7 +184,7 @@ final class ConfigurationCommands {
         "What is in the files now has to be in the history: apply it first."
       })
   int rollBack(
-      @Mixin ConfigurationChange options,
+      @Mixin EditOptions options,
       @Parameters(paramLabel = "VERSION", description = "As 'lumeo config history' lists it.")
           int number,
       @Option(
@@ -208,18 +192,18 @@ final class ConfigurationCommands {
               description = "Do it without asking.")
           boolean yes)
       throws IOException {
-    var inForce = session.activation(options);
+    var activation = session.activation(options);
     try (var database = past(options)) {
       var history = ConfigurationHistory.view(database);
       var sources = ConfigurationActivation.sources(history, number);
-      inForce.valid(sources);
+      activation.file().parse(sources);
       if (options.dryRun) {
-        return would(options, inForce.latestIfSame(sources), "go back to version " + number);
+        return would(options, activation.latestIfSame(sources), "go back to version " + number);
       }
       session
           .console()
           .requireConsent(yes, "going back to version %d replaces the files".formatted(number));
-      return report(options, inForce.rollBack(number, history, options.reason));
+      return report(options, activation.rollBack(number, history, options.reason));
     }
   }
 
@@ -236,8 +220,7 @@ final class ConfigurationCommands {
       throws IOException {
     var source = new SourceText(String.valueOf(file.getFileName()), Files.readString(file));
     var imported = AutoscalerImport.convert(source);
-    session.console().out().print(Printer.plain(imported.yaml()));
-    session.console().out().flush();
+    session.console().print(Printer.plain(imported.yaml()));
     if (!imported.mistakes().isEmpty()) {
       throw new StorageException.InvalidArgument(
           "%d entries are left out; the first: %s"

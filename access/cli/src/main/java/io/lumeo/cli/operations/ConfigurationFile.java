@@ -5,6 +5,7 @@ import io.lumeo.cli.PoolLocation;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationFolder;
 import io.lumeo.configuration.ConfigurationReader;
+import io.lumeo.configuration.Mistake;
 import io.lumeo.configuration.ReadResult;
 import io.lumeo.configuration.SourceText;
 import java.io.IOException;
@@ -14,8 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The configuration that a command is about: the file that was named, else the one that the
-/// environment names, else the usual one.
+/// The main file of a configuration.
 ///
 /// @param isUnwritten whether it is that of a pool which has none yet, and so reads as the one that
 ///   `lumeo up` would write
@@ -26,7 +26,28 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
     this(path, false);
   }
 
-  /// The file, whether it is there or not. That of a pool follows its folder to a new place.
+  /// The file that `--config` and `--dir` choose. Options come before the environment, and in both
+  /// a file comes before a pool's folder.
+  static ConfigurationFile chosen(
+      @Nullable Path named, Optional<Path> directory, ProcessEnvironment environment)
+      throws IOException {
+    var pool = chosenPool(named, directory, environment);
+    if (named != null || pool.isEmpty()) {
+      return of(named, environment);
+    }
+    var found = PoolConfiguration.find(pool.get(), null, environment);
+    return found.isPresent() ? found.get() : PoolConfiguration.initial(pool.get());
+  }
+
+  /// The folder of the pool that these options are about, if they are about one.
+  static Optional<Path> chosenPool(
+      @Nullable Path named, Optional<Path> directory, ProcessEnvironment environment) {
+    boolean isNamed = named != null || environment.environment().apply("LUMEO_CONFIG").isPresent();
+    return directory.isPresent() || isNamed ? directory : environment.poolFolder();
+  }
+
+  /// The named file, else that of `LUMEO_CONFIG`, else the usual one, whether it exists or not.
+  /// That of a pool follows its folder to a new place.
   public static ConfigurationFile of(@Nullable Path named, ProcessEnvironment environment)
       throws IOException {
     var file =
@@ -80,7 +101,7 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   ///
   /// @throws StorageException.InvalidArgument if it has mistakes, with the first of them
   public Configuration read() throws IOException {
-    return switch (reader().read(sources())) {
+    return switch (new ConfigurationReader().read(sources())) {
       case ReadResult.Valid(var configuration) -> configuration;
       case ReadResult.Refused(var mistakes) ->
           throw new StorageException.InvalidArgument(
@@ -89,9 +110,27 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
     };
   }
 
+  /// The configuration that these texts would be in its place.
+  ///
+  /// @throws StorageException.InvalidArgument if they have mistakes
+  Configuration parse(List<SourceText> sources) throws StorageException {
+    return switch (new ConfigurationReader().read(sources)) {
+      case ReadResult.Valid(var configuration) -> configuration;
+      case ReadResult.Refused(var mistakes) -> throw refused(mistakes);
+    };
+  }
+
+  StorageException refused(List<Mistake> mistakes) {
+    return new StorageException.InvalidArgument(
+        mistakes.size() == 1
+            ? "%s is refused: %s".formatted(path, mistakes.getFirst())
+            : "%s is refused for %d mistakes; the first is %s"
+                .formatted(path, mistakes.size(), mistakes.getFirst()));
+  }
+
   /// Its contents; empty if it has mistakes.
   Optional<Configuration> ifValid() throws IOException {
-    return reader().read(sources()) instanceof ReadResult.Valid(var configuration)
+    return new ConfigurationReader().read(sources()) instanceof ReadResult.Valid(var configuration)
         ? Optional.of(configuration)
         : Optional.empty();
   }
@@ -111,9 +150,5 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
       PoolConfiguration.prepare(pool().orElseThrow());
     }
     return new ConfigurationFile(path);
-  }
-
-  static ConfigurationReader reader() {
-    return new ConfigurationReader();
   }
 }

@@ -5,6 +5,8 @@ import io.lumeo.agent.BlockDevices;
 import io.lumeo.agent.CommandRecorder;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Installation;
+import io.lumeo.agent.Monitoring;
+import io.lumeo.block.StorageException;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.Commands;
 import io.lumeo.commands.helper.HelperCommands;
@@ -19,7 +21,6 @@ import io.lumeo.lvm.VolumeDevices;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
 import io.lumeo.rest.client.DirectoryPool;
-import io.lumeo.state.StateException;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import java.io.IOException;
@@ -29,6 +30,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Finds hosts by the configuration, if there is one, and else as `ssh` does.
@@ -66,23 +68,36 @@ public final class ConfiguredHosts {
     };
   }
 
-  /// The installation whose agent has begun with the state of a configuration.
-  Optional<Installation> installation(Configuration configuration) throws StateException {
-    try (var state = environment.stateOf(configuration, Installation.COMPONENT).orElse(null)) {
-      return state == null ? Optional.empty() : Installation.in(state);
+  /// The parts of an agent that runs in this environment.
+  public Agent.Parts agentParts(Monitoring.Factory monitoring) {
+    return new Agent.Parts(
+        environment.time(), environment.random(), ofAgent(), monitoring, environment.secrets());
+  }
+
+  /// Makes hosts those of the installation whose agent has run on the state of a configuration, so
+  /// that volumes made by hand name it, like those that policies make.
+  UnaryOperator<HostSetup> installation(Configuration configuration) throws IOException {
+    var installation =
+        environment
+            .query(configuration, Installation.COMPONENT, Installation::in)
+            .flatMap(id -> id);
+    return installation.isPresent() ? installation.get()::own : UnaryOperator.identity();
+  }
+
+  /// The configured hosts that are wanted: one, or all for null.
+  ///
+  /// @throws StorageException.NotFound if there is none of that name
+  static List<HostSettings> called(@Nullable String wanted, List<HostSettings> hosts)
+      throws StorageException {
+    var found =
+        hosts.stream().filter(host -> wanted == null || host.name().equals(wanted)).toList();
+    if (found.isEmpty() && wanted != null) {
+      throw new StorageException.NotFound(
+          "the configuration has no host '%s'; it has %s"
+              .formatted(
+                  wanted, String.join(", ", hosts.stream().map(HostSettings::name).toList())));
     }
-  }
-
-  /// The host that the options name, with the way to run commands on it.
-  HostSetup setup(HostOptions options) throws StorageFailure, IOException {
-    return setup(options, ConfigurationFile.ifThere(options.configuration(), environment));
-  }
-
-  private HostSetup setup(HostOptions options, Optional<Configuration> configuration)
-      throws StorageFailure {
-    var settings =
-        settings(options.host(), configuration.map(Configuration::hosts).orElse(List.of()));
-    return setup(settings, state(options.state(), configuration), options.sudo());
+    return found;
   }
 
   /// Where plans and locks are kept.
@@ -98,6 +113,7 @@ public final class ConfiguredHosts {
         .orElse(environment.usualState());
   }
 
+  /// The host that a name or an ssh destination means, configured or not; null means this one.
   static HostSettings settings(@Nullable String wanted, List<HostSettings> hosts) {
     for (var host : hosts) {
       if (isMeant(host, wanted)) {
@@ -214,7 +230,7 @@ public final class ConfiguredHosts {
 
   /// A name for a destination, made of what a folder's name may have: no two destinations have the
   /// same, as they would share plans and locks.
-  static String systemName(String destination) {
+  private static String systemName(String destination) {
     var name = new StringBuilder("ssh-");
     for (var c : destination.getBytes(StandardCharsets.UTF_8)) {
       boolean plain =

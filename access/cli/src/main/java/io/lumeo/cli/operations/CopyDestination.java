@@ -54,14 +54,8 @@ record CopyDestination(String system, Optional<String> pool) {
   /// A bare word could be a folder or an ssh host too, so only a configured name is taken.
   private static CopyDestination configured(String name, SystemLocator locator)
       throws StorageFailure, IOException {
-    if (name.matches("[^-/][^/]*")) {
-      var found = locator.locate(name).configured();
-      if (found
-          .configuration()
-          .filter(it -> it.hosts().contains(found.setup().settings()))
-          .isPresent()) {
-        return new CopyDestination(name, Optional.empty());
-      }
+    if (name.matches("[^-/][^/]*") && locator.locate(name).configured().isListed()) {
+      return new CopyDestination(name, Optional.empty());
     }
     throw new StorageException.NotFound(
         "no configured system is called '%1$s'; write ./%1$s for a folder, or %2$s"
@@ -94,9 +88,8 @@ record CopyDestination(String system, Optional<String> pool) {
   }
 
   /// Reads the pool. Messages call its system as the user did, since every folder's is `local`.
-  CopyTarget open(OperationsSession session, SystemLocator locator)
-      throws StorageFailure, IOException {
-    var host = session.setup(locator.locate(system).configured());
+  CopyTarget open(SystemLocator locator) throws StorageFailure, IOException {
+    var host = locator.locate(system).open().setup();
     var named = new HostSettings(system, host.settings().location());
     return CopyTarget.on(
         new HostSetup(

@@ -6,7 +6,6 @@ import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.alerts.Rules;
 import io.lumeo.alerts.Severity;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.Output;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.doctor.Doctor;
@@ -52,7 +51,6 @@ final class DoctorCommand implements Callable<Integer> {
   private String system = "";
 
   @Mixin private SystemOptions options = new SystemOptions();
-  @Mixin private Output output = new Output();
 
   @Option(
       names = "--nagios",
@@ -69,17 +67,17 @@ final class DoctorCommand implements Callable<Integer> {
       return answer();
     }
     var examination = examine();
-    var printer = output.to(session.console());
+    var printer = session.printer(options);
     printer.document(
         ExaminationView.of(examination),
-        () -> TextReport.lines(examination).forEach(line -> printer.line(line)));
+        () -> TextReport.lines(examination).forEach(printer::line));
     return bites(examination) ? ExitCode.DAMAGED.code() : ExitCode.OK.code();
   }
 
   private Examination examine() throws StorageFailure, IOException {
-    var locator = new SystemLocator(session.surroundings(), options);
+
     var name = system.replaceFirst(":$", "");
-    var located = locator.locate(name).configured();
+    var located = session.locate(options, name).configured();
     var host = located.setup();
     var configuration = located.configuration();
     var words = options.hostWords(name);
@@ -109,11 +107,8 @@ final class DoctorCommand implements Callable<Integer> {
   /// Whether an agent is known to run here. An unreachable state must not prevent the report on the
   /// host.
   private boolean isWatched(Configuration configuration) {
-    var environment = session.surroundings();
     try {
-      return new RunningAgent(environment.statePlace(configuration), environment.connections())
-          .id()
-          .isPresent();
+      return session.environment().agentOf(configuration).isPresent();
     } catch (IOException unknown) {
       return false;
     }

@@ -1,22 +1,15 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.watch.Demand;
-import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.agent.watch.Scenario;
 import io.lumeo.agent.watch.UsageForecast;
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.AddressOption;
-import io.lumeo.cli.Output;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.SystemOptions;
-import io.lumeo.cli.operations.ForecastLine.Promised;
 import io.lumeo.cli.operations.LocatedSystem.Configured;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.forecasts.Crossing;
-import io.lumeo.forecasts.Full;
-import io.lumeo.forecasts.Measure;
 import io.lumeo.forecasts.Purchase;
 import io.lumeo.state.Database;
 import io.lumeo.storage.Address;
@@ -31,7 +24,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -67,12 +59,9 @@ final class ForecastCommand implements Callable<Integer> {
 
   @Mixin private SystemOptions options = new SystemOptions();
 
-  @Mixin private Output output = new Output();
-
   @Parameters(
       arity = "0..1",
       paramLabel = "ADDRESS",
-      converter = AddressOption.class,
       description =
           "All about one pool, group or volume, or SYSTEM: for one system (default: a line for each"
               + " thing that fills, on every system).")
@@ -115,7 +104,7 @@ final class ForecastCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws StorageFailure, IOException {
-    var locator = new SystemLocator(session.surroundings(), options);
+    var locator = new SystemLocator(session.environment(), options);
     var systems =
         address == null
             ? locator.all(session.console()::warn)
@@ -126,7 +115,7 @@ final class ForecastCommand implements Callable<Integer> {
       if (address != null && !address.path().isEmpty()) {
         object = uuid(hosts.getFirst().names(), address);
       }
-      var printer = output.to(session.console());
+      var printer = session.printer(options);
       if (months != null) {
         printer.list(purchases(measured(hosts), months), PurchaseLine.COLUMNS);
       } else if (load) {
@@ -148,36 +137,27 @@ final class ForecastCommand implements Callable<Integer> {
   private int forecast(List<LocatedSystem> systems, List<SystemForecast> hosts)
       throws StorageFailure, IOException {
     var configured = new ArrayList<Configured>();
-    var setups = new ArrayList<HostSetup>();
     for (var system : systems) {
-      configured.add(system.configured());
-      setups.add(session.setup(configured.getLast()));
+      configured.add(system.open());
     }
-    var survey = new Looks(session).take(setups);
-    var results = new ArrayList<RunLine>();
+    var setups = configured.stream().map(Configured::setup).toList();
+    var polls = HostPoll.all(setups, session.environment().time());
+    boolean noneAnswers = polls.stream().allMatch(poll -> poll.failure() != null);
+    var counted = new ArrayList<HostPoll>();
     for (int i = 0; i < systems.size(); i++) {
       var system = systems.get(i);
-      var configuration = configured.get(i).configuration();
-      var name = setups.get(i).name();
-      if (survey.looks().get(i) instanceof PollResult.Seen seen) {
-        results.add(RunLine.done(name, "", ""));
-        hosts.add(forecast(system, seen, configuration));
-        continue;
+      var setup = setups.get(i);
+      var name = system.prefix().isEmpty() ? setup.name() : system.prefix();
+      var seen = polls.get(i).seenOrWarn(name, systems.size() == 1, session.console());
+      if (seen.isPresent()) {
+        hosts.add(forecast(system, seen.get(), configured.get(i).configuration()));
       }
-      var failure = Objects.requireNonNull(survey.failures().get(name));
-      if (systems.size() == 1) {
-        throw failure;
-      }
-      var called = system.prefix().isEmpty() ? name : system.prefix();
-      session.console().warn("host %s is left out: %s".formatted(called, failure.getMessage()));
-      var settings = setups.get(i).settings();
-      if (survey.seen().isEmpty()
-          || settings.location().directory().isPresent()
-          || configuration.filter(it -> it.hosts().contains(settings)).isPresent()) {
-        results.add(RunLine.of(name, failure));
+      boolean isFolder = setup.settings().location().directory().isPresent();
+      if (seen.isPresent() || noneAnswers || isFolder || configured.get(i).isListed()) {
+        counted.add(polls.get(i));
       }
     }
-    return RunLine.exitCode(results);
+    return HostPoll.exitCode(counted);
   }
 
   private SystemForecast forecast(
@@ -187,7 +167,7 @@ final class ForecastCommand implements Callable<Integer> {
     if (configuration.isPresent()) {
       var state = configuration.get().state();
       if (!samples.containsKey(state)) {
-        samples.put(state, session.stateOf(configuration.get(), "samples"));
+        samples.put(state, session.environment().stateOf(configuration.get(), "samples"));
       }
       database = samples.getOrDefault(state, database);
     }
@@ -197,7 +177,7 @@ final class ForecastCommand implements Callable<Integer> {
         configuration,
         database,
         options.hostWords(system.prefix()),
-        session.surroundings().time().instant());
+        session.now());
   }
 
   private static String uuid(NameResolver names, Address address)
@@ -259,42 +239,25 @@ final class ForecastCommand implements Callable<Integer> {
         lines,
         () -> {
           if (object == null) {
-            overview(printer, lines);
+            ForecastLine.printOverview(printer, lines);
             hosts.forEach(host -> pressing(printer, host));
-          } else {
-            details(printer, lines);
+            return;
+          }
+          for (var i = 0; i < lines.size(); i++) {
+            if (i > 0) {
+              printer.line("");
+            }
+            lines.get(i).printDetails(printer);
           }
         });
   }
 
   /// Remedies are planned only for what needs them: a host can have hundreds of file systems.
   private ForecastLine line(Filling filling, boolean isFirst) {
-    var host = filling.host();
-    var usage = filling.usage();
     double enough = isFirst ? HALF_FULL : NEARLY_FULL;
     boolean isPressing =
-        !usage.averted() && (filling.when().isForeseen() || filling.share() >= enough);
-    return ForecastLine.of(
-        host.host(),
-        host.name(usage.uuid()),
-        usage,
-        help(host, usage),
-        promised(host, usage),
-        object != null || isPressing ? usage.remedies(host.advisor()) : List.of());
-  }
-
-  private static @Nullable String help(SystemForecast host, UsageForecast filling) {
-    return filling.averted() || filling.what().used() != Measure.DATA_USED
-        ? null
-        : host.inventory()
-            .pool(filling.uuid())
-            .flatMap(pool -> OnDemandMonitoring.relief(host.outlook(), pool))
-            .orElse(null);
-  }
-
-  private static @Nullable Promised promised(SystemForecast host, UsageForecast filling) {
-    var promises = host.outlook().promises().get(filling.uuid());
-    return filling.what() == Full.DATA && promises != null ? Promised.of(promises) : null;
+        !filling.usage().averted() && (filling.when().isForeseen() || filling.share() >= enough);
+    return ForecastLine.of(filling.host(), filling.usage(), object != null || isPressing);
   }
 
   private boolean isMeant(String uuid) {
@@ -307,30 +270,9 @@ final class ForecastCommand implements Callable<Integer> {
             .formatted(Printer.oneLine(String.valueOf(address))));
   }
 
-  private static void overview(Printer printer, List<ForecastLine> lines) {
-    printer.table(lines, ForecastLine.COLUMNS);
-    if (!lines.isEmpty() && lines.stream().allMatch(line -> line.method() == null)) {
-      printer.line(
-          "There is too little history for dates, so the fullest comes first. 'lumeo up' and the agent collect it.");
-    }
-    lines.stream()
-        .filter(ForecastLine::first)
-        .forEach(line ->
-            printer.line(
-                "First on %s: the %s of %s.".formatted(line.host(), line.words(), line.object())));
-    lines.forEach(line -> remedies(printer, line));
-  }
-
-  private static void remedies(Printer printer, ForecastLine line) {
-    if (!line.remedies().isEmpty()) {
-      printer.line("To make room for the %s of %s:".formatted(line.words(), line.object()));
-      line.remedies().forEach(remedy -> printer.line("  " + remedy));
-    }
-  }
-
   /// Space is not all that volumes run out of.
   private void pressing(Printer printer, SystemForecast host) {
-    var now = session.surroundings().time().instant();
+    var now = session.now();
     demands(host).stream()
         .filter(demand -> demand.isPressing(now))
         .forEach(demand ->
@@ -339,7 +281,7 @@ final class ForecastCommand implements Callable<Integer> {
   }
 
   private List<Demand> demands(SystemForecast host) {
-    var now = session.surroundings().time().instant();
+    var now = session.now();
     return host.history()
         .map(history -> history.demands(host.inventory().system(), now))
         .orElse(List.of());
@@ -351,7 +293,7 @@ final class ForecastCommand implements Callable<Integer> {
       throw new StorageException.InvalidArgument(
           "%d months are not foreseen; write 1 to %d".formatted(ahead, MOST_MONTHS));
     }
-    var day = session.surroundings().time().instant().plus(MONTH.multipliedBy(ahead));
+    var day = session.now().plus(MONTH.multipliedBy(ahead));
     var lines = new ArrayList<PurchaseLine>();
     var all = new ArrayList<Purchase>();
     for (var host : hosts) {
@@ -390,31 +332,10 @@ final class ForecastCommand implements Callable<Integer> {
     return lines;
   }
 
-  private static void details(Printer printer, List<ForecastLine> lines) {
-    for (var i = 0; i < lines.size(); i++) {
-      var line = lines.get(i);
-      if (i > 0) {
-        printer.line("");
-      }
-      printer.table(List.of(line), ForecastLine.COLUMNS);
-      printer.line("%s Confidence: %s.".formatted(line.basis(), line.confidence()));
-      if (line.promised() != null) {
-        printer.line("Promised: %s.".formatted(line.promised().meaning()));
-      }
-      if (line.help() != null) {
-        printer.line("What would help: %s.".formatted(line.help()));
-      }
-      if (line.method() != null) {
-        printer.table(line.levels(), ForecastLine.LEVELS);
-      }
-      remedies(printer, line);
-    }
-  }
-
   private List<WhatIfLine> whatIf(List<SystemForecast> hosts) throws StorageException {
     var lines = new ArrayList<WhatIfLine>();
     var isKnown = false;
-    var now = session.surroundings().time().instant();
+    var now = session.now();
     for (var host : hosts) {
       for (var pool : host.inventory().pools()) {
         var name = host.name(pool.uuid());

@@ -1,11 +1,14 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.agent.watch.ForecastView;
+import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.agent.watch.UsageForecast;
+import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
-import io.lumeo.forecasts.Crossing;
 import io.lumeo.forecasts.Forecast;
 import io.lumeo.forecasts.Full;
+import io.lumeo.forecasts.Measure;
 import io.lumeo.forecasts.Method;
 import io.lumeo.forecasts.OverProvisioning;
 import io.lumeo.storage.Advice;
@@ -14,83 +17,46 @@ import java.time.ZoneOffset;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One row of `lumeo forecast`. The forecast fields are null where there are too few measurements.
+/// One row of `lumeo forecast`: the forecast as REST has it, how it was made, and what to do.
+/// Method and spans are null where there are too few measurements.
 ///
-/// @param what of it is full
-/// @param growthBytesPerDay negative when it shrinks
-/// @param windowSeconds how much history that rests on
-/// @param errorBytes by how much the method was off when it had to foresee what was already known,
-///   `errorAfterSeconds` ahead
-/// @param early by when it is full in one of ten cases
-/// @param likely in half of them
-/// @param late in nine of ten
-/// @param basis how that was found, in a sentence
+/// @param windowSeconds how much history it rests on
+/// @param errorAfterSeconds how far ahead the method had to foresee for its `backTestError`
 /// @param help what would move the date, if anything is known that would
 /// @param promised how much more a pool's data have promised than they have; null of all else
 /// @param levels what it passes on the way
-/// @param averted whether something extends it in time
 /// @param first whether its host runs out of it first
 /// @param remedies commands to paste, or sentences; empty where there is no need yet
 public record ForecastLine(
-    String host,
-    String object,
-    String uuid,
-    Full what,
-    long usedBytes,
-    long limitBytes,
-    @Nullable Long growthBytesPerDay,
-    @Nullable Long windowSeconds,
+    ForecastView forecast,
     @Nullable Method method,
-    @Nullable Long errorBytes,
+    @Nullable Long windowSeconds,
     @Nullable Long errorAfterSeconds,
-    @Nullable Instant early,
-    @Nullable Instant likely,
-    @Nullable Instant late,
-    String confidence,
-    String basis,
     @Nullable String help,
     @Nullable Promised promised,
-    List<Level> levels,
-    boolean averted,
+    List<UsageForecast.Level> levels,
     boolean first,
     List<String> remedies) {
-  static final List<Column<ForecastLine>> COLUMNS =
+  static final List<Column<ForecastView>> COLUMNS =
       List.of(
-          Column.text("HOST", ForecastLine::host),
-          Column.text("OBJECT", ForecastLine::object),
-          Column.text("FULL", line -> line.words() + (line.averted() ? " (extended before)" : "")),
-          Column.number("USED", line -> Size.human(line.usedBytes())),
-          Column.number("LIMIT", line -> Size.human(line.limitBytes())),
-          Column.number("A DAY", ForecastLine::perDay),
-          Column.text("EARLY", line -> day(line.early())),
-          Column.text("LIKELY", line -> day(line.likely())),
-          Column.text("LATE", line -> day(line.late())),
-          Column.text("CONFIDENCE", ForecastLine::confidence));
+          Column.text("HOST", ForecastView::system),
+          Column.text("OBJECT", ForecastView::object),
+          Column.text("FULL", view -> words(view) + (view.isAverted() ? " (extended before)" : "")),
+          Column.number("USED", view -> Size.human(view.usedBytes())),
+          Column.number("LIMIT", view -> Size.human(view.sizeBytes())),
+          Column.number("A DAY", view -> signed(view.growthBytesPerDay())),
+          Column.text("EARLY", view -> day(view.fullFrom())),
+          Column.text("LIKELY", view -> day(view.fullAt())),
+          Column.text("LATE", view -> day(view.fullTo())),
+          Column.text("CONFIDENCE", ForecastView::confidence));
 
-  static final List<Column<Level>> LEVELS =
+  private static final List<Column<UsageForecast.Level>> LEVELS =
       List.of(
-          Column.text("LEVEL", Level::name),
-          Column.number("FROM", level -> level.percent() + " %"),
-          Column.text("EARLY", level -> day(level.early())),
-          Column.text("LIKELY", level -> day(level.likely())),
-          Column.text("LATE", level -> day(level.late())));
-
-  /// Something that is passed on the way to being full: `warning`, `critical`, `full`.
-  public record Level(
-      String name,
-      long percent,
-      @Nullable Instant early,
-      @Nullable Instant likely,
-      @Nullable Instant late) {
-    private static Level of(UsageForecast.Level level) {
-      return new Level(
-          level.name(),
-          Math.round(level.share() * 100),
-          level.when().early(),
-          level.when().likely(),
-          level.when().late());
-    }
-  }
+          Column.text("LEVEL", UsageForecast.Level::name),
+          Column.number("FROM", level -> Math.round(level.share() * 100) + " %"),
+          Column.text("EARLY", level -> day(level.when().early())),
+          Column.text("LIKELY", level -> day(level.when().likely())),
+          Column.text("LATE", level -> day(level.when().late())));
 
   /// The sizes of a pool's volumes, as multiples of what it has.
   ///
@@ -109,43 +75,72 @@ public record ForecastLine(
     }
   }
 
-  static ForecastLine of(
-      String host,
-      String object,
-      UsageForecast filling,
-      @Nullable String help,
-      @Nullable Promised promised,
-      List<Advice> remedies) {
-    var forecast = filling.outlook() instanceof Forecast any ? any : null;
-    Crossing when = filling.outlook().reaches(filling.limitBytes());
+  static ForecastLine of(SystemForecast host, UsageForecast usage, boolean withRemedies) {
+    var forecast = usage.outlook() instanceof Forecast any ? any : null;
+    var promises = host.outlook().promises().get(usage.uuid());
     return new ForecastLine(
-        host,
-        object,
-        filling.uuid(),
-        filling.what(),
-        Math.round(filling.usedBytes()),
-        Math.round(filling.limitBytes()),
-        forecast == null ? null : Long.valueOf(Math.round(forecast.growthPerDay())),
-        forecast == null ? null : Long.valueOf(forecast.window().toSeconds()),
+        ForecastView.of(host.host(), host.name(usage.uuid()), usage),
         forecast == null ? null : forecast.method(),
-        forecast == null ? null : Long.valueOf(Math.round(forecast.meanAbsoluteError())),
+        forecast == null ? null : Long.valueOf(forecast.window().toSeconds()),
         forecast == null ? null : Long.valueOf(forecast.horizon().toSeconds()),
-        when.early(),
-        when.likely(),
-        when.late(),
-        filling.outlook().confidence(filling.limitBytes()).text(),
-        filling.basis(),
-        help,
-        promised,
-        filling.levels().stream().map(Level::of).toList(),
-        filling.averted(),
-        filling.first(),
-        remedies.stream().map(Advice::line).toList());
+        help(host, usage),
+        usage.what() == Full.DATA && promises != null ? Promised.of(promises) : null,
+        usage.levels(),
+        usage.first(),
+        withRemedies
+            ? usage.remedies(host.advisor()).stream().map(Advice::line).toList()
+            : List.of());
+  }
+
+  private static @Nullable String help(SystemForecast host, UsageForecast usage) {
+    return usage.averted() || usage.what().used() != Measure.DATA_USED
+        ? null
+        : host.inventory()
+            .pool(usage.uuid())
+            .flatMap(pool -> OnDemandMonitoring.relief(host.outlook(), pool))
+            .orElse(null);
+  }
+
+  /// Prints a table of all, and below it what to do.
+  static void printOverview(Printer printer, List<ForecastLine> lines) {
+    printer.table(lines.stream().map(ForecastLine::forecast).toList(), COLUMNS);
+    if (!lines.isEmpty() && lines.stream().allMatch(line -> line.method() == null)) {
+      printer.line(
+          "There is too little history for dates, so the fullest comes first. 'lumeo up' and the agent collect it.");
+    }
+    for (var line : lines) {
+      var view = line.forecast;
+      if (line.first) {
+        printer.line(
+            "First on %s: the %s of %s.".formatted(view.system(), words(view), view.object()));
+      }
+    }
+    lines.forEach(line -> line.printRemedies(printer));
+  }
+
+  void printDetails(Printer printer) {
+    printer.table(List.of(forecast), COLUMNS);
+    printer.line("%s Confidence: %s.".formatted(forecast.basis(), forecast.confidence()));
+    if (promised != null) {
+      printer.line("Promised: %s.".formatted(promised.meaning()));
+    }
+    if (help != null) {
+      printer.line("What would help: %s.".formatted(help));
+    }
+    if (method != null) {
+      printer.table(levels, LEVELS);
+    }
+    printRemedies(printer);
+  }
+
+  private void printRemedies(Printer printer) {
+    printer.steps(
+        "To make room for the %s of %s:".formatted(words(forecast), forecast.object()), remedies);
   }
 
   /// What of it fills, for people.
-  String words() {
-    return switch (what) {
+  private static String words(ForecastView view) {
+    return switch (view.target()) {
       case DATA -> "data";
       case DATA_WITH_GROUP -> "data, fully extended";
       case METADATA -> "metadata";
@@ -154,13 +149,9 @@ public record ForecastLine(
     };
   }
 
-  private @Nullable String perDay() {
-    return growthBytesPerDay == null ? null : signed(growthBytesPerDay);
-  }
-
   /// With its sign: `+1.5 GiB`.
-  static String signed(long bytes) {
-    return (bytes < 0 ? "-" : "+") + Size.human(Math.abs(bytes));
+  static @Nullable String signed(@Nullable Long bytes) {
+    return bytes == null ? null : (bytes < 0 ? "-" : "+") + Size.human(Math.abs(bytes));
   }
 
   static @Nullable String day(@Nullable Instant at) {

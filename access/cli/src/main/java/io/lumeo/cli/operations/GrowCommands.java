@@ -1,20 +1,25 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.ForecastSource;
+import io.lumeo.agent.PollResult;
 import io.lumeo.agent.runs.GrowthExplanation;
 import io.lumeo.agent.runs.GrowthItem;
 import io.lumeo.agent.runs.GrowthRun;
+import io.lumeo.agent.watch.OnDemandMonitoring;
+import io.lumeo.cli.HostOptions;
 import io.lumeo.cli.Printer.Column;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.state.Database;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /// `lumeo grow …`
 @Command(name = "grow", synopsisSubcommandLabel = "COMMAND")
-final class GrowCommands {
+record GrowCommands(OperationsSession session) {
   private static final List<Column<GrowthExplanation>> COLUMNS =
       List.of(
           Column.text("HOST", GrowthExplanation::host),
@@ -22,34 +27,27 @@ final class GrowCommands {
           Column.text("DECISION", GrowthExplanation::decision),
           Column.text("BECAUSE", GrowthExplanation::reason));
 
-  private final OperationsSession session;
-
-  GrowCommands(OperationsSession session) {
-    this.session = session;
-  }
-
   @Command(
       name = "explain",
       description = "Says of everything that a growth rule is for whether it grows now, and why.")
-  int explain(@Mixin HostChoice options) throws StorageFailure, IOException {
+  int explain(@Mixin HostOptions options) throws StorageFailure, IOException {
     var configuration = session.configuration(options);
-    var survey = new Looks(session).takeAndWarn(configuration, options);
-    var now = session.surroundings().time().instant();
-    var lines = new ArrayList<GrowthExplanation>();
-    try (var measured = Measurements.open(session.surroundings(), configuration)) {
-      for (var seen : survey.seen()) {
-        var host = seen.host();
-        var inventory = seen.inventory();
-        GrowthItem.of(
-                host.name(),
-                inventory,
-                configuration.growth(),
-                measured.foresee(host, inventory, now))
-            .forEach(item -> lines.add(GrowthExplanation.of(host.name(), item, now)));
-      }
+    try (var samples = session.environment().stateOf(configuration, "samples").orElse(null)) {
+      return session.list(
+          options, configuration, COLUMNS, poll -> explain(configuration, samples, poll));
     }
-    session.printer(options).list(lines, COLUMNS);
-    return survey.exitCode();
+  }
+
+  private static List<GrowthExplanation> explain(
+      Configuration configuration, @Nullable Database samples, PollResult.Seen poll) {
+    var host = poll.host().name();
+    var forecasts =
+        samples == null
+            ? ForecastSource.none()
+            : new OnDemandMonitoring(configuration, samples, List.of(poll)).foresight(poll.at());
+    return GrowthItem.of(host, poll.inventory(), configuration.growth(), forecasts).stream()
+        .map(item -> GrowthExplanation.of(host, item, poll.at()))
+        .toList();
   }
 
   @Command(
@@ -58,20 +56,20 @@ final class GrowCommands {
         "Lets everything grow now that a rule says should, as the agent does at each poll.",
         "With --dry-run the same is decided and nothing is done."
       })
-  int run(@Mixin HostWork options) throws IOException, InterruptedException {
+  int run(@Mixin RunOptions options) throws IOException, InterruptedException {
     var configuration = session.configuration(options);
-    try (var place = LocalOperations.open(session.surroundings(), configuration, options.dryRun);
-        var measured = Measurements.open(session.surroundings(), configuration)) {
-      return session.forEach(options, configuration, host -> run(place, host, measured));
+    try (var place = session.operations(configuration, options)) {
+      var troubles = place.openTroubles();
+      return session.forEach(
+          options,
+          configuration,
+          host -> {
+            var inventory = host.system().inventory();
+            var now = session.now();
+            var forecasts = place.forecasts(host, inventory, now);
+            var growth = new GrowthRun(host, place.changes(), place.record(), troubles, forecasts);
+            return RunLine.of(host.name(), growth.run(configuration.growth(), inventory, now));
+          });
     }
-  }
-
-  private List<RunLine> run(LocalOperations place, HostSetup host, Measurements measured)
-      throws StorageFailure, IOException, InterruptedException {
-    var inventory = host.system().inventory();
-    var now = session.surroundings().time().instant();
-    var foresight = measured.foresee(host, inventory, now);
-    var growth = new GrowthRun(host, place.changes(), place.record(), place.troubles(), foresight);
-    return RunLine.of(host.name(), growth.run(measured.configuration().growth(), inventory, now));
   }
 }

@@ -1,6 +1,5 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.cli.StopSignal;
 import io.lumeo.commands.LocalCommands;
 import io.lumeo.commands.helper.HelperServer;
 import java.io.IOException;
@@ -24,7 +23,6 @@ final class HelperCommand implements Callable<Integer> {
   static final Path SOCKET = Path.of("/run/lumeo-helper/socket");
 
   private final OperationsSession session;
-  private final StopSignal stop;
 
   @Option(
       names = "--socket",
@@ -39,9 +37,8 @@ final class HelperCommand implements Callable<Integer> {
       description = "Who may ask besides root (default: lumeo); may be repeated.")
   private List<String> users = List.of("lumeo");
 
-  HelperCommand(OperationsSession session, StopSignal stop) {
+  HelperCommand(OperationsSession session) {
     this.session = session;
-    this.stop = stop;
   }
 
   @Override
@@ -51,8 +48,8 @@ final class HelperCommand implements Callable<Integer> {
     try (var _ = HelperServer.start(socket, LocalCommands.direct(), allowed)) {
       session.console().out().printf("listening at %s for %s%n", socket, String.join(", ", users));
       session.console().out().flush();
-      stop.arm();
-      stop.await();
+      session.stop().arm();
+      session.stop().await();
     }
     return 0;
   }

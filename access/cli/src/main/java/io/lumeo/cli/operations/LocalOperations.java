@@ -2,122 +2,130 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.ChangeService;
+import io.lumeo.agent.ForecastSource;
+import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.KnownSecrets;
 import io.lumeo.agent.Ledger;
 import io.lumeo.agent.PendingChange;
+import io.lumeo.agent.PollResult;
 import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.Troubles;
+import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.Redaction;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.Secrets;
 import io.lumeo.state.Database;
+import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
+import java.io.Closeable;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
 
-/// Runs the agent's operations by hand, with the agent's code and audit record.
-///
-/// Beside a running agent it adds to that agent's state. Troubles on a host are the agent's to
-/// record, as it also caches them; here they are discarded.
+/// Runs the agent's operations by hand, with the agent's code and audit record. Beside a running
+/// agent it adds to that agent's state.
 final class LocalOperations implements ChangeService.OpenLedger {
+  /// What is to be closed, the latest first.
+  private final Deque<Closeable> resources = new ArrayDeque<>();
+
+  private final Configuration configuration;
+  private final boolean isBesideAgent;
   private final Database database;
   private final AuditLog audit;
-  private final Scratch scratch;
   private final Ledger ledger;
   private final RunHistory runs;
-  private final Troubles troubles;
   private final ChangeService changes;
 
   private LocalOperations(
-      ProcessEnvironment environment,
-      Database database,
-      Configuration configuration,
-      boolean dryRun,
-      Scratch scratch)
+      ProcessEnvironment environment, Optional<Configuration> given, boolean dryRun)
       throws IOException {
-    this.database = database;
-    this.scratch = scratch;
-    this.audit =
-        AuditLog.open(
-            place(configuration),
-            Agent.reserveOf(configuration),
-            database,
-            environment.time(),
-            environment.random(),
-            redaction(environment, configuration));
-    this.ledger = Ledger.open(audit, database).askedBy(environment.actor());
-    this.runs = RunHistory.open(database);
-    this.troubles = Troubles.open(scratch.database().orElse(database));
-    this.changes =
+    try {
+      configuration = given.isPresent() ? given.get() : Configuration.standard(scratchFolder());
+      var reserve = Agent.reserveOf(configuration);
+      reserve.release();
+      Files.createDirectories(configuration.state());
+      var place = environment.statePlace(configuration);
+      isBesideAgent = Database.writerOf(place).isPresent();
+      database = isBesideAgent ? Database.openBeside(place) : Database.open(place);
+      resources.push(database::close);
+      var secrets = new KnownSecrets(environment.secrets()); // redacted as the agent would
+      secrets.learn(configuration);
+      audit =
+          AuditLog.open(
+              auditLocation(configuration),
+              reserve,
+              database,
+              environment.time(),
+              environment.random(),
+              Redaction.of(secrets::texts));
+      resources.push(audit::close);
+      ledger = Ledger.open(audit, database).askedBy(environment.actor());
+      runs = RunHistory.open(database);
+    } catch (IOException | RuntimeException e) {
+      close();
+      throw e;
+    }
+    changes =
         new ChangeService(environment.time())
             .recordedIn(ledger, StorageSystem::recordsChanges)
             .dryRun(dryRun);
   }
 
-  /// Opens it, beside the agent that has the state if there is one.
-  static LocalOperations open(
-      ProcessEnvironment environment, Configuration configuration, boolean dryRun)
-      throws IOException {
-    var place = environment.statePlace(configuration);
-    Agent.reserveOf(configuration).release();
-    Files.createDirectories(configuration.state());
-    var isBeside = Database.writerOf(place).isPresent();
-    var scratch = isBeside ? Scratch.make() : Scratch.NONE;
-    try {
-      var database = isBeside ? Database.openBeside(place) : Database.open(place);
-      try {
-        return new LocalOperations(environment, database, configuration, dryRun, scratch);
-      } catch (IOException | RuntimeException e) {
-        database.close();
-        throw e;
-      }
-    } catch (IOException | RuntimeException e) {
-      scratch.close();
-      throw e;
-    }
-  }
-
-  /// The same for a system that may have no configuration. Then nothing is recorded, as for any
-  /// other change: a record in a guessed place would not match the one that an agent keeps later.
+  /// Opens the state. Without a configuration nothing is recorded, as for any other change: a
+  /// record in a guessed place would not match the one that an agent keeps later.
   static LocalOperations open(
       ProcessEnvironment environment, Optional<Configuration> configuration, boolean dryRun)
       throws IOException {
-    if (configuration.isPresent()) {
-      return open(environment, configuration.get(), dryRun);
-    }
-    var scratch = Scratch.make();
-    try {
-      var standard = Configuration.standard(scratch.folder().orElseThrow());
-      return new LocalOperations(
-          environment, scratch.database().orElseThrow(), standard, dryRun, scratch.folderOnly());
-    } catch (IOException | RuntimeException e) {
-      scratch.close();
-      throw e;
-    }
+    return new LocalOperations(environment, configuration, dryRun);
   }
 
-  private static AuditLocation place(Configuration configuration) {
+  /// The audit record of a configuration, opened only when there is a line to write.
+  static ChangeService.LedgerSource ledger(
+      ProcessEnvironment environment, Configuration configuration) {
+    return new ChangeService.LedgerSource() {
+      @Override
+      public ChangeService.OpenLedger open() throws IOException {
+        return new LocalOperations(environment, Optional.of(configuration), false);
+      }
+
+      @Override
+      public boolean skips(StorageSystem system) {
+        return system.recordsChanges();
+      }
+
+      @Override
+      public Optional<String> shortage() {
+        return Agent.reserveOf(configuration).shortage();
+      }
+    };
+  }
+
+  static AuditLocation auditLocation(Configuration configuration) {
     var settings = configuration.audit();
     return new AuditLocation(settings.file(), settings.anchor(), settings.rotateAtBytes());
   }
 
-  /// Records only what the agent would record.
-  private static Redaction redaction(ProcessEnvironment environment, Configuration configuration) {
-    var known = new KnownSecrets(new Secrets(environment.environment()));
-    known.learn(configuration);
-    return Redaction.of(known::texts);
+  @Override
+  public Ledger ledger() {
+    return ledger;
   }
 
-  Database database() {
-    return database;
+  ChangeService changes() {
+    return changes;
+  }
+
+  RunHistory runs() {
+    return runs;
   }
 
   PendingChange begin(AuditEntry change) throws IOException {
@@ -128,68 +136,46 @@ final class LocalOperations implements ChangeService.OpenLedger {
     return AuditIndex.view(database);
   }
 
-  @Override
-  public Ledger ledger() {
-    return ledger;
+  /// Troubles are the agent's to record, as it also caches them; beside it they are discarded.
+  Troubles openTroubles() throws IOException {
+    if (!isBesideAgent) {
+      return Troubles.open(database);
+    }
+    var discarded = Database.open(scratchFolder().resolve("state.db"));
+    resources.push(discarded::close);
+    return Troubles.open(discarded);
   }
 
-  RunHistory runs() {
-    return runs;
+  /// The forecasts for a host, from the agent's measurements if there are any.
+  ///
+  /// @param inventory of the host, taken at `now`
+  ForecastSource forecasts(HostSetup host, Inventory inventory, Instant now) {
+    var poll = new PollResult.Seen(host, now, inventory, List.of(), Duration.ZERO);
+    return database.knows("samples")
+        ? new OnDemandMonitoring(configuration, database, List.of(poll)).foresight(now)
+        : ForecastSource.none();
   }
 
-  Troubles troubles() {
-    return troubles;
+  private Path scratchFolder() throws IOException {
+    var folder = Files.createTempDirectory("lumeo-beside");
+    resources.push(() -> {
+      try (var files = Files.walk(folder)) {
+        for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
+          Files.delete(file);
+        }
+      }
+    });
+    return folder;
   }
 
-  ChangeService changes() {
-    return changes;
-  }
-
+  /// Closes the rest also if one resource fails.
   @Override
   public void close() throws IOException {
-    try {
-      audit.close();
-    } finally {
-      database.close();
-      scratch.close();
-    }
-  }
-
-  /// A state file that is thrown away, where one is needed.
-  private record Scratch(Optional<Path> folder, Optional<Database> database) {
-    static final Scratch NONE = new Scratch(Optional.empty(), Optional.empty());
-
-    static Scratch make() throws IOException {
-      var folder = Files.createTempDirectory("lumeo-beside");
-      return new Scratch(
-          Optional.of(folder), Optional.of(Database.open(folder.resolve("state.db"))));
-    }
-
-    /// For a caller who closes the database itself.
-    Scratch folderOnly() {
-      return new Scratch(folder, Optional.empty());
-    }
-
-    void close() throws IOException {
-      database.ifPresent(Database::close);
-      if (folder.isPresent()) {
-        remove(folder.get());
-      }
-    }
-
-    private static void remove(Path folder) throws IOException {
-      try (var files = Files.walk(folder)) {
-        files.sorted(Comparator.reverseOrder()).forEach(Scratch::delete);
-      } catch (UncheckedIOException e) {
-        throw e.getCause();
-      }
-    }
-
-    private static void delete(Path file) {
+    if (!resources.isEmpty()) {
       try {
-        Files.delete(file);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
+        resources.pop().close();
+      } finally {
+        close();
       }
     }
   }

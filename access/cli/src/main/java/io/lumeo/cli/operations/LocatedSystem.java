@@ -1,7 +1,17 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.agent.AdmissionCheck;
+import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.SpaceCounts;
+import io.lumeo.agent.watch.OverProvisioningGuard;
+import io.lumeo.block.StorageException;
+import io.lumeo.cli.PoolLocation;
+import io.lumeo.cli.pools.MountGuard;
+import io.lumeo.cli.storage.StorageSystems;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.state.StateException;
+import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
@@ -10,32 +20,99 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// A storage system that a command line names, with the configuration that covers it.
+/// A storage system that a command line names. Where a configuration covers it, changes made by
+/// hand obey its limits and go into its audit record.
 ///
 /// @param prefix the SYSTEM of its addresses; empty for the default system
 /// @param reader only for inventories: for a pool's folder no configuration was read to make it
 /// @param state the state folder of `reader`, which may be another user's
 /// @param loader reads the configuration, which takes a YAML parser and a folder that is trusted
-public record LocatedSystem(String prefix, StorageSystem reader, Path state, Loader loader) {
+public record LocatedSystem(
+    ProcessEnvironment environment, String prefix, StorageSystem reader, Path state, Loader loader)
+    implements StorageSystems.Target {
   /// Makes the system ready for changes.
   @FunctionalInterface
   public interface Loader {
     Configured load() throws StorageFailure, IOException;
   }
 
-  /// A system with the name, plan journal and locks that its agent uses. The state database is not
-  /// opened, so changes made through `setup` are not recorded by that alone.
+  /// A system with the name, plan journal and locks that its agent uses. Changes made through
+  /// `setup` alone are not recorded.
   ///
   /// @param configuration empty if none covers the system
-  public record Configured(HostSetup setup, Optional<Configuration> configuration) {}
+  public record Configured(HostSetup setup, Optional<Configuration> configuration) {
+    /// Whether the configuration lists it among its hosts.
+    boolean isListed() {
+      return configuration.filter(it -> it.hosts().contains(setup.settings())).isPresent();
+    }
+  }
 
-  /// The system for changes; each call reads the configuration again.
+  /// Reads its configuration, but opens no state database.
   public Configured configured() throws StorageFailure, IOException {
     return loader.load();
+  }
+
+  /// The same as [its installation][ConfiguredHosts#installation] sees it.
+  Configured open() throws StorageFailure, IOException {
+    var system = configured();
+    if (system.configuration().isEmpty()) {
+      return system;
+    }
+    var own = new ConfiguredHosts(environment).installation(system.configuration().get());
+    return new Configured(own.apply(system.setup()), system.configuration());
   }
 
   /// Looks up names in an inventory of this system, and prints addresses with its prefix.
   public NameResolver names(Inventory inventory) {
     return new NameResolver(inventory, prefix);
+  }
+
+  @Override
+  public StorageSystems.Writable writable() throws StorageFailure, IOException {
+    var system = open();
+    var changes = new ChangeService(environment.time()).guardedBy(guards(system));
+    if (system.configuration().isPresent()) {
+      changes =
+          changes.recordedIn(LocalOperations.ledger(environment, system.configuration().get()));
+    }
+    return new StorageSystems.Writable(system.setup().system(), changes, environment.byHand());
+  }
+
+  /// Protects what is mounted, and keeps new volumes within the owner's limits.
+  AdmissionCheck guards(Configured configured) {
+    var configuration = configured.configuration();
+    return MountGuard.of(
+        configured.setup().settings().location().directory(),
+        (system, change) ->
+            configuration.isPresent() && OverProvisioningGuard.concern(change)
+                ? checkLimits(configuration.get(), system, change)
+                : new AdmissionCheck.Open());
+  }
+
+  private AdmissionCheck.Verdict checkLimits(
+      Configuration configuration, StorageSystem system, Change change) throws StorageFailure {
+    try (var samples = environment.stateOf(configuration, "samples").orElse(null)) {
+      return new OverProvisioningGuard(configuration, Optional.ofNullable(samples))
+          .judge(system.inventory(), change, environment.time().instant());
+    } catch (StateException e) {
+      throw new StorageFailure.Refused(
+          "what the agent has measured cannot be read: %s".formatted(e.getMessage()));
+    }
+  }
+
+  @Override
+  public SpaceCounts counts(String pool) {
+    return SpaceCounts.read(state, pool);
+  }
+
+  @Override
+  public void keep(String pool, SpaceCounts counts) throws IOException {
+    var folder = state.toAbsolutePath().getParent();
+    if (folder != null
+        && PoolLocation.holdsPool(folder)
+        && PoolConfiguration.ownState(folder).isEmpty()) {
+      throw new StorageException.Denied("%s is another user's or read-only".formatted(folder));
+    }
+    counts.write(state.toAbsolutePath(), pool);
   }
 }

@@ -1,153 +1,147 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.HostSetup;
-import io.lumeo.block.StorageException;
+import io.lumeo.agent.PollResult;
+import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.Console;
+import io.lumeo.cli.HostOptions;
 import io.lumeo.cli.Printer;
+import io.lumeo.cli.Printer.Column;
+import io.lumeo.cli.StopSignal;
+import io.lumeo.cli.SystemOptions;
+import io.lumeo.cli.storage.StorageSystems;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
-import io.lumeo.state.Database;
-import io.lumeo.state.StateException;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
+import java.util.function.Function;
 
-/// What the commands about operations have in common: the configuration, the state, the console.
-record OperationsSession(ProcessEnvironment surroundings, Console console) {
+/// What all operations commands share: it finds the configuration and the systems that options
+/// choose, and runs work on them.
+record OperationsSession(ProcessEnvironment environment, Console console, StopSignal stop)
+    implements StorageSystems {
   Printer printer(ConfigurationOptions options) {
-    return options.output.to(console);
+    return options.output().to(console);
   }
+
+  Instant now() {
+    return environment.time().instant();
+  }
+
+  // --- the configuration and its state
 
   ConfigurationFile file(ConfigurationOptions options) throws IOException {
-    return options.choice.choose(surroundings);
+    return ConfigurationFile.chosen(options.configuration(), options.directory(), environment);
   }
 
-  /// Changes the configuration; a pool that has none gets one, unless this is a dry run.
-  ConfigurationActivation activation(ConfigurationChange options) throws IOException {
-    var file = file(options);
-    return new ConfigurationActivation(this, options.dryRun ? file : file.written());
-  }
-
-  /// The configuration, which has to be there.
+  /// The configuration, which must exist.
   Configuration configuration(ConfigurationOptions options) throws IOException {
     return file(options).read();
   }
 
-  /// The state beside the agent, if the component's part of it exists.
-  ///
-  /// @param component as the state calls it: `runs`
-  Optional<Database> stateOf(Configuration configuration, String component) throws StateException {
-    return surroundings.stateOf(configuration, component);
+  /// Changes the configuration; a pool that has none gets one, unless this is a dry run.
+  ConfigurationActivation activation(EditOptions options) throws IOException {
+    var file = file(options);
+    return new ConfigurationActivation(environment, options.dryRun ? file : file.written());
   }
 
-  /// The one host that the options choose, or null for all. A pool's folder stands for all hosts of
-  /// its own configuration, and only for itself in a shared one.
-  @Nullable String wantedHost(HostChoice options, Configuration configuration) throws IOException {
-    var pool = options.choice.pool(surroundings);
-    if (options.host != null || pool.isEmpty()) {
-      return options.host;
-    }
-    var own = pool.get().resolve(PoolConfiguration.FILE).toAbsolutePath().normalize();
-    return own.equals(file(options).path().toAbsolutePath().normalize())
-        ? null
-        : poolHost(configuration, pool.get()).name();
+  LocalOperations operations(Configuration configuration, RunOptions options) throws IOException {
+    return LocalOperations.open(environment, Optional.of(configuration), options.dryRun);
   }
 
-  /// The host that a configuration has for a pool's folder.
-  static HostSettings poolHost(Configuration configuration, Path pool) throws IOException {
-    return PoolConfiguration.hostOf(configuration, pool)
-        .orElseThrow(() ->
-            new StorageException.NotFound(
-                "the configuration has no host with the folder %s; leave out --config to use the pool's own"
-                    .formatted(pool)));
+  // --- one system, by its address
+
+  @Override
+  public LocatedSystem locate(SystemOptions options, String system)
+      throws StorageFailure, IOException {
+    return new SystemLocator(environment, options).locate(system);
   }
 
-  /// The hosts of a configuration that are wanted: one, or all.
-  ///
-  /// @throws StorageException.NotFound if there is none of that name
-  static List<HostSettings> hosts(Configuration configuration, @Nullable String wanted)
-      throws StorageException {
-    var hosts =
-        configuration.hosts().stream()
-            .filter(host -> wanted == null || host.name().equals(wanted))
-            .toList();
-    if (hosts.isEmpty() && wanted != null) {
-      throw new StorageException.NotFound(
-          "the configuration has no host '%s'; it has %s"
-              .formatted(
-                  wanted,
-                  configuration.hosts().stream()
-                      .map(HostSettings::name)
-                      .collect(Collectors.joining(", "))));
-    }
-    return hosts;
+  @Override
+  public List<Target> all(SystemOptions options, Consumer<String> warnings)
+      throws StorageFailure, IOException {
+    return List.copyOf(new SystemLocator(environment, options).all(warnings));
   }
 
-  /// A host of the configuration, as the installation sees it whose agent has begun here.
-  HostSetup setup(Configuration configuration, HostSettings host, boolean sudo)
-      throws StorageFailure, StateException {
-    return setups(configuration, List.of(host), sudo).getFirst();
-  }
+  // --- all hosts of a configuration
 
-  /// The same of several.
-  List<HostSetup> setups(Configuration configuration, List<HostSettings> hosts, boolean sudo)
-      throws StorageFailure, StateException {
-    var found = new ConfiguredHosts(surroundings);
-    var installation = found.installation(configuration);
-    var setups = new ArrayList<HostSetup>();
-    for (var host : hosts) {
-      var setup = found.setup(host, configuration.state(), sudo);
-      setups.add(installation.map(own -> own.own(setup)).orElse(setup));
-    }
-    return setups;
-  }
-
-  /// A located system, as the installation of its configuration sees it.
-  HostSetup setup(LocatedSystem.Configured system) throws StateException {
-    if (system.configuration().isEmpty()) {
-      return system.setup();
-    }
-    return new ConfiguredHosts(surroundings)
-        .installation(system.configuration().get())
-        .map(own -> own.own(system.setup()))
-        .orElse(system.setup());
-  }
-
-  /// Something done for one host after the other.
+  /// Work on one host.
   @FunctionalInterface
   interface PerHost {
     List<RunLine> with(HostSetup host) throws StorageFailure, IOException, InterruptedException;
   }
 
-  /// Runs it for each chosen host. An unreachable host does not stop the others.
+  /// Runs it for each chosen host and prints the results. An unreachable host does not stop the
+  /// others.
   ///
   /// @return the exit code
-  int forEach(HostChoice options, Configuration configuration, PerHost work)
+  int forEach(HostOptions options, Configuration configuration, PerHost work)
       throws IOException, InterruptedException {
     var lines = new ArrayList<RunLine>();
-    for (var settings : hosts(configuration, wantedHost(options, configuration))) {
+    for (var host : hosts(options, configuration)) {
       try {
-        lines.addAll(work.with(setup(configuration, settings, options.sudo)));
+        lines.addAll(work.with(open(configuration, List.of(host), options.sudo()).getFirst()));
       } catch (StorageFailure failure) {
-        lines.add(RunLine.of(settings.name(), failure));
+        lines.add(RunLine.of(host.name(), failure));
       }
     }
+    return print(options, lines);
+  }
+
+  /// Prints results, and returns their exit code.
+  int print(ConfigurationOptions options, List<RunLine> lines) {
     printer(options).list(lines, RunLine.COLUMNS);
     return RunLine.exitCode(lines);
   }
 
-  /// The caller, as the audit record names it: `uid:0`.
-  String actor() throws IOException {
-    return surroundings.actor();
+  /// Polls the chosen hosts and prints the rows of those that answer. Returns the exit code.
+  <T extends Record> int list(
+      HostOptions options,
+      Configuration configuration,
+      List<Column<T>> columns,
+      Function<PollResult.Seen, List<T>> rows)
+      throws StorageFailure, IOException {
+    var hosts = open(configuration, hosts(options, configuration), options.sudo());
+    var polls = HostPoll.all(hosts, environment.time());
+    var lines = new ArrayList<T>();
+    for (var poll : polls) {
+      poll.seenOrWarn(poll.result().host().name(), polls.size() == 1, console)
+          .map(rows)
+          .ifPresent(lines::addAll);
+    }
+    printer(options).list(lines, columns);
+    return HostPoll.exitCode(polls);
   }
 
-  /// Who gives the command, by name.
-  String author() {
-    return surroundings.author();
+  /// Hosts of a configuration as its installation sees them.
+  List<HostSetup> open(Configuration configuration, List<HostSettings> hosts, boolean sudo)
+      throws StorageFailure, IOException {
+    var systems = new ConfiguredHosts(environment);
+    var own = systems.installation(configuration);
+    var setups = new ArrayList<HostSetup>();
+    for (var host : hosts) {
+      setups.add(own.apply(systems.setup(host, configuration.state(), sudo)));
+    }
+    return setups;
+  }
+
+  /// A pool's folder stands for all hosts of its own configuration, and only for itself in a shared
+  /// one.
+  private List<HostSettings> hosts(HostOptions options, Configuration configuration)
+      throws IOException {
+    var pool =
+        ConfigurationFile.chosenPool(options.configuration(), options.directory(), environment);
+    if (options.host().isPresent() || pool.isEmpty()) {
+      return ConfiguredHosts.called(options.host().orElse(null), configuration.hosts());
+    }
+    var own = pool.get().resolve(PoolConfiguration.FILE).toAbsolutePath().normalize();
+    return own.equals(file(options).path().toAbsolutePath().normalize())
+        ? configuration.hosts()
+        : List.of(PoolConfiguration.requireHost(configuration, pool.get()));
   }
 }

@@ -1,21 +1,20 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.RunHistory;
-import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.Task;
-import io.lumeo.agent.runs.CopyStatus;
 import io.lumeo.agent.runs.NextRun;
+import io.lumeo.agent.runs.PolicyStatus;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RunNow;
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.AddressOption;
+import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.PolicySettings;
 import io.lumeo.configuration.Selector;
+import io.lumeo.state.Database;
 import io.lumeo.storage.Address;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Duration;
@@ -24,10 +23,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -36,7 +32,7 @@ import picocli.CommandLine.Parameters;
 
 /// `lumeo policy …`
 @Command(name = "policy", synopsisSubcommandLabel = "COMMAND")
-final class PolicyCommands {
+record PolicyCommands(OperationsSession session) {
   private static final String VOLUMES = "[SYSTEM:][POOL/]VOLUME, or a pattern such as 'db-*'.";
 
   private static final List<Column<Line>> COLUMNS =
@@ -57,12 +53,6 @@ final class PolicyCommands {
           Column.text("DUE", NextRun::due),
           Column.text("BY ITS CLOCKS", NextRun::local));
 
-  private final OperationsSession session;
-
-  PolicyCommands(OperationsSession session) {
-    this.session = session;
-  }
-
   @Command(
       name = "add",
       description = {
@@ -71,11 +61,7 @@ final class PolicyCommands {
       })
   int add(
       @Mixin PolicyOptions options,
-      @Parameters(
-              arity = "1..*",
-              paramLabel = "VOLUME",
-              converter = AddressOption.class,
-              description = VOLUMES)
+      @Parameters(arity = "1..*", paramLabel = "VOLUME", description = VOLUMES)
           List<Address> volumes,
       @Option(
               names = "--name",
@@ -95,7 +81,6 @@ final class PolicyCommands {
       @Option(
               names = "--volume",
               paramLabel = "VOLUME",
-              converter = AddressOption.class,
               description = "A volume in place of those it has; may be repeated.")
           @Nullable List<Address> volumes)
       throws StorageFailure, IOException {
@@ -105,7 +90,7 @@ final class PolicyCommands {
 
   @Command(name = "pause", description = "Stops a policy from taking and deleting snapshots.")
   int pause(
-      @Mixin ConfigurationChange options,
+      @Mixin EditOptions options,
       @Parameters(paramLabel = "POLICY", description = "Its id.") String id)
       throws StorageFailure, IOException {
     return new PolicyEditing(session, options).pause(id, true);
@@ -113,7 +98,7 @@ final class PolicyCommands {
 
   @Command(name = "resume", description = "Lets a paused policy run again.")
   int resume(
-      @Mixin ConfigurationChange options,
+      @Mixin EditOptions options,
       @Parameters(paramLabel = "POLICY", description = "Its id.") String id)
       throws StorageFailure, IOException {
     return new PolicyEditing(session, options).pause(id, false);
@@ -121,7 +106,7 @@ final class PolicyCommands {
 
   @Command(name = "remove", description = "Removes a policy. The snapshots it has taken stay.")
   int remove(
-      @Mixin ConfigurationChange options,
+      @Mixin EditOptions options,
       @Parameters(paramLabel = "POLICY", description = "Its id.") String id,
       @Option(
               names = {"-y", "--yes"},
@@ -153,90 +138,39 @@ final class PolicyCommands {
   @Command(name = "list", description = "Lists the policies, their next run and how the last went.")
   void list(@Mixin ConfigurationOptions options) throws IOException {
     var configuration = session.configuration(options);
-    var now = session.surroundings().time().instant();
-    var state = session.stateOf(configuration, "runs");
-    try {
-      var runs = state.map(RunHistory::view);
-      var lines =
-          configuration.policies().stream()
-              .map(ResolvedPolicy::of)
-              .map(terms ->
-                  line(
-                      terms,
-                      volumes(runs, configuration, terms.id()),
-                      last(runs, configuration, terms.id()),
-                      copies(runs, configuration, terms.settings()),
-                      now))
-              .toList();
-      session.printer(options).list(lines, COLUMNS);
-    } finally {
-      state.ifPresent(database -> database.close());
+    var lines = new ArrayList<Line>();
+    try (var state = session.environment().stateOf(configuration, "runs").orElse(null)) {
+      for (var policy : configuration.policies()) {
+        lines.add(line(policy, status(state, configuration, policy)));
+      }
     }
+    session.printer(options).list(lines, COLUMNS);
   }
 
-  private static List<CopyStatus> copies(
-      Optional<RunHistory> runs, Configuration configuration, PolicySettings policy) {
-    return configuration.hosts().stream()
-        .flatMap(host ->
-            runs.map(book -> CopyStatus.of(book, policy, host.name())).stream()
-                .flatMap(List::stream))
-        .toList();
+  private static PolicyStatus status(
+      @Nullable Database state, Configuration configuration, PolicySettings policy) {
+    return state == null
+        ? PolicyStatus.NONE
+        : PolicyStatus.of(RunHistory.view(state), configuration, policy);
   }
 
-  private static Optional<RunRecord> last(
-      Optional<RunHistory> runs, Configuration configuration, String policy) {
-    return configuration.hosts().stream()
-        .flatMap(
-            host -> runs.flatMap(book -> book.last(Task.snapshot(policy), host.name())).stream())
-        .max(Comparator.comparing(RunRecord::begunAt));
-  }
-
-  private static @Nullable Integer volumes(
-      Optional<RunHistory> runs, Configuration configuration, String policy) {
-    var known =
-        configuration.hosts().stream()
-            .map(host ->
-                runs.map(book -> book.selected(Task.snapshot(policy), host.name()))
-                    .orElse(OptionalInt.empty()))
-            .filter(OptionalInt::isPresent)
-            .toList();
-    return known.isEmpty() ? null : known.stream().mapToInt(OptionalInt::getAsInt).sum();
-  }
-
-  private static Line line(
-      ResolvedPolicy terms,
-      @Nullable Integer volumes,
-      Optional<RunRecord> last,
-      List<CopyStatus> copies,
-      Instant now) {
+  private Line line(PolicySettings policy, PolicyStatus status) {
+    var last = status.lastRun();
     return new Line(
-        terms.id(),
-        terms.settings().title(),
-        terms.settings().enabled(),
-        terms.settings().timetable().schedule(),
-        terms.timetable().zone().getId(),
-        volumes,
-        next(terms, now).truncatedTo(ChronoUnit.SECONDS),
-        last.map(run -> run.begunAt().truncatedTo(ChronoUnit.SECONDS)).orElse(null),
-        last.map(PolicyCommands::result).orElse(null),
-        copies.stream().anyMatch(standing -> standing.upTo() == null)
-            ? null
-            : copies.stream()
-                .map(CopyStatus::upTo)
-                .flatMap(Stream::ofNullable)
-                .min(Comparator.naturalOrder())
-                .map(upTo -> upTo.truncatedTo(ChronoUnit.SECONDS))
-                .orElse(null));
+        policy.id(),
+        policy.title(),
+        policy.enabled(),
+        policy.timetable().schedule(),
+        policy.timetable().zone().getId(),
+        status.volumes(),
+        nextRun(ResolvedPolicy.of(policy)).truncatedTo(ChronoUnit.SECONDS),
+        last == null ? null : last.at().truncatedTo(ChronoUnit.SECONDS),
+        last == null ? null : last.result() == null ? "under way" : Records.word(last.result()),
+        status.copiedUpTo().map(upTo -> upTo.truncatedTo(ChronoUnit.SECONDS)).orElse(null));
   }
 
-  private static String result(RunRecord run) {
-    return run.end()
-        .map(end -> end.result().name().toLowerCase(java.util.Locale.ROOT))
-        .orElse("under way");
-  }
-
-  private static Instant next(ResolvedPolicy terms, Instant after) {
-    return NextRun.of(terms.id(), terms.timetable(), after, 1).getFirst().due();
+  private Instant nextRun(ResolvedPolicy terms) {
+    return NextRun.of(terms.id(), terms.timetable(), session.now(), 1).getFirst().due();
   }
 
   /// All of a policy.
@@ -267,36 +201,27 @@ final class PolicyCommands {
     var configuration = session.configuration(options);
     var terms = find(configuration, id);
     var settings = terms.settings();
-    session
-        .printer(options)
-        .show(
-            new Shown(
-                settings.id(),
-                settings.title(),
-                settings.enabled(),
-                settings.timetable().schedule(),
-                settings.timetable().zone().getId(),
-                settings.timetable().jitter().toSeconds(),
-                settings.timetable().catchUp().map(Duration::toSeconds).orElse(null),
-                words(settings.volumes()),
-                words(settings.except()),
-                settings.together(),
-                PolicyWords.keeps(terms),
-                settings.snapshot().kind().name().toLowerCase(java.util.Locale.ROOT),
-                settings.minimumFree().map(PolicyWords::minimumFree).orElse(null),
-                PolicyWords.hooks(settings),
-                settings.verification().map(PolicyWords::verification).orElse(null),
-                copies(configuration, settings),
-                next(terms, session.surroundings().time().instant())));
-  }
-
-  private List<String> copies(Configuration configuration, PolicySettings policy)
-      throws IOException {
-    var state = session.stateOf(configuration, "runs");
-    try {
-      return PolicyWords.copies(policy, copies(state.map(RunHistory::view), configuration, policy));
-    } finally {
-      state.ifPresent(database -> database.close());
+    try (var state = session.environment().stateOf(configuration, "runs").orElse(null)) {
+      var shown =
+          new Shown(
+              settings.id(),
+              settings.title(),
+              settings.enabled(),
+              settings.timetable().schedule(),
+              settings.timetable().zone().getId(),
+              settings.timetable().jitter().toSeconds(),
+              settings.timetable().catchUp().map(Duration::toSeconds).orElse(null),
+              words(settings.volumes()),
+              words(settings.except()),
+              settings.together(),
+              PolicyWords.keeps(terms),
+              Records.word(settings.snapshot().kind()),
+              settings.minimumFree().map(PolicyWords::minimumFree).orElse(null),
+              PolicyWords.hooks(settings),
+              settings.verification().map(PolicyWords::verification).orElse(null),
+              PolicyWords.copies(settings, status(state, configuration, settings).copies()),
+              nextRun(terms));
+      session.printer(options).show(shown);
     }
   }
 
@@ -328,7 +253,7 @@ final class PolicyCommands {
                 .map(ResolvedPolicy::of)
                 .toList()
             : List.of(find(configuration, id));
-    var now = session.surroundings().time().instant();
+    var now = session.now();
     var runs = new ArrayList<NextRun>();
     all.forEach(terms -> runs.addAll(NextRun.of(terms.id(), terms.timetable(), now, count)));
     runs.sort(Comparator.comparing(NextRun::due).thenComparing(NextRun::policy));
@@ -342,47 +267,37 @@ final class PolicyCommands {
         "With --dry-run exactly the same is decided, and nothing is done."
       })
   int run(
-      @Mixin HostWork options,
+      @Mixin RunOptions options,
       @Parameters(paramLabel = "POLICY", description = "Its id.") String id)
       throws StorageFailure, IOException, InterruptedException {
     var configuration = session.configuration(options);
     var terms = find(configuration, id);
-    try (var place = LocalOperations.open(session.surroundings(), configuration, options.dryRun);
-        var measured = Measurements.open(session.surroundings(), configuration)) {
+    try (var place = session.operations(configuration, options)) {
+      var time = session.environment().time();
+      var run =
+          new RunNow(
+              place.changes(),
+              place.ledger(),
+              place.runs(),
+              place::forecasts,
+              configuration::trash,
+              time);
       var selected = new AtomicInteger();
       var exitCode =
           session.forEach(
-              options, configuration, host -> run(place, host, terms, measured, selected));
-      if (isGood(exitCode) && selected.get() == 0) {
+              options,
+              configuration,
+              host -> {
+                var ended = run.run(host, terms);
+                selected.addAndGet(ended.selected());
+                return RunLine.of(host.name(), ended.report());
+              });
+      if (ExitCode.isSuccess(exitCode) && selected.get() == 0) {
         throw new StorageException.NotFound(
             "policy '%s' selects no volume, so it protects nothing; correct what 'lumeo policy show %s' lists as its volumes"
                 .formatted(id, id));
       }
       return exitCode;
     }
-  }
-
-  private static boolean isGood(int exitCode) {
-    return exitCode == ExitCode.OK.code() || exitCode == ExitCode.WOULD_CHANGE.code();
-  }
-
-  private List<RunLine> run(
-      LocalOperations place,
-      HostSetup host,
-      ResolvedPolicy terms,
-      Measurements measured,
-      AtomicInteger selected)
-      throws StorageFailure, IOException, InterruptedException {
-    var ended =
-        new RunNow(
-                place.changes(),
-                place.ledger(),
-                place.runs(),
-                measured::foresee,
-                measured.configuration()::trash,
-                session.surroundings().time())
-            .run(host, terms);
-    selected.addAndGet(ended.selected());
-    return RunLine.of(host.name(), ended.report());
   }
 }

@@ -6,6 +6,7 @@ import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.PolicyChange;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.Selector;
@@ -20,10 +21,11 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Edits the policies of a configuration for the command line, and puts the result in force.
-record PolicyEditing(OperationsSession session, ConfigurationChange options) {
+record PolicyEditing(OperationsSession session, EditOptions options) {
   /// The result of a change, for programs.
   ///
   /// @param version of the configuration that is in force now
@@ -37,42 +39,45 @@ record PolicyEditing(OperationsSession session, ConfigurationChange options) {
     }
     var selection = select(volumes);
     var change = settings.change(selection.selectors());
-    var editor = editor();
+    var editor = editor(selection.file());
     var former =
         RetentionRun.formerPolicies(selection.systems(), editor.configuration().policyIds());
     var id = name == null ? editor.freeId(change, former) : name;
-    return apply("add", id, editor, editor.add(id, change, former));
+    return apply("add", id, selection.file(), editor, editor.add(id, change, former));
   }
 
   int set(String id, List<Address> volumes, PolicyOptions settings)
       throws StorageFailure, IOException {
-    var change = settings.change(select(volumes).selectors());
+    var selection = select(volumes);
+    var change = settings.change(selection.selectors());
     if (change.equals(new PolicyChange(List.of(), null, null, null, null, Map.of(), null))) {
       throw new StorageException.InvalidArgument(
           "say what is to change, such as --daily or --keep 48");
     }
-    var editor = editor();
-    return apply("change", id, editor, editor.change(id, change));
+    var editor = editor(selection.file());
+    return apply("change", id, selection.file(), editor, editor.change(id, change));
   }
 
   int pause(String id, boolean paused) throws StorageFailure, IOException {
-    var editor = editor();
+    var file = session.file(options);
+    var editor = editor(file);
     var sources =
         editor.configuration().policy(id).enabled() == paused
             ? editor.change(id, PolicyChange.pause(paused))
             : editor.sources();
-    return apply(paused ? "pause" : "resume", id, editor, sources);
+    return apply(paused ? "pause" : "resume", id, file, editor, sources);
   }
 
   int remove(String id, boolean yes) throws StorageFailure, IOException {
-    var editor = editor();
+    var file = session.file(options);
+    var editor = editor(file);
     var sources = editor.remove(id);
     if (!options.dryRun) {
       session
           .console()
           .requireConsent(yes, "policy '%s' will be removed; %s".formatted(id, leftBehind(id)));
     }
-    return apply("remove", id, editor, sources);
+    return apply("remove", id, file, editor, sources);
   }
 
   private static String leftBehind(String id) {
@@ -80,51 +85,93 @@ record PolicyEditing(OperationsSession session, ConfigurationChange options) {
         .formatted(id);
   }
 
-  private record Selection(List<Selector> selectors, List<Inventory> systems) {}
+  private record Selection(
+      ConfigurationFile file, List<Selector> selectors, List<Inventory> systems) {}
 
-  /// Resolves the addresses, and makes their configuration the one that is edited.
+  /// Resolves the addresses. All of them must belong to one configuration.
   private Selection select(List<Address> volumes) throws StorageFailure, IOException {
-    var around = session.surroundings();
-    var given = options.choice;
     var selectors = new ArrayList<Selector>();
     var systems = new ArrayList<Inventory>();
-    Path first = null;
+    ConfigurationFile first = null;
     for (var address : volumes) {
-      options.choice = given.forSystem(address.system(), around);
-      var file = session.file(options);
-      var path = file.path().toAbsolutePath().normalize();
-      if (first != null && !first.equals(path)) {
+      var named = namedFile(address.system());
+      var directory = Address.folderOf(address.system()).or(options::directory);
+      var file = ConfigurationFile.chosen(named, directory, session.environment());
+      if (first != null && !absolute(first).equals(absolute(file))) {
         throw new StorageException.InvalidArgument(
             "%s belongs to another configuration than %s; give it a policy of its own"
                 .formatted(address.quoted(), volumes.getFirst().quoted()));
       }
-      first = path;
+      first = file;
       var configuration = file.read();
-      var host = options.choice.host(address.system(), configuration, around);
-      var system = new ConfiguredHosts(around).setup(host, configuration.state(), false).system();
-      var names = new NameResolver(system.outline(), address.system());
+      var pool = ConfigurationFile.chosenPool(named, directory, session.environment());
+      var host = host(address.system(), pool, configuration);
+      var setup =
+          new ConfiguredHosts(session.environment()).setup(host, configuration.state(), false);
+      var names = new NameResolver(setup.system().outline(), address.system());
       selectors.add(PolicyEditor.selector(names, address.path()));
       systems.add(names.inventory());
     }
-    return new Selection(selectors, systems);
+    return new Selection(first == null ? session.file(options) : first, selectors, systems);
   }
 
-  private PolicyEditor editor() throws IOException {
-    var file = session.file(options);
+  private static Path absolute(ConfigurationFile file) {
+    return file.path().toAbsolutePath().normalize();
+  }
+
+  private static boolean isHostName(String system) {
+    return !system.isEmpty() && Address.folderOf(system).isEmpty();
+  }
+
+  /// As in [SystemLocator], a host of the usual configuration comes before one of a pool's.
+  private @Nullable Path namedFile(String system) throws IOException {
+    var named = options.configuration();
+    if (!isHostName(system)) {
+      return named;
+    }
+    var usual = ConfigurationFile.ifThere(named, session.environment());
+    var hosts = usual.map(Configuration::hosts).orElse(List.of());
+    return system.equals("local") || hosts.contains(ConfiguredHosts.settings(system, hosts))
+        ? ConfigurationFile.of(named, session.environment()).path()
+        : named;
+  }
+
+  /// The configured host of an address: the one it names, else the pool of the folder, else this
+  /// host, else the only one there is.
+  private static HostSettings host(String system, Optional<Path> pool, Configuration configuration)
+      throws IOException {
+    if (!isHostName(system) && pool.isPresent()) {
+      return PoolConfiguration.requireHost(configuration, pool.get());
+    }
+    var name = isHostName(system) ? system : null;
+    var meant = ConfiguredHosts.settings(name, configuration.hosts());
+    if (configuration.hosts().contains(meant)) {
+      return meant;
+    }
+    var candidates = ConfiguredHosts.called(name, configuration.hosts());
+    if (candidates.size() != 1) {
+      throw new StorageException.InvalidArgument(
+          "the configuration has %d hosts; say which is meant, as in HOST:NAME"
+              .formatted(candidates.size()));
+    }
+    return candidates.getFirst();
+  }
+
+  private static PolicyEditor editor(ConfigurationFile file) throws IOException {
     var sources = file.sources();
-    return new PolicyEditor(sources, new ConfigurationActivation(session, file).valid(sources));
+    return new PolicyEditor(sources, file.parse(sources));
   }
 
-  private int apply(String verb, String id, PolicyEditor editor, List<SourceText> sources)
+  private int apply(
+      String verb, String id, ConfigurationFile file, PolicyEditor editor, List<SourceText> sources)
       throws StorageFailure, IOException {
-    var file = session.file(options);
-    var configuration = new ConfigurationActivation(session, file).valid(sources);
+    var configuration = file.parse(sources);
     var what = "%s policy '%s'".formatted(verb, id);
     if (options.dryRun) {
       return session.printer(options).would(what);
     }
     var version =
-        new ConfigurationActivation(session, file.written())
+        new ConfigurationActivation(session.environment(), file.written())
             .replace(editor.sources(), sources, options.reason.isEmpty() ? what : options.reason);
     session.printer(options).done(sentence(id, configuration), new Changed(id, version.number()));
     return ExitCode.OK.code();
@@ -139,15 +186,13 @@ record PolicyEditing(OperationsSession session, ConfigurationChange options) {
     if (!terms.settings().enabled()) {
       return "policy '%s' is paused: it takes and deletes no snapshots".formatted(id);
     }
-    var around = session.surroundings();
-    var next = NextRun.of(id, terms.timetable(), around.time().instant(), 1).getFirst().due();
-    var agent = new RunningAgent(around.statePlace(configuration), around.connections());
+    var next = NextRun.of(id, terms.timetable(), session.now(), 1).getFirst().due();
     return "policy '%s' takes snapshots %s and keeps %s; %s"
         .formatted(
             id,
             terms.settings().timetable().schedule().replaceFirst("^@", ""),
             String.join(", ", PolicyWords.keeps(terms)),
-            agent.id().isPresent()
+            session.environment().agentOf(configuration).isPresent()
                 ? "the next at " + next.truncatedTo(ChronoUnit.SECONDS)
                 : "it begins when 'lumeo up', 'lumeo serve' or 'lumeo agent' runs");
   }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /// The options of `policy add` and `policy set`.
-final class PolicyOptions extends ConfigurationChange {
+final class PolicyOptions extends EditOptions {
   @Option(names = "--hourly", description = "Take a snapshot each hour.")
   private boolean hourly;
 

@@ -19,15 +19,15 @@ import java.util.stream.Stream;
 /// folder, which `lumeo up` writes, or else of the default one.
 ///
 /// @param console is told what could not be written
-public record PoolChronicle(ProcessEnvironment surroundings, Console console) implements Chronicle {
+public record PoolChronicle(ProcessEnvironment environment, Console console) implements Chronicle {
   @Override
   public Chronicle.Ending begin(Path directory, String verb, List<String> targets)
       throws IOException {
-    var configuration = PoolConfiguration.read(directory, null, surroundings);
+    var configuration = PoolConfiguration.read(directory, null, environment);
     if (configuration.isEmpty()) {
       return _ -> {};
     }
-    var intent = AuditEntry.of(surroundings.actor(), "local", verb, AuditResult.DONE, "");
+    var intent = AuditEntry.of(environment.actor(), "local", verb, AuditResult.DONE, "");
     try {
       return begin(configuration.get(), intent.about(targets, ""));
     } catch (IOException | RuntimeException e) { // the database has those of its own
@@ -41,7 +41,7 @@ public record PoolChronicle(ProcessEnvironment surroundings, Console console) im
 
   private Chronicle.Ending begin(Configuration configuration, AuditEntry intent)
       throws IOException {
-    var workplace = LocalOperations.open(surroundings, configuration, false);
+    var workplace = LocalOperations.open(environment, Optional.of(configuration), false);
     try {
       var pending = workplace.begin(intent);
       return doings -> end(workplace, pending, doings);
@@ -53,7 +53,7 @@ public record PoolChronicle(ProcessEnvironment surroundings, Console console) im
 
   private void end(LocalOperations workplace, PendingChange pending, List<Doing> doings) {
     try (workplace) {
-      var actor = surroundings.actor();
+      var actor = environment.actor();
       pending.end(doings.stream().map(doing -> entry(actor, doing)).toList());
     } catch (IOException | RuntimeException e) {
       console.warn("the outcome is not in the record: " + e.getMessage());

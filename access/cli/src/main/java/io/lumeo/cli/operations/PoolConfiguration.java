@@ -180,6 +180,15 @@ public final class PoolConfiguration {
     return Optional.empty();
   }
 
+  /// The same for a host that must be there.
+  static HostSettings requireHost(Configuration configuration, Path pool) throws IOException {
+    return hostOf(configuration, pool)
+        .orElseThrow(() ->
+            new StorageException.NotFound(
+                "the configuration has no host with the folder %s; leave out --config to use the pool's own"
+                    .formatted(pool)));
+  }
+
   /// The state folder of a pool without a configuration, made if need be; empty if the caller
   /// cannot write the pool's folder, or another user could replace the state.
   static Optional<Path> ownState(Path pool) throws IOException {

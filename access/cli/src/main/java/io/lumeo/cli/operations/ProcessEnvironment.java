@@ -1,6 +1,7 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.Agent;
+import io.lumeo.agent.Author;
 import io.lumeo.agent.TimeSource;
 import io.lumeo.cli.PoolLocation;
 import io.lumeo.configuration.Configuration;
@@ -12,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
@@ -63,9 +65,33 @@ public record ProcessEnvironment(
     return PoolLocation.whyUntrusted(folder.get(), environment.apply("SUDO_UID"));
   }
 
-  /// Where operations of a configuration remember.
+  /// The secrets that a configuration names by variables.
+  public Secrets secrets() {
+    return new Secrets(environment);
+  }
+
+  /// Where the state database of a configuration is.
   StateLocation statePlace(Configuration configuration) {
-    return configuration.statePlace(new Secrets(environment));
+    return configuration.statePlace(secrets());
+  }
+
+  /// The pid of the agent that owns the state of a configuration, if one runs.
+  OptionalLong agentOf(Configuration configuration) throws IOException {
+    return Database.writerOf(statePlace(configuration));
+  }
+
+  /// A query of the state database.
+  @FunctionalInterface
+  interface Query<T> {
+    T in(Database database) throws IOException;
+  }
+
+  /// The result of a query; empty if [the component has no state][#stateOf].
+  <T> Optional<T> query(Configuration configuration, String component, Query<T> query)
+      throws IOException {
+    try (var database = stateOf(configuration, component).orElse(null)) {
+      return database == null ? Optional.empty() : Optional.of(query.in(database));
+    }
   }
 
   /// The state beside the agent, if the component's part of it exists.
@@ -97,6 +123,11 @@ public record ProcessEnvironment(
         .apply("SUDO_USER")
         .or(() -> Optional.ofNullable(System.getProperty("user.name")))
         .orElse("unknown");
+  }
+
+  /// The caller as the author of a change.
+  Author byHand() throws IOException {
+    return Author.byHand(actor(), author(), "local");
   }
 
   /// A folder that only its owner can put anything in.

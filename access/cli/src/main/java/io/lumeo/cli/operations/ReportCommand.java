@@ -2,7 +2,8 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.DurationOption;
+import io.lumeo.cli.ConfigurationOptions;
+import io.lumeo.cli.PoolLocation;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.Glob;
 import io.lumeo.configuration.ReportSettings;
@@ -23,7 +24,6 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -38,7 +38,12 @@ final class ReportCommand implements Callable<Integer> {
       description = "A report of the configuration (default: all of everything).")
   private @Nullable String name;
 
-  @Mixin private ConfigurationChoice choice = new ConfigurationChoice();
+  // Not ConfigurationOptions: a report has its own formats.
+  @Option(names = "--config", paramLabel = "FILE", description = ConfigurationOptions.FILE)
+  private @Nullable Path file;
+
+  @Option(names = "--dir", paramLabel = "DIR", description = PoolLocation.DIRECTORY)
+  private @Nullable Path directory;
 
   @Option(
       names = "--html",
@@ -49,7 +54,6 @@ final class ReportCommand implements Callable<Integer> {
   @Option(
       names = "--period",
       paramLabel = "TIME",
-      converter = DurationOption.class,
       defaultValue = "7d",
       description = "How far back what was done goes (default: 7d).")
   private Duration period = Duration.ofDays(7);
@@ -69,17 +73,19 @@ final class ReportCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws StorageFailure, IOException {
-    var read = choice.choose(session.surroundings()).read();
+    var environment = session.environment();
+    var read = ConfigurationFile.chosen(file, Optional.ofNullable(directory), environment).read();
     var settings = settings(read);
-    var state = session.stateOf(read, "samples");
+    var state = environment.stateOf(read, "samples");
     if (state.isEmpty()) {
       throw new StorageException.NotFound(
           "nothing was measured yet, so there is nothing to report; see 'lumeo host show'");
     }
     try (var database = state.get()) {
-      var looks = new Looks(session).take(read, null, sudo).looks();
-      var now = session.surroundings().time().instant();
-      var data = new OnDemandMonitoring(read, database, looks).report(settings, period, now);
+      var hosts = session.open(read, read.hosts(), sudo);
+      var polls = HostPoll.all(hosts, environment.time()).stream().map(HostPoll::result).toList();
+      var data =
+          new OnDemandMonitoring(read, database, polls).report(settings, period, session.now());
       boolean asHtml = html || settings.format() == Format.HTML;
       write(asHtml ? HtmlReport.of(data) : MarkdownReport.of(data));
     }
@@ -106,10 +112,7 @@ final class ReportCommand implements Callable<Integer> {
   private void write(String text) throws IOException {
     if (target != null) {
       Files.writeString(target, text);
-      session.console().out().println("written to " + target);
-    } else {
-      session.console().out().print(text);
     }
-    session.console().out().flush();
+    session.console().print(target == null ? text : "written to %s%n".formatted(target));
   }
 }

@@ -4,6 +4,7 @@ import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionExplanation;
 import io.lumeo.agent.runs.RetentionExplanation.Line;
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.HostOptions;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.storage.StorageFailure;
@@ -17,7 +18,7 @@ import picocli.CommandLine.Parameters;
 
 /// `lumeo retention …`
 @Command(name = "retention", synopsisSubcommandLabel = "COMMAND")
-final class RetentionCommands {
+record RetentionCommands(OperationsSession session) {
   private static final List<Column<Line>> COLUMNS =
       List.of(
           Column.text("HOST", Line::host),
@@ -27,12 +28,6 @@ final class RetentionCommands {
           Column.text("VERDICT", line -> line.keep() ? "keep" : "delete"),
           Column.text("BECAUSE", line -> String.join("; ", line.reasons())));
 
-  private final OperationsSession session;
-
-  RetentionCommands(OperationsSession session) {
-    this.session = session;
-  }
-
   @Command(
       name = "explain",
       description = {
@@ -41,23 +36,25 @@ final class RetentionCommands {
             + " being verified at that moment, and everything for a day after the clock was set."
       })
   int explain(
-      @Mixin HostChoice options,
+      @Mixin HostOptions options,
       @Parameters(arity = "0..1", paramLabel = "POLICY", description = "Only by this one.")
           @Nullable String id)
       throws StorageFailure, IOException {
     var configuration = session.configuration(options);
     var policies = policies(configuration, id);
-    var lines = new ArrayList<Line>();
     var warnings = new ArrayList<String>();
-    var survey = new Looks(session).takeAndWarn(configuration, options);
-    for (var seen : survey.seen()) {
-      var explained = RetentionExplanation.of(policies, seen.inventory(), seen.at());
-      lines.addAll(explained.lines());
-      warnings.addAll(explained.warnings());
-    }
-    session.printer(options).list(lines, COLUMNS);
+    int exitCode =
+        session.list(
+            options,
+            configuration,
+            COLUMNS,
+            poll -> {
+              var explained = RetentionExplanation.of(policies, poll.inventory(), poll.at());
+              warnings.addAll(explained.warnings());
+              return explained.lines();
+            });
     warnings.forEach(session.console()::warn);
-    return survey.exitCode();
+    return exitCode;
   }
 
   private static List<ResolvedPolicy> policies(Configuration configuration, @Nullable String id)

@@ -79,23 +79,7 @@ public record RunLine(
         .collect(Collectors.joining("; "));
   }
 
-  /// The overall exit code: the one that all results share, else that work remains or that a part
-  /// succeeded.
   static int exitCode(List<RunLine> lines) {
-    var codes = lines.stream().map(RunLine::exitCode).distinct().toList();
-    if (codes.isEmpty()) {
-      return ExitCode.OK.code();
-    }
-    if (codes.size() == 1) {
-      return codes.getFirst();
-    }
-    if (lines.stream().allMatch(RunLine::isGood)) {
-      return ExitCode.WOULD_CHANGE.code();
-    }
-    return (lines.stream().anyMatch(RunLine::isGood) ? ExitCode.HALF_DONE : ExitCode.FAILED).code();
-  }
-
-  private boolean isGood() {
-    return exitCode == ExitCode.OK.code() || exitCode == ExitCode.WOULD_CHANGE.code();
+    return ExitCode.overall(lines.stream().map(RunLine::exitCode).toList());
   }
 }

@@ -3,8 +3,6 @@ package io.lumeo.cli.operations;
 import io.lumeo.agent.Author;
 import io.lumeo.agent.runs.CopyRun;
 import io.lumeo.agent.runs.CopyTarget;
-import io.lumeo.cli.StopSignal;
-import io.lumeo.cli.operations.SnapshotWork.Found;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.NameResolver;
@@ -17,12 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -36,15 +32,11 @@ import picocli.CommandLine.Parameters;
           + " until the next is there; 'lumeo snapshot release' ends it. A copy that is cut short"
           + " goes on when the same snapshot is copied again."
     })
-final class SnapshotCopy implements Callable<Integer> {
+final class SnapshotCopy extends SnapshotCommand {
   private static final DateTimeFormatter UTC =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-  private final OperationsSession session;
-  private final StopSignal stop;
   private final List<RunLine> lines = new ArrayList<>();
-
-  @Mixin private SnapshotOptions options = new SnapshotOptions();
 
   @Parameters(
       index = "1",
@@ -61,20 +53,19 @@ final class SnapshotCopy implements Callable<Integer> {
       description = "What the copy is to be called (default: as the snapshot).")
   private @Nullable String name;
 
-  SnapshotCopy(OperationsSession session, StopSignal stop) {
-    this.session = session;
-    this.stop = stop;
+  SnapshotCopy(OperationsSession session) {
+    super(session);
   }
 
   @Override
   public Integer call() throws StorageFailure, IOException {
-    var work = new SnapshotWork(session, options);
-    var found = work.findOrVolume();
-    var destination = CopyDestination.parse(target, Words.quoted(found.name()), work.locator());
+    var found = findOrVolume();
+    var locator = new SystemLocator(session.environment(), options);
+    var destination = CopyDestination.parse(target, Words.quoted(found.name()), locator);
     if (destination.needsPool()) {
-      if (options.dryRun) {
+      if (dryRun) {
         var what = "make a pool in %s, and carry all that it holds".formatted(destination.system());
-        return work.print(found, found.would(what));
+        return print(found, found.would(what));
       }
       var size = Words.bytes(destination.makePool());
       lines.add(
@@ -83,32 +74,32 @@ final class SnapshotCopy implements Callable<Integer> {
               "",
               "made a pool of %s; it takes space as it fills".formatted(size)));
     }
-    var there = destination.open(session, work.locator());
-    try (var place = work.open(found)) {
+    var there = destination.open(locator);
+    try (var place = open(found)) {
       var notes = copy(place, found, there, destination.holder(there));
-      return work.print(found, lines, notes);
+      return print(found, lines, notes);
     }
   }
 
   /// Returns the lines that say how to get it back.
   private List<String> copy(LocalOperations place, Found found, CopyTarget there, String holder)
       throws StorageFailure, IOException {
-    var author = Author.byHand(session.actor(), session.author(), "local");
+    var author = session.environment().byHand();
     var run = new CopyRun(place.changes(), place.ledger(), author);
-    if (options.dryRun) {
+    if (dryRun) {
       lines.add(rehearse(run, found, there, holder));
       return List.of();
     }
     var source =
         found.snapshot().isSnapshot() ? found : snapshot(place, author, found, there, holder);
     var job = job(source, there, holder);
-    stop.arm();
+    session.stop().arm();
     try (var progress =
         new TransferLine(
             session.console().err(),
-            options.output.isWatched(session.console()),
-            stop::isAsked,
-            session.surroundings().time())) {
+            options.output().isWatched(session.console()),
+            session.stop()::isAsked,
+            session.environment().time())) {
       var copied = run.copy(job, progress);
       lines.add(source.done(CopyRun.words(job, copied)));
       return wayBack(source, there, copied.name());
@@ -144,7 +135,9 @@ final class SnapshotCopy implements Callable<Integer> {
     place.changes().change(system, author, change);
     var names = new NameResolver(system.inventory(), volume.names().system());
     var taken = names.snapshot(change.volume() + "@" + change.name());
-    var found = new Found(volume.system(), volume.host(), volume.configuration(), names, taken);
+    var found =
+        new Found(
+            volume.system(), volume.host(), volume.configuration(), volume.guards(), names, taken);
     lines.add(volume.done("took snapshot " + found.name()));
     return found;
   }
@@ -157,7 +150,7 @@ final class SnapshotCopy implements Callable<Integer> {
           "%s is not thin, so nobody can tell which of its blocks have changed; move it to a thin pool, or copy its files"
               .formatted(found.name()));
     }
-    var wanted = volume.name() + "-" + UTC.format(session.surroundings().time().instant());
+    var wanted = volume.name() + "-" + UTC.format(session.now());
     var free = new CopyTarget(found.host(), found.inventory(), pool).freeName(wanted);
     return new Change.CreateSnapshot(volume.uuid(), free, null, false, true, new TreeSet<>());
   }
@@ -190,11 +183,11 @@ final class SnapshotCopy implements Callable<Integer> {
 
   /// The name of an ssh host without a configuration is not one that can be typed.
   private String defaultSystem(Found source) {
-    return options.system.host().orElse(source.system());
+    return options.host().orElse(source.system());
   }
 
   private String command(String comment, String... words) {
-    return Stream.concat(Stream.of(words), options.system.hostWords("").stream())
+    return Stream.concat(Stream.of(words), options.hostWords("").stream())
         .map(Words::quoted)
         .collect(Collectors.joining(" ", "  lumeo snapshot ", " # " + comment));
   }

@@ -5,7 +5,6 @@ import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.agent.runs.RunReport;
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.AddressOption;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.operations.LocatedSystem.Configured;
 import io.lumeo.configuration.Configuration;
@@ -36,12 +35,11 @@ import picocli.CommandLine.Parameters;
 final class SnapshotPrune implements Callable<Integer> {
   private final OperationsSession session;
 
-  @Mixin private HostWork options = new HostWork();
+  @Mixin private RunOptions options = new RunOptions();
 
   @Parameters(
       arity = "0..1",
       paramLabel = "[SYSTEM:][POLICY]",
-      converter = AddressOption.class,
       description = "Only on this system, only what this policy has made (default: all).")
   private Address address = new Address("", "");
 
@@ -68,7 +66,7 @@ final class SnapshotPrune implements Callable<Integer> {
             ? located.get().configuration()
             : Optional.of(session.configuration(options));
     var configuration =
-        covering.orElseGet(() -> Configuration.standard(session.surroundings().usualState()));
+        covering.orElseGet(() -> Configuration.standard(session.environment().usualState()));
     var known = configuration.policyIds();
     if (policy == null && known.isEmpty()) {
       throw new StorageException.NotFound(
@@ -83,17 +81,12 @@ final class SnapshotPrune implements Callable<Integer> {
                   ? "what policies no longer keep goes to the trash"
                   : "what policy %s no longer keeps goes to the trash".formatted(policy));
     }
-    try (var place = LocalOperations.open(session.surroundings(), covering, options.dryRun)) {
-      int exitCode;
-      if (located.isPresent()) {
-        var lines = prune(place, session.setup(located.get()), configuration, known);
-        session.printer(options).list(lines, RunLine.COLUMNS);
-        exitCode = RunLine.exitCode(lines);
-      } else {
-        exitCode =
-            session.forEach(
-                options, configuration, host -> prune(place, host, configuration, known));
-      }
+    try (var place = LocalOperations.open(session.environment(), covering, options.dryRun)) {
+      OperationsSession.PerHost work = host -> prune(place, host, configuration, known);
+      int exitCode =
+          located.isPresent()
+              ? session.print(options, work.with(located.get().setup()))
+              : session.forEach(options, configuration, work);
       if (policy != null && !known.contains(policy) && !found) {
         throw new StorageException.NotFound(
             "the configuration has no policy '%s', and nothing was left by one".formatted(policy));
@@ -104,15 +97,12 @@ final class SnapshotPrune implements Callable<Integer> {
 
   /// The one system that is meant; empty for all hosts of the configuration.
   private Optional<Configured> located() throws StorageFailure, IOException {
-    var choice = options.choice;
     if (address.system().isEmpty()
-        && options.host == null
-        && (choice.file != null || Files.exists(session.file(options).path()))) {
+        && options.host().isEmpty()
+        && (options.configuration() != null || Files.exists(session.file(options).path()))) {
       return Optional.empty();
     }
-    var system = new SystemOptions(choice.directory, options.host, options.sudo, choice.file);
-    return Optional.of(
-        new SystemLocator(session.surroundings(), system).locate(address.system()).configured());
+    return Optional.of(session.locate(new SystemOptions(options), address.system()).open());
   }
 
   private List<RunLine> prune(
@@ -122,7 +112,7 @@ final class SnapshotPrune implements Callable<Integer> {
     if (policy != null && !known.contains(policy)) {
       return RunLine.of(host.name(), leftBehind(retention, host, policy, known));
     }
-    var now = session.surroundings().time().instant();
+    var now = session.now();
     var lines = new ArrayList<RunLine>();
     for (var settings : configuration.policiesOn(host.name())) {
       if (policy == null ? settings.enabled() : settings.id().equals(policy)) {

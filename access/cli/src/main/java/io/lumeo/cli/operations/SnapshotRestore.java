@@ -1,11 +1,8 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.ActionResult;
-import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.runs.SnapshotOperations;
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.operations.SnapshotWork.Found;
-import io.lumeo.cli.pools.MountGuard;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.storage.Inspection;
@@ -16,11 +13,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /// `lumeo snapshot restore`: single files, a new volume, or the volume in place.
@@ -33,10 +28,7 @@ import picocli.CommandLine.Option;
       "In place, what the volume holds now is kept in a snapshot first, and a volume that is in use"
           + " changes only when it is activated anew, which is said."
     })
-final class SnapshotRestore implements Callable<Integer> {
-  private final OperationsSession session;
-
-  @Mixin private SnapshotOptions options = new SnapshotOptions();
+final class SnapshotRestore extends SnapshotCommand {
 
   @Option(
       names = "--file",
@@ -67,15 +59,14 @@ final class SnapshotRestore implements Callable<Integer> {
   private boolean yes;
 
   SnapshotRestore(OperationsSession session) {
-    this.session = session;
+    super(session);
   }
 
   @Override
   public Integer call() throws StorageFailure, IOException, InterruptedException {
     check();
-    var work = new SnapshotWork(session, options);
-    var found = work.find();
-    if (inPlace && !options.dryRun) {
+    var found = find();
+    if (inPlace && !dryRun) {
       session
           .console()
           .requireConsent(
@@ -83,14 +74,11 @@ final class SnapshotRestore implements Callable<Integer> {
               "restoring %s in place replaces what its volume holds now%s"
                   .formatted(found.name(), keep ? "" : ", and uses the snapshot up"));
     }
-    try (var place = work.open(found)) {
-      var changes =
-          place
-              .changes()
-              .guardedBy(
-                  MountGuard.of(found.host().settings().location().directory(), gate(found)));
-      var restores = new SnapshotOperations(changes, place.ledger(), session.actor(), "local");
-      return work.print(
+    try (var place = open(found)) {
+      var changes = place.changes().guardedBy(found.guards());
+      var restores =
+          new SnapshotOperations(changes, place.ledger(), session.environment().actor(), "local");
+      return print(
           found, files.isEmpty() ? found.line(volume(restores, found)) : files(restores, found));
     }
   }
@@ -118,16 +106,8 @@ final class SnapshotRestore implements Callable<Integer> {
         origin(found),
         found.snapshot(),
         keep,
-        session.surroundings().time().instant(),
+        session.now(),
         Progress.none());
-  }
-
-  private AdmissionCheck gate(Found found) {
-    var configuration = found.configuration().orElse(null);
-    return (system, change) ->
-        configuration == null
-            ? new AdmissionCheck.Open()
-            : Measurements.judge(session.surroundings(), configuration, system, change);
   }
 
   private static Volume origin(Found found) throws StorageFailure {
@@ -148,7 +128,7 @@ final class SnapshotRestore implements Callable<Integer> {
     }
     var named = Path.of(to == null ? "restored-" + found.snapshot().name() : to);
     var folder = named.isAbsolute() ? named : workingFolder(found).resolve(named).normalize();
-    if (options.dryRun) {
+    if (dryRun) {
       restores.files(found.host(), found.snapshot(), files, folder, Progress.none());
       return found.would("copy %s to %s".formatted(String.join(", ", files), folder));
     }

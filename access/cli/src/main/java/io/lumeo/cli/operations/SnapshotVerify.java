@@ -8,11 +8,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /// `lumeo snapshot verify`: proves that a snapshot can be read.
@@ -23,10 +21,7 @@ import picocli.CommandLine.Option;
       "A thin snapshot is looked into through a throw-away clone, a classic one read-only; both in"
           + " a mount namespace that nobody else sees."
     })
-final class SnapshotVerify implements Callable<Integer> {
-  private final OperationsSession session;
-
-  @Mixin private SnapshotOptions options = new SnapshotOptions();
+final class SnapshotVerify extends SnapshotCommand {
 
   @Option(
       names = "--sentinel",
@@ -41,27 +36,26 @@ final class SnapshotVerify implements Callable<Integer> {
   private @Nullable Path manifest;
 
   SnapshotVerify(OperationsSession session) {
-    this.session = session;
+    super(session);
   }
 
   @Override
   public Integer call() throws StorageFailure, IOException, InterruptedException {
-    var work = new SnapshotWork(session, options);
-    var found = work.find();
-    if (options.dryRun) {
-      return work.print(found, found.would("look into it, and change nothing that stays"));
+    var found = find();
+    if (dryRun) {
+      return print(found, found.would("look into it, and change nothing that stays"));
     }
-    try (var place = work.open(found)) {
-      return work.print(found, found.line(verify(place, found)));
+    try (var place = open(found)) {
+      return print(found, found.line(verify(place, found)));
     }
   }
 
-  private ActionResult verify(LocalOperations place, SnapshotWork.Found found)
+  private ActionResult verify(LocalOperations place, Found found)
       throws IOException, InterruptedException {
     return new VerificationRun(place.ledger(), ConcurrentHashMap.newKeySet())
         .verify(
             found.host(),
-            session.actor(),
+            session.environment().actor(),
             found.snapshot().uuid(),
             found.name(),
             sentinels == null ? List.of() : sentinels,

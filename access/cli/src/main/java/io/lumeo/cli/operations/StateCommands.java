@@ -2,8 +2,8 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.StateArchive;
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.Size;
-import io.lumeo.configuration.Secrets;
 import io.lumeo.state.Database;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,12 +24,7 @@ import picocli.CommandLine.Parameters;
           + " record of what was done. Pools and volumes are not in it, nor are passwords that the"
           + " configuration only names."
     })
-final class StateCommands {
-  private final OperationsSession session;
-
-  StateCommands(OperationsSession session) {
-    this.session = session;
-  }
+record StateCommands(OperationsSession session) {
 
   /// What was written.
   public record BackedUp(String archive, int files, long sizeBytes) {}
@@ -51,7 +46,8 @@ final class StateCommands {
           "there is a %s already; choose another name".formatted(file));
     }
     var source = session.file(options);
-    var made = StateArchive.backUp(source.path(), source.read(), secrets(), file);
+    var made =
+        StateArchive.backUp(source.path(), source.read(), session.environment().secrets(), file);
     session
         .printer(options)
         .done(
@@ -81,7 +77,7 @@ final class StateCommands {
     }
     var archived = StateArchive.check(file);
     var checked = keep ? archived.into(session.configuration(options)) : archived;
-    var state = session.surroundings().statePlace(checked.configuration());
+    var state = session.environment().statePlace(checked.configuration());
     var writer = Database.writerOf(state);
     if (writer.isPresent()) {
       throw new StorageException.Busy(
@@ -89,8 +85,8 @@ final class StateCommands {
     }
     var main = session.file(options).path();
     session.console().requireConsent(yes, "what Lumeo knows now is replaced by %s".formatted(file));
-    var now = session.surroundings().time().instant();
-    var done = StateArchive.restore(checked, main, secrets(), now);
+    var now = session.now();
+    var done = StateArchive.restore(checked, main, session.environment().secrets(), now);
     var aside = done.putAside().stream().map(Path::toString).toList();
     session
         .printer(options)
@@ -100,9 +96,5 @@ final class StateCommands {
                     done.files(),
                     aside.isEmpty() ? "" : "; what was there is beside them, as *.replaced-*"),
             new Restored(main.toString(), done.files(), aside));
-  }
-
-  private Secrets secrets() {
-    return new Secrets(session.surroundings().environment());
   }
 }

@@ -27,16 +27,8 @@ import java.util.stream.Stream;
 /// A SYSTEM with a slash is a pool's folder. Any other is looked up in the configuration of
 /// `--config`, `LUMEO_CONFIG` or `/etc`; then `local` is this host's LVM; then come the other hosts
 /// in the configuration of the default folder; what is left is an ssh destination.
-public final class SystemLocator {
+public record SystemLocator(ProcessEnvironment environment, SystemOptions options) {
   private static final String LOCAL = "local";
-
-  private final ProcessEnvironment environment;
-  private final SystemOptions options;
-
-  public SystemLocator(ProcessEnvironment environment, SystemOptions options) {
-    this.environment = environment;
-    this.options = options;
-  }
 
   /// The system of an address.
   ///
@@ -54,7 +46,7 @@ public final class SystemLocator {
   ///
   /// @param warnings is told, in one line each, of a configuration or system that is left out
   public List<LocatedSystem> all(Consumer<String> warnings) throws StorageFailure, IOException {
-    if (choices() > 0) {
+    if (options.choosesSystem()) {
       return List.of(defaultSystem());
     }
     var found = new LinkedHashMap<Object, LocatedSystem>();
@@ -91,14 +83,17 @@ public final class SystemLocator {
   }
 
   private LocatedSystem defaultSystem() throws StorageFailure, IOException {
-    if (choices() > 1) {
+    var catalogue = options.catalogue();
+    if (Stream.of(options.directory(), options.host(), catalogue)
+            .filter(Optional::isPresent)
+            .count()
+        > 1) {
       throw new StorageException.InvalidArgument(
           "--dir, --host and --meta each name a system; give only one of them");
     }
     if (options.host().isPresent()) {
       return host("", options.host().get());
     }
-    var catalogue = options.catalogue();
     if (catalogue.isPresent()) {
       return inFiles(catalogue.get());
     }
@@ -116,12 +111,6 @@ public final class SystemLocator {
           "there is no pool in this folder, and this host has no LVM; make a pool with 'lumeo up', or name its folder with --dir");
     }
     return host("", LOCAL);
-  }
-
-  private long choices() throws StorageException {
-    return Stream.of(options.directory(), options.host(), options.catalogue())
-        .filter(Optional::isPresent)
-        .count();
   }
 
   private Optional<Path> defaultFolder() throws IOException {
@@ -171,8 +160,11 @@ public final class SystemLocator {
     var systems = new ConfiguredHosts(environment);
     var state = systems.state(options.state(), host.configuration());
     var setup = systems.setup(host.settings(), state, options.sudo());
-    return new LocatedSystem(
-        prefix, setup.system(), state, () -> new Configured(setup, host.configuration()));
+    return located(prefix, new Configured(setup, host.configuration()), state);
+  }
+
+  private LocatedSystem located(String prefix, Configured system, Path state) {
+    return new LocatedSystem(environment, prefix, system.setup().system(), state, () -> system);
   }
 
   /// Equal for two names of the same storage.
@@ -193,13 +185,9 @@ public final class SystemLocator {
 
   private LocatedSystem inFolder(String prefix, Path folder, ConfiguredHosts systems)
       throws StorageFailure {
-    var unconfigured = ConfiguredHosts.inFolder(LOCAL, folder);
-    var reader = systems.setup(unconfigured, folder.resolve(PoolConfiguration.STATE), false);
-    return new LocatedSystem(
-        prefix,
-        reader.system(),
-        folder.resolve(PoolConfiguration.STATE),
-        () -> configured(folder, systems));
+    var state = folder.resolve(PoolConfiguration.STATE);
+    var reader = systems.setup(ConfiguredHosts.inFolder(LOCAL, folder), state, false).system();
+    return new LocatedSystem(environment, prefix, reader, state, () -> configured(folder, systems));
   }
 
   private Configured configured(Path folder, ConfiguredHosts systems)
@@ -249,8 +237,7 @@ public final class SystemLocator {
     var folder = catalogue.toAbsolutePath().resolveSibling(".").normalize();
     var state = options.state() == null ? Path.of(catalogue + ".state") : options.state();
     var setup = systems.setup(ConfiguredHosts.inFolder(LOCAL, folder), state, options.sudo());
-    return new LocatedSystem(
-        "", setup.system(), state, () -> new Configured(setup, Optional.empty()));
+    return located("", new Configured(setup, Optional.empty()), state);
   }
 
   // --- configurations

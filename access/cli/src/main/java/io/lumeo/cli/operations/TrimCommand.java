@@ -4,7 +4,6 @@ import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.runs.TrimRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Size;
-import io.lumeo.cli.StopSignal;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.TrimSettings;
 import io.lumeo.storage.StorageFailure;
@@ -22,9 +21,8 @@ import picocli.CommandLine.Parameters;
 @Command(name = "trim")
 final class TrimCommand implements Callable<Integer> {
   private final OperationsSession session;
-  private final StopSignal stop;
 
-  @Mixin private HostWork options = new HostWork();
+  @Mixin private RunOptions options = new RunOptions();
 
   @Parameters(
       arity = "0..1",
@@ -32,17 +30,16 @@ final class TrimCommand implements Callable<Integer> {
       description = "Only this trim of the configuration (default: all).")
   private @Nullable String name;
 
-  TrimCommand(OperationsSession session, StopSignal stop) {
+  TrimCommand(OperationsSession session) {
     this.session = session;
-    this.stop = stop;
   }
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     var configuration = session.configuration(options);
     var trims = trims(configuration);
-    stop.arm();
-    try (var place = LocalOperations.open(session.surroundings(), configuration, options.dryRun)) {
+    session.stop().arm();
+    try (var place = session.operations(configuration, options)) {
       return session.forEach(options, configuration, host -> trim(place, host, trims));
     }
   }
@@ -63,7 +60,7 @@ final class TrimCommand implements Callable<Integer> {
 
   private List<RunLine> trim(LocalOperations place, HostSetup host, List<TrimSettings> trims)
       throws StorageFailure, IOException {
-    var run = new TrimRun(place.changes(), session.surroundings().time(), stop::isAsked);
+    var run = new TrimRun(place.changes(), session.environment().time(), session.stop()::isAsked);
     var lines = new ArrayList<RunLine>();
     for (var settings : trims) {
       var volumes = TrimRun.volumes(settings, host.name(), host.system().inventory());

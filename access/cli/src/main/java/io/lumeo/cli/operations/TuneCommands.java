@@ -6,7 +6,7 @@ import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.ProgressBar;
 import io.lumeo.cli.Size;
-import io.lumeo.cli.StopSignal;
+import io.lumeo.configuration.Configuration;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.forecasts.TuningResults;
 import io.lumeo.state.Database;
@@ -21,9 +21,11 @@ import io.lumeo.tuning.Tuner;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -39,19 +41,11 @@ import picocli.CommandLine.Option;
       "Measures with fio on scratch volumes, which are removed again, in free space of a group or"
           + " on empty devices. What was measured is kept for reports and forecasts."
     })
-final class TuneCommands {
+record TuneCommands(OperationsSession session) {
   private static final List<Column<TuningResult>> RESULTS =
       List.of(
           Column.text("MEASURED", result -> words(result.parameters())),
           Column.text("FIGURES", result -> figures(result.figures())));
-
-  private final OperationsSession session;
-  private final StopSignal stop;
-
-  TuneCommands(OperationsSession session, StopSignal stop) {
-    this.session = session;
-    this.stop = stop;
-  }
 
   /// A study as it is done with a tuner.
   @FunctionalInterface
@@ -67,7 +61,6 @@ final class TuneCommands {
       @Option(
               names = "--chunk",
               paramLabel = "SIZE",
-              converter = Size.Converter.class,
               description = "A candidate; may be repeated (default: 64K, 256K, 1M).")
           @Nullable List<Size> chunks)
       throws StorageFailure, IOException {
@@ -82,7 +75,7 @@ final class TuneCommands {
       name = "snapshot-cost",
       description = "Measures what classic and thin snapshots cost a volume's random writes.")
   void snapshotCost(@Mixin TuneOptions options) throws StorageFailure, IOException {
-    study(options, (tuner, place, effort) -> tuner.snapshotCost(place, effort));
+    study(options, Tuner::snapshotCost);
   }
 
   @Command(
@@ -91,21 +84,22 @@ final class TuneCommands {
           "Compares linear, striped and mirrored volumes, thin ones, and metadata on a faster"
               + " device.")
   void layout(@Mixin TuneOptions options) throws StorageFailure, IOException {
-    study(options, (tuner, place, effort) -> tuner.layout(place, effort));
+    study(options, Tuner::layout);
   }
 
   private void study(TuneOptions options, Work work) throws StorageFailure, IOException {
     var place = options.place();
     var effort = options.effort();
-    var host = new ConfiguredHosts(session.surroundings());
-    stop.arm();
-    try (var database = Database.open(baseline(host, options));
+    var located = session.locate(options, options.choosesSystem() ? "" : "local");
+    var system = located.configured();
+    session.stop().arm();
+    try (var database = Database.open(baseline(located.state(), system.configuration()));
         var line = progress(options)) {
       var tuner =
           new Tuner(
-              host.setup(options).commands(),
+              system.setup().commands(),
               TuningResults.open(database),
-              session.surroundings().time(),
+              session.environment().time(),
               question -> consents(options, question),
               line);
       print(options, work.with(tuner, place, effort));
@@ -115,15 +109,14 @@ final class TuneCommands {
   }
 
   /// The state, of which no agent may be in charge: it would be measured too.
-  private StateLocation baseline(ConfiguredHosts hosts, TuneOptions options) throws IOException {
-    var configuration = ConfigurationFile.ifThere(options.configuration(), session.surroundings());
-    var folder = hosts.state(options.state(), configuration);
+  private StateLocation baseline(Path folder, Optional<Configuration> configuration)
+      throws IOException {
     var place =
         configuration
             .filter(read -> read.state().equals(folder))
-            .map(session.surroundings()::statePlace)
+            .map(session.environment()::statePlace)
             .orElseGet(() -> new SqliteFile(folder.resolve("state.db")));
-    var agent = new RunningAgent(place, session.surroundings().connections()).id();
+    var agent = Database.writerOf(place);
     if (agent.isPresent()) {
       throw new StorageException.Busy(
           "the agent, process %d, has the state and would be measured too; stop it first"
@@ -135,7 +128,8 @@ final class TuneCommands {
 
   private ProgressBar progress(TuneOptions options) {
     var console = session.console();
-    return new ProgressBar(console.err(), options.output().isWatched(console), stop::isAsked);
+    return new ProgressBar(
+        console.err(), options.output().isWatched(console), session.stop()::isAsked);
   }
 
   private boolean consents(TuneOptions options, String question) {
@@ -151,7 +145,7 @@ final class TuneCommands {
   }
 
   private void print(TuneOptions options, Study study) {
-    var printer = options.output().to(session.console());
+    var printer = session.printer(options);
     printer.document(
         study,
         () -> {

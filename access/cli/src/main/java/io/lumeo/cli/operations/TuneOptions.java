@@ -1,8 +1,8 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.DurationOption;
 import io.lumeo.cli.Size;
+import io.lumeo.cli.SystemOptions;
 import io.lumeo.tuning.Effort;
 import io.lumeo.tuning.Place;
 import java.time.Duration;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /// The options of `lumeo tune`: where and how much to measure.
-final class TuneOptions extends HostOptions {
+final class TuneOptions extends SystemOptions {
   @Option(
       names = "--group",
       paramLabel = "GROUP",
@@ -34,7 +34,6 @@ final class TuneOptions extends HostOptions {
   @Option(
       names = "--region",
       paramLabel = "SIZE",
-      converter = Size.Converter.class,
       defaultValue = "1G",
       description = "What each workload works on; more than the disk's cache (default: 1G).")
   private Size region = new Size(1L << 30);
@@ -42,7 +41,6 @@ final class TuneOptions extends HostOptions {
   @Option(
       names = "--longest",
       paramLabel = "TIME",
-      converter = DurationOption.class,
       defaultValue = "10s",
       description = "How long one workload may take (default: 10s).")
   private Duration longest = Duration.ofSeconds(10);

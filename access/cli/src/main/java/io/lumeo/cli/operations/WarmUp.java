@@ -12,7 +12,6 @@ import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
 import io.lumeo.commands.LocalCommands;
-import io.lumeo.configuration.Secrets;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -86,14 +85,7 @@ public final class WarmUp {
   /// Runs an agent for two polls.
   public void agent(Monitoring.Factory monitoring) throws IOException, InterruptedException {
     var file = Files.writeString(folder.resolve("lumeo.yaml"), configuration(folder));
-    var parts =
-        new Agent.Parts(
-            environment.time(),
-            environment.random(),
-            new ConfiguredHosts(environment).ofAgent(),
-            monitoring,
-            new Secrets(environment.environment()));
-    try (var agent = Agent.open(file, parts)) {
+    try (var agent = Agent.open(file, new ConfiguredHosts(environment).agentParts(monitoring))) {
       var stopper =
           Thread.ofVirtual()
               .start(() -> {

@@ -1,7 +1,6 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.forecasts.Crossing;
 import io.lumeo.forecasts.WhatIf;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,13 +38,9 @@ public record WhatIfLine(
         object,
         whatIf.change(),
         Math.round(whatIf.bytes()),
-        likely(whatIf.before()),
-        likely(whatIf.after()),
+        whatIf.before().likely(),
+        whatIf.after().likely(),
         gained == null ? null : Long.valueOf(gained.toSeconds()));
-  }
-
-  private static @Nullable Instant likely(Crossing crossing) {
-    return crossing.likely();
   }
 
   private @Nullable String gained() {

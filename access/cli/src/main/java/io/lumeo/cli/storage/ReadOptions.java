@@ -9,7 +9,7 @@ import picocli.CommandLine.Mixin;
 public class ReadOptions {
   @Mixin SystemOptions system = new SystemOptions();
 
-  @Mixin Output output = new Output();
+  final Output output = system.output();
 
   /// Made by picocli, which then fills it.
   public ReadOptions() {}

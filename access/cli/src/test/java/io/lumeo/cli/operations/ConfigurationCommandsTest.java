@@ -6,6 +6,7 @@ import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.commands.Commands;
 import io.lumeo.configuration.ConfigurationFolder;
 import io.lumeo.configuration.ConfigurationHistory;
+import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ConfigurationSource;
 import io.lumeo.state.Database;
 import io.lumeo.testing.ScriptedCommands;
@@ -129,7 +130,7 @@ class ConfigurationCommandsTest {
       var agent =
           new ConfigurationSource(
               new ConfigurationFolder(file),
-              ConfigurationFile.reader(),
+              new ConfigurationReader(),
               ConfigurationHistory.open(database, InstantSource.system()));
       agent.reload("agent", "start");
       onSignal = () -> agent.reload("agent", "told");

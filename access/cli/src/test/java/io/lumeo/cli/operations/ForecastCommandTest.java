@@ -123,7 +123,7 @@ class ForecastCommandTest {
         .containsPattern("Promised: volumes may grow to [0-9.]+ times the pool \\([0-9.]+ with")
         .doesNotContain("First on");
     var data = (Map<?, ?>) ((List<?>) lumeo.json("forecast vg/pool")).getFirst();
-    assertThat(data.get("what")).isEqualTo("data");
+    assertThat(((Map<?, ?>) data.get("forecast")).get("target")).isEqualTo("data");
     assertThat(data.get("first")).isEqualTo(true);
     assertThat(data.get("method")).isEqualTo("theil-sen-line");
     assertThat((Long) data.get("windowSeconds")).isEqualTo(39 * 86_400L);

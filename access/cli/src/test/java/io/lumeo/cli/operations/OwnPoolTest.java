@@ -204,7 +204,8 @@ class OwnPoolTest {
   @Test
   void verifyNamesAChangeThatHasNoOutcome() throws IOException {
     var configuration = ConfigurationFile.of(null, lumeo.surroundings()).read();
-    try (var workplace = LocalOperations.open(lumeo.surroundings(), configuration, false)) {
+    try (var workplace =
+        LocalOperations.open(lumeo.surroundings(), Optional.of(configuration), false)) {
       var pending =
           workplace.begin(
               AuditEntry.of("uid:0", "local", "volume.delete", AuditResult.DONE, "")

@@ -1,14 +1,13 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.watch.UsageForecast;
+import io.lumeo.agent.watch.ForecastView;
 import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.Severity;
 import io.lumeo.alerts.Status;
 import io.lumeo.block.StorageException;
 import io.lumeo.forecasts.Bucket;
 import io.lumeo.forecasts.Forecast;
-import io.lumeo.forecasts.Full;
 import io.lumeo.forecasts.Measure;
 import io.lumeo.forecasts.Resolution;
 import io.lumeo.forecasts.Samples;
@@ -193,55 +192,6 @@ final class ForecastResources implements ResourceGroup {
 
   // --- when things are full
 
-  /// When one thing is full.
-  ///
-  /// @param target what of it: `data`, `data-with-group`, `metadata`, `file-system`,
-  ///   `snapshot-store`
-  /// @param sizeBytes at which it is full
-  /// @param growthBytesPerDay negative when it shrinks; null when too little was measured
-  /// @param fullAt when it is as likely as not to be full; null when that is not foreseen
-  /// @param fullFrom when it is in one of ten cases
-  /// @param fullTo when it is in nine of ten
-  /// @param backTestError by how many bytes the method was off when it had to foresee what was
-  ///   known
-  /// @param isAverted whether something extends it in time
-  /// @param basis how that was found
-  public record ForecastView(
-      String system,
-      String object,
-      String uuid,
-      Full target,
-      long sizeBytes,
-      long usedBytes,
-      @Nullable Long growthBytesPerDay,
-      @Nullable Instant fullAt,
-      @Nullable Instant fullFrom,
-      @Nullable Instant fullTo,
-      String confidence,
-      @Nullable Long backTestError,
-      boolean isAverted,
-      String basis) {
-    static ForecastView of(Inventory inventory, UsageForecast filling) {
-      var forecast = filling.outlook() instanceof Forecast any ? any : null;
-      var when = filling.outlook().reaches(filling.limitBytes());
-      return new ForecastView(
-          inventory.system(),
-          name(inventory, filling.uuid()),
-          filling.uuid(),
-          filling.what(),
-          Math.round(filling.limitBytes()),
-          Math.round(filling.usedBytes()),
-          forecast == null ? null : Long.valueOf(Math.round(forecast.growthPerDay())),
-          when.likely(),
-          when.early(),
-          when.late(),
-          filling.outlook().confidence(filling.limitBytes()).text(),
-          forecast == null ? null : Long.valueOf(Math.round(forecast.meanAbsoluteError())),
-          filling.averted(),
-          filling.basis());
-    }
-  }
-
   private static String name(Inventory inventory, String uuid) {
     return inventory
         .pool(uuid)
@@ -258,7 +208,8 @@ final class ForecastResources implements ResourceGroup {
     return inventories.stream()
         .flatMap(inventory ->
             managed.watch().fillings(inventory.system()).stream()
-                .map(filling -> ForecastView.of(inventory, filling)))
+                .map(filling ->
+                    ForecastView.of(inventory.system(), name(inventory, filling.uuid()), filling)))
         .toList();
   }
 

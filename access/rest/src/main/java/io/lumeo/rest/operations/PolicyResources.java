@@ -1,11 +1,10 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.RunRecord;
-import io.lumeo.agent.Task;
 import io.lumeo.agent.runs.CopyStatus;
 import io.lumeo.agent.runs.GrowthExplanation;
 import io.lumeo.agent.runs.GrowthItem;
 import io.lumeo.agent.runs.NextRun;
+import io.lumeo.agent.runs.PolicyStatus;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionExplanation;
 import io.lumeo.agent.runs.RunNow;
@@ -25,7 +24,6 @@ import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
 import io.lumeo.rest.operations.PolicyView.CopyView;
-import io.lumeo.rest.operations.PolicyView.LastRun;
 import io.lumeo.rest.operations.PolicyView.RetentionView;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Records;
@@ -134,7 +132,7 @@ final class PolicyResources implements ResourceGroup {
             rules.minKeep()),
         settings.volumes().stream().map(Selector::toString).toList(),
         selected(terms),
-        lastRun(terms),
+        PolicyStatus.of(managed.state().runs(), managed.configuration(), settings).lastRun(),
         copies(terms),
         NextRun.of(terms.id(), terms.timetable(), managed.now(), RUNS_SHOWN));
   }
@@ -177,20 +175,6 @@ final class PolicyResources implements ResourceGroup {
       }
     }
     return views;
-  }
-
-  private @Nullable LastRun lastRun(ResolvedPolicy terms) {
-    return managed.configuration().hosts().stream()
-        .flatMap(
-            host -> managed.state().runs().last(Task.snapshot(terms.id()), host.name()).stream())
-        .max(Comparator.comparing(RunRecord::begunAt))
-        .map(run ->
-            new LastRun(
-                run.begunAt(),
-                run.end().map(RunRecord.End::result).orElse(null),
-                run.end().map(RunRecord.End::detail).orElse(null),
-                run.host()))
-        .orElse(null);
   }
 
   // --- a policy that is thought about

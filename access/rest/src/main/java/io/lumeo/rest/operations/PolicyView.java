@@ -1,7 +1,7 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.runs.NextRun;
+import io.lumeo.agent.runs.PolicyStatus;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +23,7 @@ public record PolicyView(
     RetentionView retention,
     List<String> selects,
     List<String> volumes,
-    @Nullable LastRun lastRun,
+    PolicyStatus.@Nullable LastRun lastRun,
     List<CopyView> copies,
     List<NextRun> next) {
 
@@ -43,11 +43,4 @@ public record PolicyView(
       @Nullable Integer yearly,
       @Nullable Integer last,
       @Nullable Integer minKeep) {}
-
-  /// How a run went.
-  ///
-  /// @param result null while it is under way
-  /// @param reason what was done or went wrong; null while it is under way
-  public record LastRun(
-      Instant at, RunRecord.@Nullable Result result, @Nullable String reason, String system) {}
 }

@@ -1,9 +1,10 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.cli.ConfigurationOptions;
 import picocli.CommandLine.Option;
 
 /// The options of a command that edits the configuration.
-class ConfigurationChange extends ConfigurationOptions {
+class EditOptions extends ConfigurationOptions {
   @Option(
       names = {"-n", "--dry-run"},
       description = "Say what would be done, and do nothing.")

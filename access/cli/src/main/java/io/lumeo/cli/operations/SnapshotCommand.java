@@ -1,7 +1,9 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.ActionResult;
+import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.HostSetup;
+import io.lumeo.cli.SystemOptions;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Inventory;
@@ -14,9 +16,33 @@ import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
-/// The common steps of commands about one snapshot: find it, open the record, print the result.
-record SnapshotWork(OperationsSession session, SnapshotOptions options) {
+/// The base of commands about one snapshot: finds it, opens the record, prints the result.
+abstract class SnapshotCommand implements Callable<Integer> {
+  final OperationsSession session;
+
+  @Parameters(
+      index = "0",
+      paramLabel = "ADDRESS",
+      description =
+          "[SYSTEM:][POOL/]VOLUME@SNAPSHOT, or the snapshot's name alone. SNAPSHOT may be 'latest',"
+              + " 'yesterday' or a day such as 2026-12-24: the newest one up to then.")
+  private Address address = new Address("", "");
+
+  @Mixin SystemOptions options = new SystemOptions();
+
+  @Option(
+      names = {"-n", "--dry-run"},
+      description = "Decide as for real, say what would be done, and do nothing.")
+  boolean dryRun;
+
+  SnapshotCommand(OperationsSession session) {
+    this.session = session;
+  }
 
   /// A snapshot, or a volume to take one of, and its system.
   ///
@@ -26,6 +52,7 @@ record SnapshotWork(OperationsSession session, SnapshotOptions options) {
       String system,
       HostSetup host,
       Optional<Configuration> configuration,
+      AdmissionCheck guards,
       NameResolver names,
       Volume snapshot) {
     Inventory inventory() {
@@ -62,12 +89,12 @@ record SnapshotWork(OperationsSession session, SnapshotOptions options) {
   }
 
   private Found find(boolean orVolume) throws StorageFailure, IOException {
-    var located = locator().locate(options.address.system());
-    var configured = located.configured();
-    var host = session.setup(configured);
+    var located = session.locate(options, address.system());
+    var configured = located.open();
+    var host = configured.setup();
     var names = located.names(host.system().inventory());
-    var path = options.address.path();
-    var now = session.surroundings().time().instant().atZone(ZoneId.systemDefault());
+    var path = address.path();
+    var now = session.now().atZone(ZoneId.systemDefault());
     var found =
         orVolume && !path.contains("@")
             ? names.volumeOrSnapshot(path)
@@ -76,15 +103,12 @@ record SnapshotWork(OperationsSession session, SnapshotOptions options) {
         located.prefix().isEmpty()
             ? host.settings().location().directory().map(Address::systemOf).orElse(host.name())
             : located.prefix();
-    return new Found(system, host, configured.configuration(), names, found);
-  }
-
-  SystemLocator locator() {
-    return new SystemLocator(session.surroundings(), options.system);
+    return new Found(
+        system, host, configured.configuration(), located.guards(configured), names, found);
   }
 
   LocalOperations open(Found found) throws IOException {
-    return LocalOperations.open(session.surroundings(), found.configuration(), options.dryRun);
+    return LocalOperations.open(session.environment(), found.configuration(), dryRun);
   }
 
   /// Prints a result, and returns its exit code.
@@ -96,7 +120,7 @@ record SnapshotWork(OperationsSession session, SnapshotOptions options) {
   ///
   /// @param notes further lines, for people only
   int print(Found found, List<RunLine> lines, List<String> notes) {
-    var printer = options.output.to(session.console());
+    var printer = session.printer(options);
     printer.document(
         lines,
         () -> {
@@ -109,12 +133,12 @@ record SnapshotWork(OperationsSession session, SnapshotOptions options) {
 
   /// Which snapshot a time has selected.
   private Optional<String> selection(Found found) {
-    var path = options.address.path();
+    var path = address.path();
     var taken = found.snapshot().createdAt();
     return taken == null || !path.contains("@") || path.endsWith("@" + found.snapshot().name())
         ? Optional.empty()
         : Optional.of(
             "%s is %s, taken at %s."
-                .formatted(options.address, found.name(), taken.truncatedTo(ChronoUnit.SECONDS)));
+                .formatted(address, found.name(), taken.truncatedTo(ChronoUnit.SECONDS)));
   }
 }

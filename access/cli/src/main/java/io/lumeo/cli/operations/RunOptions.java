@@ -1,9 +1,10 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.cli.HostOptions;
 import picocli.CommandLine.Option;
 
 /// The options of a command that runs the agent's work by hand.
-class HostWork extends HostChoice {
+class RunOptions extends HostOptions {
   @Option(
       names = {"-n", "--dry-run"},
       description = "Decide as for real, say what would be done, and do nothing.")

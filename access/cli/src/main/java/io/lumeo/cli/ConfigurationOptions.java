@@ -1,0 +1,39 @@
+package io.lumeo.cli;
+
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/// The options that choose a configuration and an output format. [HostOptions] and [SystemOptions]
+/// extend them, so each option is declared once and a command offers only those it can use.
+public class ConfigurationOptions {
+  /// The help of `--config`.
+  public static final String FILE =
+      "The configuration (default: $LUMEO_CONFIG, else that of the pool, else /etc/lumeo/lumeo.yaml).";
+
+  @Option(names = "--dir", paramLabel = "DIR", description = PoolLocation.DIRECTORY)
+  @Nullable Path directory;
+
+  @Option(names = "--config", paramLabel = "FILE", description = FILE)
+  @Nullable Path configuration;
+
+  @Mixin private Output output = new Output();
+
+  /// Made by picocli, which then fills it.
+  public ConfigurationOptions() {}
+
+  public Optional<Path> directory() {
+    return Optional.ofNullable(directory);
+  }
+
+  /// The configuration file, or null for the default.
+  public @Nullable Path configuration() {
+    return configuration;
+  }
+
+  public Output output() {
+    return output;
+  }
+}

@@ -1,0 +1,64 @@
+package io.lumeo.agent.runs;
+
+import io.lumeo.agent.RunHistory;
+import io.lumeo.agent.RunRecord;
+import io.lumeo.agent.Task;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.configuration.HostSettings;
+import io.lumeo.configuration.PolicySettings;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// What the run history says of a policy, on all hosts together. The command line and REST show it.
+///
+/// @param volumes how many it selected when the hosts were last read for it; null if none was
+/// @param lastRun the latest on any host; null if there was none
+public record PolicyStatus(
+    @Nullable Integer volumes, @Nullable LastRun lastRun, List<CopyStatus> copies) {
+  /// That of a policy without any history.
+  public static final PolicyStatus NONE = new PolicyStatus(null, null, List.of());
+
+  /// How a run went.
+  ///
+  /// @param result null while it is under way
+  /// @param reason what was done or went wrong; null while it is under way
+  public record LastRun(
+      Instant at, RunRecord.@Nullable Result result, @Nullable String reason, String system) {
+    private static LastRun of(RunRecord run) {
+      return new LastRun(
+          run.begunAt(),
+          run.end().map(RunRecord.End::result).orElse(null),
+          run.end().map(RunRecord.End::detail).orElse(null),
+          run.host());
+    }
+  }
+
+  public static PolicyStatus of(
+      RunHistory runs, Configuration configuration, PolicySettings policy) {
+    var task = Task.snapshot(policy.id());
+    var hosts = configuration.hosts().stream().map(HostSettings::name).toList();
+    return new PolicyStatus(
+        hosts.stream()
+            .flatMap(host -> runs.selected(task, host).stream().boxed())
+            .reduce(Integer::sum)
+            .orElse(null),
+        hosts.stream()
+            .flatMap(host -> runs.last(task, host).stream())
+            .max(Comparator.comparing(RunRecord::begunAt))
+            .map(LastRun::of)
+            .orElse(null),
+        hosts.stream().flatMap(host -> CopyStatus.of(runs, policy, host).stream()).toList());
+  }
+
+  /// Up to when all copies are complete; empty if there are none, or one has nothing yet.
+  public Optional<Instant> copiedUpTo() {
+    var times = copies.stream().flatMap(copy -> Stream.ofNullable(copy.upTo())).toList();
+    return times.size() < copies.size()
+        ? Optional.empty()
+        : times.stream().min(Comparator.naturalOrder());
+  }
+}
