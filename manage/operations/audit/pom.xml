@@ -25,10 +25,6 @@
       <artifactId>storage</artifactId>
     </dependency>
     <dependency>
-      <groupId>tools.jackson.core</groupId>
-      <artifactId>jackson-core</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.lumeo</groupId>
       <artifactId>testing</artifactId>
       <scope>test</scope>

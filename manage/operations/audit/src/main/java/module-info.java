@@ -6,8 +6,10 @@ module io.lumeo.audit {
   requires transitive io.lumeo.state;
   requires io.lumeo.storage;
   requires java.sql;
-  requires tools.jackson.core;
   requires static transitive org.jspecify;
 
   exports io.lumeo.audit;
+
+  opens io.lumeo.audit to
+      io.lumeo.storage; // Records binds the private fields of a line
 }

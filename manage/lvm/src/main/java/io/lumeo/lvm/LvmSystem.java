@@ -61,7 +61,7 @@ public final class LvmSystem implements StorageSystem {
 
   private final DriverRules rules;
   private final Planner planner;
-  private final PlanJournal<PlanEntry<Step>> journal;
+  private final PlanJournal<Step> journal;
   private final ChangeLocks locks;
   private final MetadataSnapshots metadataSnapshots;
   private final OpenParts openParts;
@@ -101,7 +101,7 @@ public final class LvmSystem implements StorageSystem {
 
     this.rules = rules;
     this.planner = new Planner(name, rules);
-    this.journal = PlanEntry.journal(stateFolder.resolve("plans").resolve(name), Step.class);
+    this.journal = new PlanJournal<>(stateFolder.resolve("plans").resolve(name), Step.class);
     this.locks = new ChangeLocks(stateFolder.resolve("locks").resolve(name));
     this.metadataSnapshots =
         new MetadataSnapshots(host, stateFolder.resolve("metadata-snapshots").resolve(name), locks);

@@ -8,6 +8,7 @@ import io.lumeo.storage.Draft;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.PlanEntry;
 import io.lumeo.storage.PlanId;
+import io.lumeo.storage.PlanJournal;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.RecordSamples;
 import java.nio.file.Path;
@@ -40,14 +41,14 @@ class JournalTest {
 
   @Test
   void whatIsWrittenIsReadAgainAsItWas() throws StorageFailure {
-    var journal = PlanEntry.journal(folder, Step.class);
+    var journal = new PlanJournal<>(folder, Step.class);
     var written = new ArrayList<PlanEntry<Step>>();
     for (int i = 0; i < 3; i++) {
       var entry = entry(i).with(0, PlanEntry.State.DONE).with(1, PlanEntry.State.BEGUN);
       journal.write(entry);
       written.add(entry);
     }
-    assertThat(PlanEntry.journal(folder, Step.class).unfinished()).isEqualTo(written);
+    assertThat(new PlanJournal<>(folder, Step.class).unfinished()).isEqualTo(written);
     assertThat(written.getFirst().unfinished().stepsDone()).isEqualTo(1);
   }
 

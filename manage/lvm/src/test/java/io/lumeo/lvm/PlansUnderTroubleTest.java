@@ -197,8 +197,8 @@ class PlansUnderTroubleTest {
     return unjournaled;
   }
 
-  private PlanJournal<PlanEntry<Step>> journal() {
-    return PlanEntry.journal(folder.resolve("plans/host"), Step.class);
+  private PlanJournal<Step> journal() {
+    return new PlanJournal<>(folder.resolve("plans/host"), Step.class);
   }
 
   private static boolean speaksOf(PlanEntry<Step> entry, List<String> arguments) {

@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
 public final class PoolSystem implements StorageSystem {
   private final String name;
   private final PoolPlanner planner;
-  private final PlanJournal<PlanEntry<PoolStep>> journal;
+  private final PlanJournal<PoolStep> journal;
   private final ChangeLocks locks;
   private final InstantSource clock;
   private final RandomGenerator random;
@@ -91,7 +91,7 @@ public final class PoolSystem implements StorageSystem {
     }
     this.name = name;
     this.planner = new PoolPlanner(name, access.options());
-    this.journal = PlanEntry.journal(stateFolder.resolve("plans").resolve(name), PoolStep.class);
+    this.journal = new PlanJournal<>(stateFolder.resolve("plans").resolve(name), PoolStep.class);
     this.locks = new ChangeLocks(stateFolder.resolve("locks").resolve(name));
     this.clock = clock;
     this.random = random;

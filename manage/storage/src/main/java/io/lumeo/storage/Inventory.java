@@ -3,6 +3,7 @@ package io.lumeo.storage;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -41,27 +42,13 @@ public record Inventory(
     if (sample == null) {
       return pool;
     }
-    return new Pool(
-        pool.uuid(),
-        pool.name(),
-        pool.traits(),
-        pool.parent(),
-        Objects.requireNonNullElse(sample.data(), pool.data()),
-        sample.metadata() == null ? pool.metadata() : sample.metadata(),
-        pool.unitBytes(),
-        pool.sequence(),
-        pool.selfExtension(),
-        pool.tags(),
-        sample.health(),
-        pool.capabilities(),
-        pool.layout(),
-        pool.options());
+    var data = Objects.requireNonNullElse(sample.data(), pool.data());
+    var polled = Records.with(pool, Map.of("data", data, "health", sample.health()));
+    return sample.metadata() == null ? polled : Records.with(polled, "metadata", sample.metadata());
   }
 
   private static Volume withUsage(Volume volume, @Nullable UsageSample sample) {
-    return sample == null
-        ? volume
-        : volume.withUsage(sample.data() == null ? volume.data() : sample.data(), sample.health());
+    return sample == null ? volume : volume.withUsage(sample.data(), sample.health());
   }
 
   /// The pool with this uuid, or this name.

@@ -4,6 +4,8 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStreamReader;
 import java.io.OutputStreamWriter;
+import java.io.Reader;
+import java.io.StringReader;
 import java.io.StringWriter;
 import java.io.Writer;
 import java.math.BigInteger;
@@ -137,12 +139,13 @@ public final class Json {
   ///
   /// @param what the text is, for messages: `the file`
   public static @Nullable Object read(String what, byte[] text) throws InvalidJson {
-    return read(FACTORY, what, text);
+    var decoder = StandardCharsets.UTF_8.newDecoder();
+    return read(FACTORY, what, new InputStreamReader(new ByteArrayInputStream(text), decoder));
   }
 
   /// Reads the output of another program, which may nest deeper and repeat a field, as fio does.
   public static @Nullable Object readOutput(String program, String output) throws InvalidJson {
-    return read(LENIENT, "the output of " + program, output.getBytes(StandardCharsets.UTF_8));
+    return read(LENIENT, "the output of " + program, new StringReader(output));
   }
 
   /// The value at a path of field names in a tree; null if there is none.
@@ -154,10 +157,8 @@ public final class Json {
     return value;
   }
 
-  private static @Nullable Object read(JsonFactory factory, String what, byte[] text)
+  private static @Nullable Object read(JsonFactory factory, String what, Reader characters)
       throws InvalidJson {
-    var characters =
-        new InputStreamReader(new ByteArrayInputStream(text), StandardCharsets.UTF_8.newDecoder());
     try (var parser = factory.createParser(ObjectReadContext.empty(), characters)) {
       if (parser.nextToken() == null) {
         throw new InvalidJson(what + " is empty; it must be a JSON object");

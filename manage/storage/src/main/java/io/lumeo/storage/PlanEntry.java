@@ -1,7 +1,6 @@
 package io.lumeo.storage;
 
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -13,8 +12,7 @@ import java.util.Map;
 /// @param <S> what its system runs as one step
 /// @param states how far each of its steps is
 /// @param ending how it ended, in words; empty while it has not
-public record PlanEntry<S>(Draft<S> draft, Instant begunAt, List<State> states, String ending)
-    implements PlanJournal.Entry {
+public record PlanEntry<S>(Draft<S> draft, Instant begunAt, List<State> states, String ending) {
 
   /// Of the file format. Raise it when a record in the journal changes its components.
   private static final int VERSION = 3;
@@ -39,19 +37,14 @@ public record PlanEntry<S>(Draft<S> draft, Instant begunAt, List<State> states, 
     return new PlanEntry<>(draft, now, states, "");
   }
 
-  /// The journal of a system whose steps are of this class.
-  public static <S extends Record> PlanJournal<PlanEntry<S>> journal(Path folder, Class<S> step) {
-    return new PlanJournal<>(folder, PlanEntry::encode, bytes -> decode(bytes, step));
-  }
-
-  private byte[] encode() {
+  byte[] encode() {
     var fields = Records.fields(this);
     fields.put("version", VERSION);
     return Json.pretty(fields).getBytes(StandardCharsets.UTF_8);
   }
 
   @SuppressWarnings("unchecked") // the reader has bound every step to S
-  private static <S> PlanEntry<S> decode(byte[] bytes, Class<S> step) throws InvalidJson {
+  static <S> PlanEntry<S> decode(byte[] bytes, Class<S> step) throws InvalidJson {
     if (!(Json.read("the file", bytes) instanceof Map<?, ?> fields)
         || !(fields.remove("version") instanceof Long version)) {
       throw new InvalidJson("it is not a journal of Lumeo's");
@@ -72,12 +65,10 @@ public record PlanEntry<S>(Draft<S> draft, Instant begunAt, List<State> states, 
     return entry;
   }
 
-  @Override
   public String id() {
     return draft.plan().id();
   }
 
-  @Override
   public boolean hasEnded() {
     return !ending.isEmpty();
   }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// @param <S> what the system runs as one step
 public final class PlanExecution<S> {
   private final StepRunner<S> system;
-  private final PlanJournal<PlanEntry<S>> journal;
+  private final PlanJournal<S> journal;
   private final Progress progress;
   private PlanEntry<S> entry;
 
@@ -29,10 +29,7 @@ public final class PlanExecution<S> {
   ///
   /// @param system with state that was read under the lock of what is changed
   public PlanExecution(
-      StepRunner<S> system,
-      PlanJournal<PlanEntry<S>> journal,
-      Progress progress,
-      PlanEntry<S> entry) {
+      StepRunner<S> system, PlanJournal<S> journal, Progress progress, PlanEntry<S> entry) {
     this.system = system;
     this.journal = journal;
     this.progress = progress;

@@ -2,24 +2,19 @@ package io.lumeo.storage;
 
 import io.lumeo.storage.StorageFailure.CommandFailed;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 
 /// Write-ahead journal of running plans: one file each, replaced atomically before and after every
 /// step and synced before the step starts. So every change to a system is on record.
 ///
 /// Safe for use by several threads as long as each writes another plan.
 ///
-/// @param <E> what is remembered of one plan
-public final class PlanJournal<E extends PlanJournal.Entry> {
+/// @param <S> what its system runs as one step
+public final class PlanJournal<S> {
   private static final String ENDING = ".json";
 
   /// How many ended plans are kept as history.
@@ -27,44 +22,27 @@ public final class PlanJournal<E extends PlanJournal.Entry> {
 
   private final Path folder;
   private final Path ended;
-  private final Function<E, byte[]> encode;
-  private final Decoder<E> decoder;
+  private final Class<S> step;
 
-  /// The record of one plan.
-  public interface Entry {
-    /// The plan's name, which becomes a file's.
-    String id();
-
-    boolean hasEnded();
-  }
-
-  /// Reads an entry from the content of its file.
-  @FunctionalInterface
-  public interface Decoder<E> {
-    E decode(byte[] content) throws InvalidJson;
-  }
-
-  /// A journal in a folder.
+  /// A journal in a folder, which is made when it is first needed.
   ///
-  /// @param folder made when it is first needed
-  /// @param encode an entry to what its file holds
-  /// @param decoder the same back
-  public PlanJournal(Path folder, Function<E, byte[]> encode, Decoder<E> decoder) {
+  /// @param step a record class
+  public PlanJournal(Path folder, Class<S> step) {
     this.folder = folder;
     this.ended = folder.resolve("ended");
-    this.encode = encode;
-    this.decoder = decoder;
+    this.step = step;
   }
 
   /// Returns when the entry is on the disk.
-  public void write(E entry) throws CommandFailed {
+  public void write(PlanEntry<S> entry) throws CommandFailed {
     try {
       Files.createDirectories(ended);
-      replace(file(entry.id()), encode.apply(entry));
+      var file = folder.resolve(entry.id() + ENDING);
+      var next = file.resolveSibling(file.getFileName() + ".new");
+      DurableFiles.write(next, entry.encode());
+      DurableFiles.rename(next, file);
       if (entry.hasEnded()) {
-        Files.move(
-            file(entry.id()), ended.resolve(entry.id() + ENDING), StandardCopyOption.ATOMIC_MOVE);
-        force(folder);
+        DurableFiles.rename(file, ended.resolve(file.getFileName()));
         forget();
       }
     } catch (IOException e) {
@@ -72,35 +50,6 @@ public final class PlanJournal<E extends PlanJournal.Entry> {
           "the journal in %s cannot be written, so nothing is changed: %s; free space there or mend the disk"
               .formatted(folder, e.getMessage()),
           e);
-    }
-  }
-
-  private Path file(String id) {
-    return folder.resolve(id + ENDING);
-  }
-
-  private void replace(Path file, byte[] content) throws IOException {
-    var next = file.resolveSibling(file.getFileName() + ".new");
-    try (var channel =
-        FileChannel.open(
-            next,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.TRUNCATE_EXISTING,
-            StandardOpenOption.WRITE)) {
-      var rest = ByteBuffer.wrap(content);
-      while (rest.hasRemaining()) {
-        channel.write(rest);
-      }
-      channel.force(true);
-    }
-    Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    force(folder);
-  }
-
-  /// Without this a file that was renamed may have its old name again after a power cut.
-  private static void force(Path directory) throws IOException {
-    try (var channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      channel.force(true);
     }
   }
 
@@ -112,8 +61,8 @@ public final class PlanJournal<E extends PlanJournal.Entry> {
   }
 
   /// Plans that were begun and have not ended, oldest first.
-  public List<E> unfinished() throws CommandFailed {
-    var entries = new ArrayList<E>();
+  public List<PlanEntry<S>> unfinished() throws CommandFailed {
+    var entries = new ArrayList<PlanEntry<S>>();
     try {
       if (Files.isDirectory(folder)) {
         for (var name : names(folder)) {
@@ -131,7 +80,7 @@ public final class PlanJournal<E extends PlanJournal.Entry> {
   }
 
   /// The plan of that name, if it was begun and has not ended.
-  public Optional<E> unfinished(String id) throws CommandFailed {
+  public Optional<PlanEntry<S>> unfinished(String id) throws CommandFailed {
     return unfinished().stream().filter(entry -> entry.id().equals(id)).findFirst();
   }
 
@@ -145,10 +94,10 @@ public final class PlanJournal<E extends PlanJournal.Entry> {
     }
   }
 
-  private E read(Path file) throws IOException, CommandFailed {
+  private PlanEntry<S> read(Path file) throws IOException, CommandFailed {
     var bytes = Files.readAllBytes(file);
     try {
-      return decoder.decode(bytes);
+      return PlanEntry.decode(bytes, step);
     } catch (InvalidJson | RuntimeException e) {
       throw new CommandFailed(
           "%s tells of a plan that was begun and cannot be read: %s; look at the system, then move the file away"

@@ -2,6 +2,7 @@ package io.lumeo.storage;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// The JSON form of a plan.
@@ -47,20 +48,7 @@ public record PlanView(
 
   /// The same of one that was applied, to its last step.
   public PlanView appliedAt(Instant begun) {
-    return new PlanView(
-        id,
-        host,
-        change,
-        pool,
-        sequence,
-        false,
-        begun,
-        steps.size(),
-        preconditions,
-        steps,
-        expected,
-        notes,
-        loss);
+    return Records.with(this, Map.of("dryRun", false, "begunAt", begun, "stepsDone", steps.size()));
   }
 
   private static PlanView of(

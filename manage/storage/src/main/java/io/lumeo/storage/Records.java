@@ -12,7 +12,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -110,12 +109,20 @@ public final class Records {
   }
 
   /// A copy of a record with another value for one component.
-  public static <T extends Record> T with(T item, String component, @Nullable Object value) {
+  public static <T extends Record> T with(T item, String component, Object value) {
+    return with(item, Map.of(component, value));
+  }
+
+  /// The same for several components, by their names.
+  public static <T extends Record> T with(T item, Map<String, Object> changes) {
     var type = RecordType.of(item.getClass());
-    var changed = Objects.requireNonNull(type.components().get(component), component);
-    var arguments =
-        type.components().values().stream()
-            .map(part -> part.equals(changed) ? value : part.of(item));
+    if (!type.components().keySet().containsAll(changes.keySet())) {
+      throw new AssertionError("%s has not all of %s".formatted(item.getClass(), changes.keySet()));
+    }
+    var arguments = new ArrayList<@Nullable Object>();
+    type.components()
+        .forEach((name, old) ->
+            arguments.add(changes.containsKey(name) ? changes.get(name) : old.of(item)));
     @SuppressWarnings("unchecked") // made by the constructor of its own class
     var copy = (T) type.construct(arguments.toArray());
     return copy;

@@ -2,7 +2,6 @@ package io.lumeo.storage;
 
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 
 /// The SHA-256 of a byte run between two margins of zeroes. A host maps a run as a temporary
 /// device, padded so that its programs do not take it for the file system it comes from; the host's
@@ -29,13 +28,9 @@ public final class RunDigest {
   }
 
   private static MessageDigest before() {
-    try {
-      var sum = MessageDigest.getInstance("SHA-256");
-      sum.update(new byte[BEFORE_BYTES]);
-      return sum;
-    } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every JDK has SHA-256", e);
-    }
+    var sum = Sha256.newDigest();
+    sum.update(new byte[BEFORE_BYTES]);
+    return sum;
   }
 
   /// Adds what comes next; the buffer's position stays.

@@ -2,9 +2,8 @@ package io.lumeo.storage;
 
 /// A failure of a storage operation, with a subtype per cause. The message is one line: what
 /// happened, to what, why, and what to do.
+@SuppressWarnings("serial") // never serialized
 public abstract sealed class StorageFailure extends Exception {
-  private static final long serialVersionUID = 1;
-
   private StorageFailure(String message) {
     super(message);
   }
@@ -21,8 +20,6 @@ public abstract sealed class StorageFailure extends Exception {
 
   /// What was named is not there.
   public static final class NotFound extends StorageFailure {
-    private static final long serialVersionUID = 1;
-
     public NotFound(String message) {
       super(message);
     }
@@ -30,8 +27,6 @@ public abstract sealed class StorageFailure extends Exception {
 
   /// A guard forbids it: it could lose data, or the system is known to fail at it.
   public static sealed class Refused extends StorageFailure {
-    private static final long serialVersionUID = 1;
-
     public Refused(String message) {
       super(message);
     }
@@ -39,8 +34,6 @@ public abstract sealed class StorageFailure extends Exception {
 
   /// Refused because the name is taken.
   public static final class AlreadyExists extends Refused {
-    private static final long serialVersionUID = 1;
-
     public AlreadyExists(String message) {
       super(message);
     }
@@ -48,8 +41,6 @@ public abstract sealed class StorageFailure extends Exception {
 
   /// Refused because a name, a size or another value is not valid.
   public static final class InvalidArgument extends Refused {
-    private static final long serialVersionUID = 1;
-
     public InvalidArgument(String message) {
       super(message);
     }
@@ -57,8 +48,6 @@ public abstract sealed class StorageFailure extends Exception {
 
   /// Refused because the pool takes no writes.
   public static final class ReadOnly extends Refused {
-    private static final long serialVersionUID = 1;
-
     public ReadOnly(String message) {
       super(message);
     }
@@ -66,8 +55,6 @@ public abstract sealed class StorageFailure extends Exception {
 
   /// The pool has changed since the plan was made; plan again.
   public static final class Moved extends StorageFailure {
-    private static final long serialVersionUID = 1;
-
     public Moved(String message) {
       super(message);
     }
@@ -75,8 +62,6 @@ public abstract sealed class StorageFailure extends Exception {
 
   /// It is in use.
   public static final class Busy extends StorageFailure {
-    private static final long serialVersionUID = 1;
-
     public Busy(String message) {
       super(message);
     }
@@ -84,7 +69,6 @@ public abstract sealed class StorageFailure extends Exception {
 
   /// There is not enough free space, and how much is missing.
   public static final class OutOfSpace extends StorageFailure {
-    private static final long serialVersionUID = 1;
     private final long missingBytes;
 
     public OutOfSpace(String message, long missingBytes) {
@@ -99,8 +83,6 @@ public abstract sealed class StorageFailure extends Exception {
 
   /// The caller lacks the rights, usually root's.
   public static final class Denied extends StorageFailure {
-    private static final long serialVersionUID = 1;
-
     public Denied(String message) {
       super(message);
     }
@@ -108,8 +90,6 @@ public abstract sealed class StorageFailure extends Exception {
 
   /// A command of the system's failed.
   public static sealed class CommandFailed extends StorageFailure {
-    private static final long serialVersionUID = 1;
-
     public CommandFailed(String message) {
       super(message);
     }
@@ -121,8 +101,6 @@ public abstract sealed class StorageFailure extends Exception {
 
   /// Failed because the pool's metadata is damaged.
   public static final class Damaged extends CommandFailed {
-    private static final long serialVersionUID = 1;
-
     public Damaged(String message, Throwable cause) {
       super(message, cause);
     }
@@ -130,8 +108,6 @@ public abstract sealed class StorageFailure extends Exception {
 
   /// It did not end in time. Whether it happened is not known until the next look.
   public static final class TimedOut extends StorageFailure {
-    private static final long serialVersionUID = 1;
-
     public TimedOut(String message) {
       super(message);
     }
@@ -139,8 +115,6 @@ public abstract sealed class StorageFailure extends Exception {
 
   /// The system does not answer.
   public static final class Unreachable extends StorageFailure {
-    private static final long serialVersionUID = 1;
-
     public Unreachable(String message) {
       super(message);
     }
@@ -152,8 +126,6 @@ public abstract sealed class StorageFailure extends Exception {
 
   /// It is partly done and could be neither finished nor undone; the message says what.
   public static final class Partial extends StorageFailure {
-    private static final long serialVersionUID = 1;
-
     public Partial(String message, Throwable cause) {
       super(message, cause);
     }
@@ -161,8 +133,6 @@ public abstract sealed class StorageFailure extends Exception {
 
   /// The system cannot do this at all.
   public static final class Unsupported extends StorageFailure {
-    private static final long serialVersionUID = 1;
-
     public Unsupported(String message) {
       super(message);
     }
@@ -170,8 +140,6 @@ public abstract sealed class StorageFailure extends Exception {
 
   /// It was cancelled on request.
   public static final class Cancelled extends StorageFailure {
-    private static final long serialVersionUID = 1;
-
     public Cancelled(String message) {
       super(message);
     }

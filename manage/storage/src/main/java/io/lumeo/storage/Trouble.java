@@ -102,7 +102,7 @@ public enum Trouble {
 
   /// Its name for scripts, documents and the configuration: `pool-metadata-full`.
   public String code() {
-    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    return Records.word(this);
   }
 
   /// The same as alerts and Prometheus write it: `PoolMetadataFull`.

@@ -1,6 +1,7 @@
 package io.lumeo.storage;
 
 import java.time.Instant;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
@@ -143,48 +144,16 @@ public record Volume(
 
   /// The same with other tags.
   public Volume withTags(SortedSet<String> newTags) {
-    return new Volume(
-        uuid,
-        name,
-        pool,
-        kind,
-        sizeBytes,
-        path,
-        data,
-        origin,
-        createdAt,
-        newTags,
-        active,
-        open,
-        readOnly,
-        fileSystem,
-        health,
-        capabilities,
-        layout,
-        attributes);
+    return newTags.equals(tags) ? this : Records.with(this, "tags", newTags);
   }
 
   /// The same with new usage and health.
+  ///
+  /// @param newData null keeps the usage that it has
   public Volume withUsage(@Nullable Usage newData, Health newHealth) {
-    return new Volume(
-        uuid,
-        name,
-        pool,
-        kind,
-        sizeBytes,
-        path,
-        newData,
-        origin,
-        createdAt,
-        tags,
-        active,
-        open,
-        readOnly,
-        fileSystem,
-        newHealth,
-        capabilities,
-        layout,
-        attributes);
+    return newData == null
+        ? Records.with(this, "health", newHealth)
+        : Records.with(this, Map.of("data", newData, "health", newHealth));
   }
 
   public boolean can(Capability capability) {

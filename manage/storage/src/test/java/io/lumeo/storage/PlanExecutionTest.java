@@ -136,8 +136,8 @@ class PlanExecutionTest {
     }
   }
 
-  private PlanJournal<PlanEntry<Word>> journal() {
-    return PlanEntry.journal(folder, Word.class);
+  private PlanJournal<Word> journal() {
+    return new PlanJournal<>(folder, Word.class);
   }
 
   private static PlanEntry<Word> entry(Word... steps) {

@@ -4,11 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
@@ -22,20 +20,20 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PlanJournalTest {
   @TempDir Path folder;
 
-  private record Note(String id, boolean hasEnded) implements PlanJournal.Entry {
-    byte[] encode() {
-      return (id + " " + hasEnded).getBytes(StandardCharsets.UTF_8);
-    }
-
-    static Note decode(byte[] bytes) {
-      var text = new String(bytes, StandardCharsets.UTF_8);
-      int space = text.indexOf(' ');
-      return new Note(text.substring(0, space), Boolean.parseBoolean(text.substring(space + 1)));
-    }
+  private static PlanJournal<Step> journal(Path folder) {
+    return new PlanJournal<>(folder, Step.class);
   }
 
-  private static PlanJournal<Note> journal(Path folder) {
-    return new PlanJournal<>(folder, Note::encode, Note::decode);
+  private static String id(int second) {
+    return PlanId.at(Instant.ofEpochSecond(second), new Random(1)).text();
+  }
+
+  private static PlanEntry<Step> entry(int second) {
+    List<String> none = List.of();
+    var steps = List.of(new Plan.Step("trim it", none, none));
+    var plan = new Plan(id(second), "host", new Change.Trim("v"), "p", 1, none, steps, none, none);
+    var draft = new Draft<>(plan, new TreeSet<>(), List.of(new Step(none, null)));
+    return PlanEntry.begin(draft, Instant.EPOCH);
   }
 
   private record Step(List<String> requires, @Nullable String undo) {}
@@ -56,16 +54,11 @@ class PlanJournalTest {
           """)
   void aDamagedOrForeignEntryIsRefused(String intact, String damaged, String message)
       throws IOException, StorageFailure {
-    var id = PlanId.at(Instant.EPOCH, new Random(1)).text();
-    List<String> none = List.of();
-    var steps = List.of(new Plan.Step("trim it", none, none));
-    var plan = new Plan(id, "host", new Change.Trim("v"), "p", 1, none, steps, none, none);
-    var draft = new Draft<>(plan, new TreeSet<>(), List.of(new Step(none, null)));
-    var journal = PlanEntry.journal(folder, Step.class);
-    journal.write(PlanEntry.begin(draft, Instant.EPOCH));
-    assertThat(journal.unfinished()).containsExactly(PlanEntry.begin(draft, Instant.EPOCH));
+    var journal = journal(folder);
+    journal.write(entry(0));
+    assertThat(journal.unfinished()).containsExactly(entry(0));
 
-    var file = folder.resolve(id + ".json");
+    var file = folder.resolve(id(0) + ".json");
     Files.writeString(file, Files.readString(file).replace(intact, damaged));
 
     assertThatThrownBy(journal::unfinished)
@@ -76,37 +69,35 @@ class PlanJournalTest {
   @Test
   void whatIsUnfinishedIsFoundAgainOldestFirst() throws StorageFailure {
     assertThat(journal(folder.resolve("none")).unfinished()).isEmpty();
-    var written = new ArrayList<Note>();
-    for (var id : List.of("1", "2", "3")) {
-      var note = new Note(id, false);
-      journal(folder).write(note);
-      written.add(note);
+    var written = List.of(entry(1), entry(2), entry(3));
+    for (var entry : written) {
+      journal(folder).write(entry);
     }
     assertThat(journal(folder).unfinished()).isEqualTo(written);
-    assertThat(journal(folder).unfinished("2")).contains(written.get(1));
-    assertThat(journal(folder).unfinished("4")).isEmpty();
+    assertThat(journal(folder).unfinished(id(2))).contains(written.get(1));
+    assertThat(journal(folder).unfinished(id(4))).isEmpty();
   }
 
   @Test
   void whatHasEndedIsKeptForAWhileAndNoLongerUnfinished() throws StorageFailure, IOException {
     for (int i = 0; i < 210; i++) {
-      journal(folder).write(new Note("%03d".formatted(i), true));
+      journal(folder).write(entry(i).ended("done"));
     }
     assertThat(journal(folder).unfinished()).isEmpty();
     try (var files = Files.list(folder.resolve("ended"))) {
       assertThat(files.map(file -> file.getFileName().toString()))
           .hasSize(200)
-          .doesNotContain("009.json")
-          .contains("010.json", "209.json");
+          .doesNotContain(id(9) + ".json")
+          .contains(id(10) + ".json", id(209) + ".json");
     }
   }
 
   @Test
   void aTornFileIsSaidAloudAndAHalfWrittenOneIsNone() throws StorageFailure, IOException {
-    journal(folder).write(new Note("1", false));
-    Files.writeString(folder.resolve("1.json.new"), "1");
+    journal(folder).write(entry(1));
+    Files.writeString(folder.resolve(id(1) + ".json.new"), "1");
     assertThat(journal(folder).unfinished()).hasSize(1);
-    Files.writeString(folder.resolve("1.json"), "1");
+    Files.writeString(folder.resolve(id(1) + ".json"), "1");
     assertThatThrownBy(() -> journal(folder).unfinished())
         .isInstanceOf(StorageFailure.CommandFailed.class)
         .hasMessageContaining("cannot be read");
@@ -115,7 +106,7 @@ class PlanJournalTest {
   @Test
   void aJournalThatCannotBeWrittenStopsThePlan() throws IOException {
     var file = Files.writeString(folder.resolve("file"), "in the way");
-    assertThatThrownBy(() -> journal(file).write(new Note("1", false)))
+    assertThatThrownBy(() -> journal(file).write(entry(1)))
         .isInstanceOf(StorageFailure.CommandFailed.class)
         .hasMessageContaining("nothing is changed");
   }

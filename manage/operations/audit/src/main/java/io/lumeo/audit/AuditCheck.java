@@ -25,7 +25,7 @@ final class AuditCheck {
   private Map<Long, String> indexed = Map.of();
 
   private long sequence;
-  private String hash = Sha256.NONE;
+  private String hash = AuditIndex.Head.NONE.hash();
   private long unfinishedBytes;
   private Path lastFile;
   private long lastLine;

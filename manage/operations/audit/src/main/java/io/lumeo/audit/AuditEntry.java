@@ -1,7 +1,9 @@
 package io.lumeo.audit;
 
+import io.lumeo.storage.Records;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -56,43 +58,18 @@ public record AuditEntry(
 
   /// The same, about `uuids`, by a decision with this hash.
   public AuditEntry about(List<String> uuids, String decisionHash) {
-    return new AuditEntry(
-        actor,
-        source,
-        verb,
-        List.copyOf(uuids),
-        decisionHash,
-        executed,
-        duration,
-        before,
-        after,
-        backup,
-        result,
-        reason);
+    return Records.with(this, Map.of("targets", List.copyOf(uuids), "decision", decisionHash));
   }
 
   /// The same, with what was run for it.
   public AuditEntry ran(List<Executed> commands, Duration took, Optional<String> backupFile) {
-    return new AuditEntry(
-        actor,
-        source,
-        verb,
-        targets,
-        decision,
-        List.copyOf(commands),
-        took,
-        before,
-        after,
-        backupFile,
-        result,
-        reason);
+    return Records.with(
+        this, Map.of("executed", List.copyOf(commands), "duration", took, "backup", backupFile));
   }
 
   /// The same, with what it changed.
   public AuditEntry changed(SortedMap<String, String> from, SortedMap<String, String> to) {
-    return new AuditEntry(
-        actor, source, verb, targets, decision, executed, duration, from, to, backup, result,
-        reason);
+    return Records.with(this, Map.of("before", from, "after", to));
   }
 
   /// Whether it says that a change is about to be made.

@@ -1,5 +1,6 @@
 package io.lumeo.audit;
 
+import io.lumeo.storage.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -9,6 +10,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Arrays;
 import java.util.EnumSet;
 
 /// The current audit log file; lines are appended durably or not at all.
@@ -83,10 +85,7 @@ final class AuditFile implements AutoCloseable {
       // goes on where the last read ended
     }
     var kept = file.resolveSibling("%s.torn-%d".formatted(file.getFileName(), sequence));
-    Files.write(kept, java.util.Arrays.copyOf(rest.array(), rest.position()));
-    try (var made = FileChannel.open(kept, StandardOpenOption.WRITE)) {
-      made.force(true);
-    }
+    DurableFiles.write(kept, Arrays.copyOf(rest.array(), rest.position()));
     channel.truncate(offset);
     channel.force(true);
     sizeBytes = offset;
@@ -105,21 +104,14 @@ final class AuditFile implements AutoCloseable {
   }
 
   private static FileChannel openChannel(Path file) throws IOException {
-    var folder = file.toAbsolutePath().getParent();
-    if (folder != null) {
-      Files.createDirectories(folder);
-    }
+    Files.createDirectories(file.toAbsolutePath().resolveSibling(""));
     var channel =
         FileChannel.open(
             file,
             EnumSet.of(
                 StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE),
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-r-----")));
-    if (folder != null) {
-      try (var directory = FileChannel.open(folder, StandardOpenOption.READ)) {
-        directory.force(true);
-      }
-    }
+    DurableFiles.forceName(file);
     return channel;
   }
 

@@ -4,10 +4,10 @@ import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TreeMap;
 import org.jdbi.v3.core.Handle;
 
 /// The audit log's search index in the state file, and a second witness of every hash. Old records
@@ -36,11 +36,15 @@ public final class AuditIndex {
           ) WITHOUT ROWID;
           """);
 
+  private static final String HAS_TARGET =
+      "sequence IN (SELECT sequence FROM audit_target WHERE target = ?)";
+
   private final Database database;
 
   /// The latest record that is known of.
   record Head(long sequence, String hash) {
-    static final Head NONE = new Head(0, Sha256.NONE);
+    /// What the first record names as the one before it.
+    static final Head NONE = new Head(0, "0".repeat(64));
   }
 
   private AuditIndex(Database database) {
@@ -62,36 +66,29 @@ public final class AuditIndex {
 
   /// The matching records.
   public List<AuditRecord> find(AuditQuery query) {
-    var conditions = new ArrayList<String>();
-    var values = new ArrayList<Object>();
-    query.from().ifPresent(from -> add("time_millis >= ?", from, conditions, values));
-    query.until().ifPresent(until -> add("time_millis < ?", until, conditions, values));
-    query.actor().ifPresent(actor -> add("actor = ?", actor, conditions, values));
+    var conditions = new LinkedHashMap<String, Object>();
+    query.from().ifPresent(from -> conditions.put("time_millis >= ?", from.toEpochMilli()));
+    query.until().ifPresent(until -> conditions.put("time_millis < ?", until.toEpochMilli()));
+    query.actor().ifPresent(actor -> conditions.put("actor = ?", actor));
     query
         .verb()
-        .ifPresent(verb ->
-            add(
-                verb.endsWith(".") ? "verb LIKE ? ESCAPE '!'" : "verb = ?",
-                verb.endsWith(".") ? escapeLike(verb) + "%" : verb,
-                conditions,
-                values));
-    query.result().ifPresent(result -> add("result = ?", result.word(), conditions, values));
-    query
-        .target()
-        .ifPresent(target ->
-            add(
-                "sequence IN (SELECT sequence FROM audit_target WHERE target = ?)",
-                target,
-                conditions,
-                values));
-    query.before().ifPresent(before -> add("sequence < ?", before, conditions, values));
+        .ifPresent(verb -> {
+          if (verb.endsWith(".")) {
+            conditions.put("verb LIKE ? ESCAPE '!'", escapeLike(verb) + "%");
+          } else {
+            conditions.put("verb = ?", verb);
+          }
+        });
+    query.result().ifPresent(result -> conditions.put("result = ?", result.word()));
+    query.target().ifPresent(target -> conditions.put(HAS_TARGET, target));
+    query.before().ifPresent(before -> conditions.put("sequence < ?", before));
     query
         .text()
-        .map(text -> text.toLowerCase(Locale.ROOT))
-        .ifPresent(text ->
-            add("lower(line) LIKE ? ESCAPE '!'", "%" + escapeLike(text) + "%", conditions, values));
+        .map(text -> "%" + escapeLike(text.toLowerCase(Locale.ROOT)) + "%")
+        .ifPresent(pattern -> conditions.put("lower(line) LIKE ? ESCAPE '!'", pattern));
+    var values = new ArrayList<>(conditions.values());
     values.add(query.limit());
-    var where = conditions.isEmpty() ? "" : " WHERE " + String.join(" AND ", conditions);
+    var where = conditions.isEmpty() ? "" : " WHERE " + String.join(" AND ", conditions.keySet());
     return database.read(handle ->
         handle
             .select(
@@ -133,12 +130,6 @@ public final class AuditIndex {
     return text.replace("!", "!!").replace("%", "!%").replace("_", "!_");
   }
 
-  private static void add(
-      String condition, Object value, List<String> conditions, List<Object> values) {
-    conditions.add(condition);
-    values.add(value instanceof Instant instant ? instant.toEpochMilli() : value);
-  }
-
   Head head() {
     return database.read(handle ->
         handle
@@ -150,17 +141,14 @@ public final class AuditIndex {
 
   /// Sequence → hash, of at most `count` records from `first` on.
   Map<Long, String> hashes(long first, int count) {
-    return database.read(handle -> {
-      var hashes = new TreeMap<Long, String>();
-      handle
-          .select(
-              "SELECT sequence, hash FROM audit_record WHERE sequence >= ? AND sequence < ?",
-              first,
-              first + count)
-          .map((row, context) -> new Head(row.getLong("sequence"), row.getString("hash")))
-          .forEach(head -> hashes.put(head.sequence(), head.hash()));
-      return hashes;
-    });
+    return database.read(handle ->
+        handle
+            .select(
+                "SELECT sequence, hash FROM audit_record WHERE sequence >= ? AND sequence < ?",
+                first,
+                first + count)
+            .map((row, context) -> new Head(row.getLong("sequence"), row.getString("hash")))
+            .collectToMap(Head::sequence, Head::hash));
   }
 
   /// Adds the records of some lines, all or none.

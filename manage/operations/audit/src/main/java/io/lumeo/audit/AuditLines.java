@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -23,31 +24,19 @@ final class AuditLines implements AutoCloseable {
 
   private int end;
 
-  /// A line.
-  static final class Line {
-    private final byte[] bytes;
-    private final boolean ended;
-    private final long offset;
-
-    private Line(byte[] bytes, boolean ended, long offset) {
-      this.bytes = bytes;
-      this.ended = ended;
-      this.offset = offset;
+  /// A line, without its end.
+  ///
+  /// @param ended whether it has an end
+  /// @param offset where it begins, in bytes
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Line(byte[] bytes, boolean ended, long offset) {
+    /// Its place in the chain, if it is a whole record.
+    Optional<AuditLine.Link> link() {
+      return ended ? AuditLine.link(bytes) : Optional.empty();
     }
 
-    /// What is in it, without its end.
-    byte[] bytes() {
-      return bytes;
-    }
-
-    /// Whether it has an end.
-    boolean ended() {
-      return ended;
-    }
-
-    /// Where it begins, in bytes.
-    long offset() {
-      return offset;
+    String text() {
+      return new String(bytes, StandardCharsets.UTF_8);
     }
   }
 
@@ -70,7 +59,7 @@ final class AuditLines implements AutoCloseable {
       try (var lines = new AuditLines(file, size - back)) {
         lines.next(); // it may have begun before
         var line = lines.next();
-        var link = line.ended() ? AuditLine.link(line.bytes()) : Optional.<AuditLine.Link>empty();
+        var link = line.link();
         if (link.isPresent() && link.get().sequence() <= sequence) {
           return line.offset();
         }

@@ -53,10 +53,7 @@ final class AuditLock implements AutoCloseable {
   }
 
   private static FileChannel locked(Path file) throws IOException {
-    var folder = file.getParent();
-    if (folder != null) {
-      Files.createDirectories(folder);
-    }
+    Files.createDirectories(file.resolveSibling(""));
     var channel =
         FileChannel.open(
             file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);

@@ -40,7 +40,7 @@ public final class AuditLog implements AutoCloseable {
   private final Reserve reserve;
   private final AuditIndex index;
   private final Optional<AuditAnchor> anchor;
-  private final Optional<Database> state;
+  private final Database state;
   private final InstantSource clock;
   private final Ulids ids;
   private final Redaction redaction;
@@ -71,7 +71,7 @@ public final class AuditLog implements AutoCloseable {
     this.reserve = reserve;
     this.index = AuditIndex.open(state);
     this.anchor = place.anchor().map(AuditAnchor::new);
-    this.state = Optional.of(state);
+    this.state = state;
     this.clock = clock;
     this.ids = new Ulids(random);
     this.redaction = redaction;
@@ -320,17 +320,13 @@ public final class AuditLog implements AutoCloseable {
   /// The matching records of any age; those no longer indexed are searched in the files, which is
   /// slower.
   public List<AuditRecord> search(AuditQuery query) throws IOException {
-    return search(place, index, query);
+    return search(place, state, query);
   }
 
   /// The same from outside the writing process, or without one.
   public static List<AuditRecord> search(AuditLocation place, Database state, AuditQuery query)
       throws IOException {
-    return search(place, AuditIndex.view(state), query);
-  }
-
-  private static List<AuditRecord> search(AuditLocation place, AuditIndex index, AuditQuery query)
-      throws IOException {
+    var index = AuditIndex.view(state);
     var found = new ArrayList<>(index.find(query));
     var first = index.first();
     if (found.size() < query.limit() && first > 1) {
@@ -349,7 +345,7 @@ public final class AuditLog implements AutoCloseable {
   ///
   /// @throws IOException if the files cannot be read
   public Verification verify() throws IOException {
-    return AuditCheck.of(place, state);
+    return verify(place, Optional.of(state));
   }
 
   /// Checks a record, beside the process that writes it or without one.
@@ -377,26 +373,18 @@ public final class AuditLog implements AutoCloseable {
             ? Optional.of(file.cutOff(found.tornAt().get(), head.sequence() + 1))
             : Optional.<Path>empty();
     if (isDamaged) {
-      add(
-          note(
-              "audit.damaged",
-              AuditResult.FAILED,
-              "the record does not continue to where the state file knows it; run lumeo audit"
-                  + " verify"));
+      note(
+          "audit.damaged",
+          AuditResult.FAILED,
+          "the record does not continue to where the state file knows it; run lumeo audit verify");
     }
     if (kept.isPresent()) {
-      add(
-          note(
-              "audit.repaired",
-              AuditResult.DONE,
-              "an unfinished line was moved to " + kept.get().getFileName()));
+      var reason = "an unfinished line was moved to " + kept.get().getFileName();
+      note("audit.repaired", AuditResult.DONE, reason);
     }
     if (adopted > 0) {
-      add(
-          note(
-              "audit.recovered",
-              AuditResult.DONE,
-              "the state file did not know the last %d records".formatted(adopted)));
+      var reason = "the state file did not know the last %d records".formatted(adopted);
+      note("audit.recovered", AuditResult.DONE, reason);
     }
     isUpToDate = true;
   }
@@ -408,8 +396,8 @@ public final class AuditLog implements AutoCloseable {
     }
   }
 
-  private AuditEntry note(String verb, AuditResult result, String reason) {
-    return AuditEntry.of("agent", "local", verb, result, reason);
+  private void note(String verb, AuditResult result, String reason) throws IOException {
+    add(AuditEntry.of("agent", "local", verb, result, reason));
   }
 
   private AuditEntry redacted(AuditEntry entry) {

@@ -1,5 +1,6 @@
 package io.lumeo.audit;
 
+import io.lumeo.storage.Records;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -42,16 +43,7 @@ public record AuditQuery(
 
   /// The record of that sequence.
   public static AuditQuery only(long sequence) {
-    return new AuditQuery(
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        OptionalLong.of(sequence + 1),
-        Optional.empty(),
-        1);
+    return Records.with(latest(1), "before", OptionalLong.of(sequence + 1));
   }
 
   /// The latest `limit` records.

@@ -1,7 +1,6 @@
 package io.lumeo.audit;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -68,14 +67,14 @@ final class AuditRecovery {
     }
     try (var lines = new AuditLines(segment.file(), from)) {
       for (var line = lines.next(); line.ended() || line.bytes().length > 0; line = lines.next()) {
-        var link = line.ended() ? AuditLine.link(line.bytes()) : Optional.<AuditLine.Link>empty();
+        var link = line.link();
         if (link.isPresent()) {
           follow(link.get(), line, segment);
-        } else if (segment.file().equals(current) && invalidAt.isEmpty()) {
-          invalidAt = Optional.of(line.offset());
-          invalidHasEnd = line.ended();
         } else {
           invalidHasEnd = line.ended();
+          if (segment.file().equals(current) && invalidAt.isEmpty()) {
+            invalidAt = Optional.of(line.offset());
+          }
         }
       }
     }
@@ -85,7 +84,7 @@ final class AuditRecovery {
   private static long first(Path file) throws IOException {
     try (var lines = new AuditLines(file)) {
       for (var line = lines.next(); line.ended(); line = lines.next()) {
-        var link = AuditLine.link(line.bytes());
+        var link = line.link();
         if (link.isPresent()) {
           return link.get().sequence();
         }
@@ -103,7 +102,7 @@ final class AuditRecovery {
     }
     if (link.sequence() == witnessedEnd.sequence() + 1
         && link.previousHash().equals(witnessedEnd.hash())) {
-      adoption.adopt(new String(line.bytes(), StandardCharsets.UTF_8));
+      adoption.adopt(line.text());
       witnessedEnd = end;
     }
   }

@@ -1,5 +1,7 @@
 package io.lumeo.audit;
 
+import io.lumeo.storage.Records;
+
 /// The result of an audited action.
 public enum AuditResult {
   /// It was done.
@@ -15,15 +17,6 @@ public enum AuditResult {
 
   /// As written in the log: `dry-run`.
   public String word() {
-    return name().toLowerCase(java.util.Locale.ROOT).replace('_', '-');
-  }
-
-  static AuditResult of(String word) {
-    for (var result : values()) {
-      if (result.word().equals(word)) {
-        return result;
-      }
-    }
-    throw new IllegalArgumentException("'%s' is no result".formatted(word));
+    return Records.word(this);
   }
 }

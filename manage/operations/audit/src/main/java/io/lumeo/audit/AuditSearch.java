@@ -1,7 +1,6 @@
 package io.lumeo.audit;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -53,12 +52,12 @@ final class AuditSearch {
     try (var lines = new AuditLines(segment.file())) {
       boolean isFirst = true;
       for (var line = lines.next(); line.ended(); line = lines.next()) {
-        var link = AuditLine.link(line.bytes());
+        var link = line.link();
         if (link.isPresent() && link.get().sequence() >= before) {
           break;
         }
         if (link.isPresent()) {
-          var text = new String(line.bytes(), StandardCharsets.UTF_8);
+          var text = line.text();
           var item = AuditLine.read(text);
           goesOn &= !isFirst || query.from().isEmpty() || item.time().isAfter(query.from().get());
           isFirst = false;

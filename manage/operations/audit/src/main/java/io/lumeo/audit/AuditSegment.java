@@ -7,12 +7,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /// One file of the audit log.
 ///
 /// @param first the number of its first record as its name says it; empty for the current file
 record AuditSegment(Path file, Optional<Long> first) {
-  private static final int DIGITS = 12;
 
   /// The segments that are there, from the oldest to the current.
   static List<AuditSegment> all(Path current) throws IOException {
@@ -34,26 +34,13 @@ record AuditSegment(Path file, Optional<Long> first) {
 
   /// What the current file is called when it is full.
   static Path full(Path current, long first) {
-    return current.resolveSibling(
-        "%s.%0{n}d%s"
-            .replace("{n}", String.valueOf(DIGITS))
-            .formatted(stem(current), first, extension(current)));
+    return current.resolveSibling("%s.%012d%s".formatted(stem(current), first, extension(current)));
   }
 
   private static Optional<Long> first(Path current, Path file) {
-    var name = String.valueOf(file.getFileName());
-    var begin = stem(current).length() + 1;
-    if (name.length() != begin + DIGITS + extension(current).length()) {
-      return Optional.empty();
-    }
-    var digits = name.substring(begin, begin + DIGITS);
-    if (!digits.chars().allMatch(c -> c >= '0' && c <= '9')) {
-      return Optional.empty();
-    }
-    var first = Long.parseLong(digits);
-    return file.getFileName().equals(full(current, first).getFileName())
-        ? Optional.of(first)
-        : Optional.empty();
+    var full = Pattern.quote(stem(current)) + "\\.([0-9]{12})" + Pattern.quote(extension(current));
+    var name = Pattern.compile(full).matcher(String.valueOf(file.getFileName()));
+    return name.matches() ? Optional.of(Long.parseLong(name.group(1))) : Optional.empty();
   }
 
   private static String stem(Path file) {
@@ -63,8 +50,6 @@ record AuditSegment(Path file, Optional<Long> first) {
   }
 
   private static String extension(Path file) {
-    var name = String.valueOf(file.getFileName());
-    var dot = name.lastIndexOf('.');
-    return dot < 0 ? "" : name.substring(dot);
+    return String.valueOf(file.getFileName()).substring(stem(file).length());
   }
 }

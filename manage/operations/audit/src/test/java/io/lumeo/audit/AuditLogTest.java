@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.testing.SmallDisk;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -506,8 +507,12 @@ class AuditLogTest {
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> AuditLine.read("{\"seq\":1,\"time\":\"x\"}"))
         .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> AuditResult.of("x")).hasMessage("'x' is no result");
-    assertThat(AuditResult.of("dry-run")).isEqualTo(AuditResult.DRY_RUN);
+    var entry = AuditEntry.of("a", "b", "c", AuditResult.DRY_RUN, "");
+    var line =
+        new String(AuditLine.write(1, "id", Instant.EPOCH, entry, ""), StandardCharsets.UTF_8);
+    assertThat(AuditLine.read(line).entry()).isEqualTo(entry);
+    assertThatThrownBy(() -> AuditLine.read(line.replace("dry-run", "x")))
+        .hasMessageContaining("not 'x'");
   }
 
   private static void forget(Journal journal, long sequence) throws IOException {

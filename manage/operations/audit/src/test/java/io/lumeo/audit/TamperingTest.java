@@ -166,7 +166,7 @@ class TamperingTest {
   void aChainThatWasWrittenAnewIsFound(Random random) throws IOException {
     var from = random.nextInt(RECORDS);
     var changed = new ArrayList<>(lines.subList(0, from));
-    var hash = from == 0 ? Sha256.NONE : AuditLine.read(lines.get(from - 1)).hash();
+    var hash = from == 0 ? AuditIndex.Head.NONE.hash() : AuditLine.read(lines.get(from - 1)).hash();
     for (int i = from; i < RECORDS; i++) {
       var old = AuditLine.read(lines.get(i));
       var line =

@@ -7,6 +7,7 @@ import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -97,8 +98,8 @@ public record Configuration(
   public static Configuration standard(Path state) {
     var defaults = SECTION.defaults();
     var audit = Records.with(defaults.audit, "file", state.resolve("audit.jsonl"));
-    var inFolder = Records.with(Records.with(defaults, "state", state), "audit", audit);
-    return Records.with(inFolder, "metrics", new MetricsSettings(0));
+    return Records.with(
+        defaults, Map.of("state", state, "audit", audit, "metrics", new MetricsSettings(0)));
   }
 
   /// All owners of snapshots: the policies, and the derived policies of their copies.

@@ -1,8 +1,7 @@
 package io.lumeo.configuration;
 
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.stream.Stream;
 
 /// Shows a configuration, or the diff of two, with secrets masked.
 public final class ConfigurationDiff {
@@ -26,30 +25,28 @@ public final class ConfigurationDiff {
   /// @param toName what the new one is called
   public static String between(
       String fromName, List<SourceText> from, String toName, List<SourceText> to) {
-    var pairs = new LinkedHashMap<String, SourceText[]>();
-    collect(from, 0, pairs);
-    collect(to, 1, pairs);
     var diff = new StringBuilder();
-    pairs.forEach((file, pair) ->
-        diff.append(
-            UnifiedDiff.of(
-                "%s (%s)".formatted(file, fromName),
-                pair[0].text(),
-                Mask.text(pair[0]),
-                "%s (%s)".formatted(file, toName),
-                pair[1].text(),
-                Mask.text(pair[1]))));
+    for (var file :
+        Stream.concat(from.stream(), to.stream()).map(SourceText::file).distinct().toList()) {
+      var old = find(from, file);
+      var now = find(to, file);
+      diff.append(
+          UnifiedDiff.of(
+              "%s (%s)".formatted(file, fromName),
+              old.text(),
+              Mask.text(old),
+              "%s (%s)".formatted(file, toName),
+              now.text(),
+              Mask.text(now)));
+    }
     return diff.toString();
   }
 
-  private static void collect(List<SourceText> sources, int side, Map<String, SourceText[]> pairs) {
-    for (var source : sources) {
-      pairs
-              .computeIfAbsent(
-                  source.file(),
-                  file -> new SourceText[] {new SourceText(file, ""), new SourceText(file, "")})[
-              side] =
-          source;
-    }
+  /// A file that one side lacks counts as empty.
+  private static SourceText find(List<SourceText> sources, String file) {
+    return sources.stream()
+        .filter(source -> source.file().equals(file))
+        .findFirst()
+        .orElse(new SourceText(file, ""));
   }
 }

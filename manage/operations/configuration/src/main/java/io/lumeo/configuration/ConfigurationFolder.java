@@ -1,16 +1,14 @@
 package io.lumeo.configuration;
 
+import io.lumeo.storage.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -145,27 +143,16 @@ public final class ConfigurationFolder {
 
   /// Replaces a file atomically.
   private void write(Path file, String text) throws IOException {
-    var folder = file.resolveSibling(".");
-    Files.createDirectories(folder);
-    var next = Files.createTempFile(folder, ".", ".new");
+    var next = Files.createTempFile(Files.createDirectories(file.resolveSibling("")), ".", ".new");
     try {
-      try (var channel = FileChannel.open(next, StandardOpenOption.WRITE)) {
-        var bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
-        while (bytes.hasRemaining()) {
-          channel.write(bytes);
-        }
-        channel.force(true);
-      }
+      DurableFiles.write(next, text.getBytes(StandardCharsets.UTF_8));
       var model = Files.exists(file) ? file : main;
       if (Files.exists(model)) {
         copyAccess(model, next);
       }
-      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      DurableFiles.rename(next, file);
     } finally {
       Files.deleteIfExists(next);
-    }
-    try (var directory = FileChannel.open(folder, StandardOpenOption.READ)) {
-      directory.force(true);
     }
   }
 }

@@ -2,12 +2,9 @@ package io.lumeo.configuration;
 
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import io.lumeo.storage.Sha256;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import org.jdbi.v3.core.Handle;
@@ -181,17 +178,10 @@ public final class ConfigurationHistory {
                     ConfigurationDiff.between("version " + from, old, "version " + to, now)));
   }
 
-  static String hash(List<SourceText> sources) {
-    try {
-      var digest = MessageDigest.getInstance("SHA-256");
-      for (var source : sources) {
-        // A zero ends each part, so that no two lists of files give the same bytes.
-        digest.update(
-            (source.file() + "\0" + source.text() + "\0").getBytes(StandardCharsets.UTF_8));
-      }
-      return HexFormat.of().formatHex(digest.digest());
-    } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every JDK has SHA-256", e);
-    }
+  private static String hash(List<SourceText> sources) {
+    var all = new StringBuilder();
+    // A zero ends each part, so that no two lists of files give the same bytes.
+    sources.forEach(source -> all.append(source.file() + "\0" + source.text() + "\0"));
+    return Sha256.hex(all.toString());
   }
 }
