@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
 /// snapshot of the previous copy, so complete copies are never rewritten and an interrupted one
 /// damages no other.
 record CopyPlans(PlanContext context, PlanBuilder builder) {
-
   Draft<Step> begin(BeginCopy change) throws StorageFailure {
     var pool = context.volume(change.pool());
     Guards.isAPool(pool);

@@ -2,7 +2,6 @@ package io.lumeo.lvm;
 
 /// A physical volume as LVM reports it. Sizes are bytes.
 record DeviceRow(Row row) {
-
   String uuid() {
     return row.text("pv_uuid");
   }

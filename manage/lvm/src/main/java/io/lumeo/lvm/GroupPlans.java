@@ -11,7 +11,6 @@ import java.util.TreeSet;
 
 /// Plans for whole volume groups.
 record GroupPlans(PlanContext context, PlanBuilder builder) {
-
   Draft<Step> addDevices(AddDevices change) throws StorageFailure {
     if (!change.pool().equals(context.groupUuid())) {
       throw new Refused("devices are added to a volume group, not to a pool inside it");

@@ -12,7 +12,6 @@ import java.util.List;
 
 /// What can be wrong with LVM on a host: its daemon, its backups, and moves that have not ended.
 record HostChecks(CheckedHost host, LvmBackups backups, Symptoms symptoms) {
-
   /// Each change of a group adds files to the archive, and LVM reads all their names.
   private static final int ARCHIVED_FILES = 5_000;
 
@@ -74,7 +73,6 @@ record HostChecks(CheckedHost host, LvmBackups backups, Symptoms symptoms) {
   }
 
   private void backup(Pool group) {
-
     boolean usable =
         InventoryMapping.canBeChanged(
             host.group(group).group(), host.state().settings().systemId());

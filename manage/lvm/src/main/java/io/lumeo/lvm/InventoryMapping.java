@@ -20,7 +20,6 @@ import org.jspecify.annotations.Nullable;
 /// Maps a host's LVM state to an [Inventory]: groups and thin pools become pools, visible logical
 /// volumes become volumes. All are identified by uuid.
 record InventoryMapping(HostState state) {
-
   static Inventory of(String system, HostState state) {
     return new InventoryMapping(state).inventory(system);
   }

@@ -10,7 +10,6 @@ import java.util.stream.Stream;
 /// @param freeDevices physical volumes that belong to no group
 /// @param messages LVM's warnings and errors, one line each
 record LvmReport(List<Group> groups, List<DeviceRow> freeDevices, List<String> messages) {
-
   LvmReport {
     groups = List.copyOf(groups);
     freeDevices = List.copyOf(freeDevices);
@@ -19,7 +18,6 @@ record LvmReport(List<Group> groups, List<DeviceRow> freeDevices, List<String> m
 
   /// A volume group with its devices and all its volumes, hidden ones too.
   record Group(GroupRow group, List<DeviceRow> devices, List<VolumeRow> volumes) {
-
     Group {
       devices = List.copyOf(devices);
       volumes = List.copyOf(volumes);

@@ -636,7 +636,6 @@ public final class LvmSystem implements StorageSystem {
   }
 
   private void removeClone(PlanContext seen, String clone) throws StorageFailure {
-
     var waiting = new RetryWindow(LvmStepRunner.CLOSE_WAIT, LvmStepRunner.POLL_INTERVAL);
     try (var _ = DeferredInterrupt.begin();
         var _ = locks.take(seen.groupUuid(), seen.groupName())) {

@@ -11,7 +11,6 @@ import java.util.stream.Stream;
 /// @param subject what it is about, as its kind says
 /// @param detail what else its kind tells, or empty
 record LvmWarning(Kind kind, String subject, String detail) {
-
   /// Kinds of warning, matched by LVM's wording. The pattern's groups are subject and detail.
   enum Kind {
     /// A device that is not used, and the uuid of the physical volume that it claims to be.

@@ -9,7 +9,6 @@ import io.lumeo.storage.Words;
 
 /// Plans for routine maintenance. Each step may be repeated, and none touches data.
 record MaintenancePlans(PlanContext context, PlanBuilder builder) {
-
   Draft<Step> plan(Change.Maintain change) throws StorageFailure {
     return switch (change.task()) {
       case BACKUP -> backUp();

@@ -46,7 +46,6 @@ final class MountTable {
   private final Map<String, List<Mount>> bySource;
 
   private MountTable(List<Mount> mounts) {
-
     this.covered = covered(mounts);
     this.byDevice = mounts.stream().collect(Collectors.groupingBy(Mount::device));
     this.bySource =

@@ -13,7 +13,6 @@ import java.util.OptionalLong;
 
 /// The context of one plan: its volume group, the host's state and the driver's rules.
 record PlanContext(HostState host, PlanInputs inputs, DriverRules rules, PlanId id, Group group) {
-
   String groupUuid() {
     return group.group().uuid();
   }

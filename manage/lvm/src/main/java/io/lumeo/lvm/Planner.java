@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 /// Who plans what: [SnapshotPlans], [CopyPlans], [RollBackPlans], [VolumePlans], [EncryptionPlans],
 /// [GrowthPlans], [PoolPlans], [GroupPlans], [MaintenancePlans], [TrashPlans].
 record Planner(String system, DriverRules rules) {
-
   Draft<Step> plan(HostState host, PlanInputs inputs, Change change, PlanId id)
       throws StorageFailure {
     var context = context(host, inputs, target(change), id);

@@ -20,7 +20,6 @@ import java.util.stream.Stream;
 ///
 /// @param ambiguousAtBoot as in [Checkup]
 record SnapshotChecks(CheckedHost host, Map<String, String> ambiguousAtBoot, Symptoms symptoms) {
-
   void run() {
     for (var volume : host.inventory().volumes()) {
       if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT && !hasFailedToMerge(volume)) {

@@ -17,7 +17,6 @@ import java.util.stream.Stream;
 
 /// The checks of thin pools that need what only LVM knows.
 record ThinPoolChecks(CheckedHost host, Symptoms symptoms) {
-
   void run() {
     for (var pool : host.inventory().pools()) {
       if (pool.isThin() && isOurs(pool)) {

@@ -16,7 +16,6 @@ import java.util.TreeSet;
 
 /// Plans that make, name, tag and activate volumes.
 record VolumePlans(PlanContext context, PlanBuilder builder) {
-
   Draft<Step> create(CreateVolume change) throws StorageFailure {
     Guards.nameIsFree(context, change.name());
     Names.checkTagsOfNew(change.tags());

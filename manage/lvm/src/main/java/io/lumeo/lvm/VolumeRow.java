@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 /// @param row the fields of the volume
 /// @param segments its segments by start, empty when LVM reported none
 record VolumeRow(Row row, List<SegmentRow> segments) {
-
   VolumeRow {
     segments = List.copyOf(segments);
   }
