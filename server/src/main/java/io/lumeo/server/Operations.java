@@ -20,8 +20,8 @@ import io.lumeo.configuration.ProviderSettings;
 import io.lumeo.configuration.Secrets;
 import io.lumeo.oidc.Client;
 import io.lumeo.oidc.Provider;
+import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolAccess;
-import io.lumeo.pools.VolumeService;
 import io.lumeo.rest.Events;
 import io.lumeo.rest.RestServer;
 import io.lumeo.rest.Tasks;
@@ -175,7 +175,7 @@ final class Operations implements Closeable {
   /// earlier.
   private record Lent(ServedPool pool, Path folder) implements PoolAccess {
     @Override
-    public VolumeService connect() {
+    public OpenPool connect() {
       return pool.volumes().lend();
     }
 

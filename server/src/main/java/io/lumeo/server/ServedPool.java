@@ -8,7 +8,7 @@ import io.lumeo.nbd.NbdServer;
 import io.lumeo.nbd.SocketAddresses;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.IoView;
-import io.lumeo.pools.LocalVolumes;
+import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.Serving;
 import io.lumeo.pools.Turn;
 import io.lumeo.rest.client.RunningServer;
@@ -44,7 +44,7 @@ final class ServedPool implements Closeable {
   private final Volumes volumes;
   private final boolean isNew;
   private final PoolExports exports;
-  private final LocalVolumes service;
+  private final OpenPool service;
   private final NbdServer nbd;
   private final Optional<InetSocketAddress> nbdAddress;
 
@@ -60,7 +60,7 @@ final class ServedPool implements Closeable {
     this.isNew = isNew;
     volumes.listen(ServedPool::log);
     this.exports = new PoolExports(volumes);
-    this.service = new LocalVolumes(volumes, new Doors());
+    this.service = new OpenPool(volumes, new Doors());
     this.nbd = startNbd();
     this.nbdAddress =
         nbd.addresses().stream()
@@ -273,7 +273,7 @@ final class ServedPool implements Closeable {
   }
 
   /// The pool, as the commands and resources see it.
-  LocalVolumes volumes() {
+  OpenPool volumes() {
     return service;
   }
 

@@ -4,8 +4,8 @@ import io.lumeo.agent.Standby;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Version;
 import io.lumeo.cli.operations.PoolConfiguration;
-import io.lumeo.pools.VolumeService;
 import io.lumeo.rest.NetworkNamespace;
+import io.lumeo.pools.OpenPool;
 import io.lumeo.rest.RestServer;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Token;
@@ -274,7 +274,7 @@ public final class Server implements AutoCloseable {
   /// The pool, as the commands and resources see it.
   ///
   /// @throws java.util.NoSuchElementException if it has none
-  public VolumeService volumes() {
+  public OpenPool volumes() {
     return pool.orElseThrow().volumes();
   }
 

@@ -3,8 +3,8 @@ package io.lumeo.server;
 import io.lumeo.cli.Size;
 import io.lumeo.nbd.SocketAddresses;
 import io.lumeo.pools.PoolView;
-import io.lumeo.pools.VolumeView;
 import io.lumeo.thin.PoolFiles;
+import io.lumeo.thin.Volume;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ final class StartupBanner {
     var volume =
         server.volumes().list().stream()
             .filter(each -> !each.isSnapshot())
-            .map(VolumeView::name)
+            .map(Volume::name)
             .findFirst();
     return pool(pool)
         + "\n"

@@ -78,7 +78,8 @@ class FullStateDiskTest {
               "POST",
               LOCAL + "/snapshots",
               "{\"name\": \"%s\", \"origin\": \"vol0\"}".formatted(name));
-          var uuid = server.volumes().get(name).uuid();
+          var volumes = server.volumes().volumes();
+          var uuid = volumes.uuid(volumes.get(name)).toString();
           assertThat(api.list("/audit?verb=snapshot.create&text=" + uuid))
               .extracting(line -> String.valueOf(line.get("after")))
               .singleElement()

@@ -148,7 +148,7 @@ class HostileFolderTest {
     assertThat(up.output()).startsWith("lumeo: %s belongs to user %d".formatted(pool, STRANGER));
     assertThat(up.exitCode()).isEqualTo(8);
     try (var volumes = DirectoryPool.files(pool).connect()) {
-      assertThatThrownBy(() -> volumes.open("window"))
+      assertThatThrownBy(() -> volumes.volumes().open("window"))
           .isInstanceOf(StorageException.Denied.class)
           .hasMessageContaining("external origin %s is not opened", secret);
     }

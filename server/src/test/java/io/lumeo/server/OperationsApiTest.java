@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.operations.ProcessEnvironment;
-import io.lumeo.pools.VolumeRequest;
 import io.lumeo.storage.Json;
 import io.lumeo.testing.Timeouts;
 import java.io.BufferedReader;
@@ -27,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -150,7 +150,7 @@ class OperationsApiTest {
   }
 
   private void volume(String name) throws IOException {
-    server().volumes().create(VolumeRequest.empty(name, 1 << 20));
+    server().volumes().volumes().createVolume(name, 1 << 20, Set.of(), null, null);
   }
 
   // --- the systems

@@ -16,12 +16,8 @@ import io.lumeo.nbd.ExportInfo;
 import io.lumeo.nbd.NbdClient;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.IoView;
-import io.lumeo.pools.LocalVolumes;
+import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.Serving;
-import io.lumeo.pools.SnapshotRequest;
-import io.lumeo.pools.VolumeChange;
-import io.lumeo.pools.VolumeRequest;
-import io.lumeo.pools.VolumeView;
 import io.lumeo.rest.client.DirectoryPool;
 import io.lumeo.rest.client.RunningServer;
 import io.lumeo.rest.client.ServedFrom;
@@ -126,7 +122,7 @@ class ServerTest {
               (on, change) ->
                   on.apply(on.planFromLastLook(change), io.lumeo.storage.Progress.none()));
       var pool = there.volumes().pool().uuid();
-      here.volumes().create(VolumeRequest.empty("db", 8 << 20));
+      here.volumes().volumes().createVolume("db", 8 << 20, Set.of(), null, null);
       for (int i = 1; i < 4; i++) {
         write(here, "db", i);
         try (var client = connect(here, "db")) {
@@ -135,19 +131,23 @@ class ServerTest {
           client.flush();
         }
         var name = "s" + i;
-        var taken =
-            here.volumes().snapshot(List.of(new SnapshotRequest(name, "db", List.of()))).getFirst();
+        var taken = here.volumes().volumes().createSnapshot(name, "db", Set.of());
         var wanted =
-            new CopyRequest(taken.uuid(), pool, name, Collections.emptySortedSet(), "copies");
+            new CopyRequest(
+                here.volumes().volumes().uuid(taken).toString(),
+                pool,
+                name,
+                Collections.emptySortedSet(),
+                "copies");
 
         var copied = copier.copy(wanted, io.lumeo.storage.Progress.none());
 
         assertThat(copied.carriedBytes()).isLessThan(1 << 20);
         assertThat(copied.base().isPresent()).isEqualTo(i > 1);
         assertThat(content(there, name)).isEqualTo(content(here, name));
-        var copy = there.volumes().get(name);
+        var copy = there.volumes().volumes().get(name);
         assertThat(copy.isSnapshot()).isTrue();
-        assertThat(copy.mappedBytes()).isEqualTo(taken.mappedBytes());
+        assertThat(there.volumes().volumes().details(copy).orElseThrow().mappedBlocks()).isEqualTo(here.volumes().volumes().details(taken).orElseThrow().mappedBlocks());
       }
     }
   }
@@ -156,8 +156,8 @@ class ServerTest {
   void aNewPoolBeginsWithAVolumeThatIsThereAgain() throws Exception {
     try (var server = start()) {
       assertThat(server.madePool()).isTrue();
-      assertThat(server.volumes().list()).extracting(VolumeView::name).containsExactly("vol0");
-      assertThat(server.volumes().get("vol0").sizeBytes()).isEqualTo(10L << 30);
+      assertThat(server.volumes().list()).extracting(Volume::name).containsExactly("vol0");
+      assertThat(server.volumes().volumes().get("vol0").sizeBytes()).isEqualTo(10L << 30);
       write(server, "vol0", 7);
     }
     try (var server = start()) {
@@ -206,7 +206,7 @@ class ServerTest {
       Files.delete(files.metadata());
     }
     try (var server = start()) {
-      assertThat(server.volumes().list()).extracting(VolumeView::name).containsExactly("vol0");
+      assertThat(server.volumes().list()).extracting(Volume::name).containsExactly("vol0");
       write(server, "vol0", 7);
     }
     try (var server = start()) {
@@ -235,7 +235,7 @@ class ServerTest {
   @Test
   void aVolumeMadeWhileItRunsIsExportedAtOnce() throws Exception {
     try (var server = start()) {
-      server.volumes().create(VolumeRequest.empty("more", 1 << 20));
+      server.volumes().volumes().createVolume("more", 1 << 20, Set.of(), null, null);
 
       assertThat(read(server, "more")).isZero();
       assertThat(server.volumes().exports()).hasSize(2);
@@ -246,7 +246,7 @@ class ServerTest {
   void aSnapshotIsServedReadOnlyToThoseWhoNameIt() throws Exception {
     try (var server = start()) {
       write(server, "vol0", 1);
-      server.volumes().snapshot(List.of(new SnapshotRequest("s", "vol0", List.of())));
+      server.volumes().volumes().createSnapshot("s", "vol0", Set.of());
       write(server, "vol0", 2);
 
       assertThat(NbdClient.list(tcp(server))).extracting(ExportInfo::name).containsExactly("vol0");
@@ -265,7 +265,7 @@ class ServerTest {
         client.read(0, MemorySegment.ofArray(new byte[512]));
       }
       assertThat(server.volumes().exports().getFirst().io().readBytes()).isEqualTo(512);
-      server.volumes().create(VolumeRequest.empty("more", 1 << 20));
+      server.volumes().volumes().createVolume("more", 1 << 20, Set.of(), null, null);
       assertThatThrownBy(() -> connectAndClose(server, ""))
           .hasMessageContaining("there are 2 volumes and no default");
     }
@@ -285,8 +285,8 @@ class ServerTest {
         Thread.onSpinWait();
       }
       assertThat(server.volumes().exports().getFirst().io().writtenBytes()).isEqualTo(65536);
-      server.volumes().delete("vol0", Progress.NONE);
-      server.volumes().create(VolumeRequest.empty("vol0", 1 << 20));
+      server.volumes().delete(vol0(server), Progress.NONE);
+      server.volumes().volumes().createVolume("vol0", 1 << 20, Set.of(), null, null);
       assertThat(server.volumes().exports().getFirst().io()).isEqualTo(IoView.NONE);
     }
   }
@@ -297,12 +297,12 @@ class ServerTest {
       try (var client = connect(server, "vol0")) {
         client.flush(); // answered, so the server has counted the connection
         assertThat(server.volumes().exports().getFirst().connectionCount()).isEqualTo(1);
-        assertThatThrownBy(() -> server.volumes().delete("vol0", Progress.NONE))
+        assertThatThrownBy(() -> server.volumes().delete(vol0(server), Progress.NONE))
             .isInstanceOf(StorageException.Busy.class);
       }
     }
     try (var server = start()) {
-      server.volumes().delete("vol0", Progress.NONE);
+      server.volumes().delete(vol0(server), Progress.NONE);
       assertThatThrownBy(() -> connectAndClose(server, "vol0")).hasMessageContaining("vol0");
     }
   }
@@ -311,23 +311,30 @@ class ServerTest {
   void aVolumeWithClientsIsNeitherRolledBackNorCutShort() throws Exception {
     try (var server = start()) {
       write(server, "vol0", 1);
-      server.volumes().snapshot(List.of(new SnapshotRequest("s", "vol0", List.of())));
+      server.volumes().volumes().createSnapshot("s", "vol0", Set.of());
       write(server, "vol0", 2);
       try (var client = NbdClient.connect(tcp(server), "vol0");
           var byDefault = connect(server, "vol0")) {
         client.flush(); // answered, so the server has counted the connection
         byDefault.flush();
-        assertBusy(() -> server.volumes().rollback("vol0", "s", Progress.NONE));
-        assertBusy(() -> server.volumes().change("vol0", VolumeChange.size(1 << 20)));
-        server.volumes().change("vol0", VolumeChange.size(11L << 30));
+        assertBusy(() ->
+            server
+                .volumes()
+                .rollBack(vol0(server), server.volumes().volumes().get("s"), Progress.NONE));
+        assertBusy(() -> server.volumes().resize(vol0(server), 1 << 20));
+        server.volumes().resize(vol0(server), 11L << 30);
         assertThat(server.volumes().exports().getFirst().clients())
             .hasSize(2)
             .anyMatch(address -> address.startsWith("127.0.0.1:"));
       }
       assertThat(read(server, "vol0")).isEqualTo(2);
-      server.volumes().rollback("vol0", "s", Progress.NONE);
+      server.volumes().rollBack(vol0(server), server.volumes().volumes().get("s"), Progress.NONE);
       assertThat(read(server, "vol0")).isEqualTo(1);
     }
+  }
+
+  private static Volume vol0(Server server) throws IOException {
+    return server.volumes().volumes().get("vol0");
   }
 
   private static void assertBusy(ThrowingCallable change) {
@@ -414,19 +421,19 @@ class ServerTest {
   @Test
   void aChangeActsOnTheVolumeThatHadTheNameWhateverIsRenamedMeanwhile() throws Exception {
     var volumes = Volumes.create(PoolFiles.in(directory), FORMAT);
-    try (var service = new LocalVolumes(volumes, new RenamingServing(volumes))) {
-      service.create(VolumeRequest.empty("v", 1 << 20));
-      service.create(VolumeRequest.empty("other", 4 << 20));
-      service.snapshot(List.of(new SnapshotRequest("s", "v", List.of())));
+    try (var service = new OpenPool(volumes, new RenamingServing(volumes))) {
+      service.volumes().createVolume("v", 1 << 20, Set.of(), null, null);
+      service.volumes().createVolume("other", 4 << 20, Set.of(), null, null);
+      service.volumes().createSnapshot("s", "v", Set.of());
 
-      service.change("v", VolumeChange.size(512 << 10));
-      assertThat(service.get("v-renamed").sizeBytes()).isEqualTo(512 << 10);
-      service.rollback("v-renamed", "s", Progress.NONE);
-      assertThat(service.get("v-renamed-renamed").sizeBytes()).isEqualTo(1 << 20);
-      service.delete("v-renamed-renamed", Progress.NONE);
+      service.resize(volumes.get("v"), 512 << 10);
+      assertThat(service.volumes().get("v-renamed").sizeBytes()).isEqualTo(512 << 10);
+      service.rollBack(volumes.get("v-renamed"), volumes.get("s"), Progress.NONE);
+      assertThat(service.volumes().get("v-renamed-renamed").sizeBytes()).isEqualTo(1 << 20);
+      service.delete(volumes.get("v-renamed-renamed"), Progress.NONE);
       assertThat(service.list())
           .filteredOn(volume -> !volume.isSnapshot())
-          .extracting(VolumeView::name, VolumeView::sizeBytes)
+          .extracting(Volume::name, Volume::sizeBytes)
           .containsExactly(tuple("v-renamed-renamed", 4L << 20));
     }
   }
@@ -522,7 +529,8 @@ class ServerTest {
         var client = connect(server, "vol0")) {
       assertThat(client.isReadOnly()).isTrue();
       assertThat(server.volumes().pool().readOnly()).isTrue();
-      assertThatThrownBy(() -> server.volumes().create(VolumeRequest.empty("v", 1 << 20)))
+      assertThatThrownBy(
+              () -> server.volumes().volumes().createVolume("v", 1 << 20, Set.of(), null, null))
           .isInstanceOf(StorageException.ReadOnly.class);
       assertThat(new StartupBanner(server, directory, "lumeo").text()).contains("served read-only");
     }

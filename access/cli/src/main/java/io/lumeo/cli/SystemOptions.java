@@ -1,9 +1,8 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.pools.LocalVolumes;
+import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolAccess;
-import io.lumeo.pools.VolumeService;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -52,8 +51,8 @@ public class SystemOptions extends HostOptions {
     var files = twoFiles.files();
     return new PoolAccess() {
       @Override
-      public VolumeService connect() throws IOException {
-        return ServedElsewhere.orSaid(where, () -> LocalVolumes.open(files));
+      public OpenPool connect() throws IOException {
+        return ServedElsewhere.orSaid(where, () -> OpenPool.open(files));
       }
 
       @Override

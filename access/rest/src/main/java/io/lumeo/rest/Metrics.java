@@ -2,11 +2,11 @@ package io.lumeo.rest;
 
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.IoView;
+import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolView;
-import io.lumeo.pools.VolumeService;
-import io.lumeo.pools.VolumeView;
 import io.lumeo.storage.Records;
 import io.lumeo.thin.PoolMode;
+import io.lumeo.thin.Volume;
 import io.prometheus.metrics.config.EscapingScheme;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
@@ -28,10 +28,10 @@ final class Metrics {
   private static final PrometheusTextFormatWriter WRITER = PrometheusTextFormatWriter.create();
   static final String MEDIA_TYPE = WRITER.getContentType();
 
-  private final VolumeService volumes;
+  private final OpenPool volumes;
   private final String version;
 
-  Metrics(VolumeService volumes, String version) {
+  Metrics(OpenPool volumes, String version) {
     this.volumes = volumes;
     this.version = version;
   }
@@ -40,6 +40,7 @@ final class Metrics {
   Answer.Source page() throws IOException {
     var pool = volumes.pool();
     var list = volumes.list();
+    var details = volumes.volumes().details();
     return out -> {
       write(out, build());
       var exports = volumes.exports();
@@ -53,9 +54,11 @@ final class Metrics {
               list,
               "mapped_bytes",
               "What the volume holds of the pool, shared or not.",
-              VolumeView::mappedBytes));
-      write(
-          out, volumeGauge(pool, list, "size_bytes", "Size of the volume.", VolumeView::sizeBytes));
+              volume ->
+                  details.containsKey(volume.name())
+                      ? details.get(volume.name()).mappedBlocks() * pool.dataBlockSizeBytes()
+                      : 0));
+      write(out, volumeGauge(pool, list, "size_bytes", "Size of the volume.", Volume::sizeBytes));
     };
   }
 
@@ -138,10 +141,10 @@ final class Metrics {
 
   private static GaugeSnapshot volumeGauge(
       PoolView pool,
-      List<VolumeView> volumes,
+      List<Volume> volumes,
       String name,
       String help,
-      ToDoubleFunction<VolumeView> value) {
+      ToDoubleFunction<Volume> value) {
     var gauge = GaugeSnapshot.builder().name("lumeo_volume_" + name).help(help);
     for (var volume : volumes) {
       gauge.dataPoint(

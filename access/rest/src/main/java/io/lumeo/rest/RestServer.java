@@ -9,7 +9,7 @@ import io.lumeo.accounts.Accounts;
 import io.lumeo.accounts.GroupRoles;
 import io.lumeo.block.StorageException;
 import io.lumeo.oidc.Provider;
-import io.lumeo.pools.VolumeService;
+import io.lumeo.pools.OpenPool;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.Json;
@@ -146,7 +146,7 @@ public final class RestServer implements AutoCloseable {
     private final List<ResourceGroup> groups = new ArrayList<>();
     private final List<Answer.Source> metrics = new ArrayList<>();
     private final Set<String> names = new HashSet<>(OUR_HOSTS);
-    private @Nullable VolumeService pool;
+    private @Nullable OpenPool pool;
     private Events events = new Events();
     private Auditor auditor = _ -> {};
     private SlowRequests slow = new SlowRequests(SlowRequests.SLOW);
@@ -166,7 +166,7 @@ public final class RestServer implements AutoCloseable {
     }
 
     /// The served pool, for `/health` and `/metrics`.
-    public Builder pool(VolumeService served) {
+    public Builder pool(OpenPool served) {
       pool = served;
       return this;
     }

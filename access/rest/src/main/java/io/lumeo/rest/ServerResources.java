@@ -6,7 +6,7 @@ import static io.lumeo.rest.Shape.other;
 
 import io.lumeo.accounts.Role;
 import io.lumeo.block.StorageException;
-import io.lumeo.pools.VolumeService;
+import io.lumeo.pools.OpenPool;
 import io.lumeo.thin.PoolMode;
 import java.io.IOException;
 import java.util.List;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class ServerResources implements ResourceGroup {
   private final String instance;
   private final String version;
-  private final @Nullable VolumeService pool;
+  private final @Nullable OpenPool pool;
   private final @Nullable Metrics metrics;
   private final List<Answer.Source> pages;
   private final Events events;
@@ -31,7 +31,7 @@ final class ServerResources implements ResourceGroup {
   ServerResources(
       String instance,
       String version,
-      @Nullable VolumeService pool,
+      @Nullable OpenPool pool,
       List<Answer.Source> pages,
       Events events,
       SlowRequests slow,
@@ -89,9 +89,9 @@ final class ServerResources implements ResourceGroup {
     if (pool == null) {
       return new HealthView(HealthView.OK, version, instance, null);
     }
-    var health = pool.health();
-    var status = health.well() ? HealthView.OK : "degraded";
-    return new HealthView(status, version, instance, health.mode());
+    var mode = pool.volumes().mode();
+    var isWell = mode == PoolMode.WRITE && !pool.volumes().needsCheck();
+    return new HealthView(isWell ? HealthView.OK : "degraded", version, instance, mode);
   }
 
   private static Answer live() {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.pools.VolumeRequest;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Json;
 import java.net.http.HttpResponse;
@@ -12,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
@@ -196,7 +196,7 @@ class AccountResourcesTest {
     var made =
         api.own("POST", "/api/v1/tokens", wanted.formatted("operator", "systems/local/snapshots"));
     var shown = new String[] {"Authorization", "Bearer " + Api.json(made).get("secret")};
-    api.volumes.create(VolumeRequest.empty("v", Api.MIB));
+    api.volumes.volumes().createVolume("v", Api.MIB, Set.of(), null, null);
 
     var snapshot = "{\"name\":\"s\",\"origin\":\"v\"}";
     assertThat(api.send("POST", "/api/v1/systems/local/snapshots", snapshot, shown).statusCode())

@@ -5,10 +5,9 @@ import io.lumeo.agent.HostSetup;
 import io.lumeo.commands.LocalCommands;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.pools.ExportView;
-import io.lumeo.pools.LocalVolumes;
+import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
-import io.lumeo.pools.VolumeService;
 import io.lumeo.rest.operations.ServedSystems;
 import io.lumeo.rest.operations.StorageResources;
 import io.lumeo.state.Database;
@@ -48,7 +47,7 @@ final class Api implements AutoCloseable {
   final Accounts accounts;
   final Tasks tasks;
   final Token token;
-  final LocalVolumes volumes;
+  final OpenPool volumes;
   final RestServer server;
 
   Api(Path directory) throws IOException {
@@ -57,12 +56,12 @@ final class Api implements AutoCloseable {
 
   /// @param pool what is served instead of the pool as it is
   /// @param more what else the server is to have
-  Api(Path directory, UnaryOperator<VolumeService> pool, UnaryOperator<RestServer.Builder> more)
+  Api(Path directory, UnaryOperator<OpenPool> pool, UnaryOperator<RestServer.Builder> more)
       throws IOException {
     var files = PoolFiles.in(directory);
     var format = new Volumes.Format(64 << 10, 64 * MIB, 0, PoolOptions.DEFAULT);
     volumes =
-        new LocalVolumes(
+        new OpenPool(
             files.metadata().toFile().exists()
                 ? Volumes.open(files, null)
                 : Volumes.create(files, format),
@@ -89,11 +88,11 @@ final class Api implements AutoCloseable {
   /// Serves a pool as the system `local`, as a server without an agent does.
   ///
   /// @param pool must stay open when it is closed
-  static RestServer.Builder serving(RestServer.Builder http, VolumeService pool, Path directory) {
+  static RestServer.Builder serving(RestServer.Builder http, OpenPool pool, Path directory) {
     var access =
         new PoolAccess() {
           @Override
-          public VolumeService connect() {
+          public OpenPool connect() {
             return pool;
           }
 

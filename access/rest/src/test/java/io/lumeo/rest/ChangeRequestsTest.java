@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.accounts.Caller;
 import io.lumeo.accounts.Role;
 import io.lumeo.block.StorageException;
-import io.lumeo.pools.VolumeRequest;
-import io.lumeo.pools.VolumeView;
 import io.lumeo.thin.Progress;
+import io.lumeo.thin.Volume;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -50,13 +50,13 @@ class ChangeRequestsTest {
     var other = VOLUME.replace("\"v\"", "\"w\"");
     var reused = api.own("POST", "/api/v1/systems/local/volumes", other, "Idempotency-Key", "k1");
     assertThat(reused.statusCode()).isEqualTo(422);
-    assertThat(api.volumes.list()).extracting(VolumeView::name).containsExactly("v");
+    assertThat(api.volumes.list()).extracting(Volume::name).containsExactly("v");
   }
 
   /// What was refused may be possible later.
   @Test
   void aRefusalIsNotKept() throws Exception {
-    api.volumes.create(VolumeRequest.empty("v", Api.MIB));
+    api.volumes.volumes().createVolume("v", Api.MIB, Set.of(), null, null);
     assertThat(
             api.own("POST", "/api/v1/systems/local/volumes", VOLUME, "Idempotency-Key", "k1")
                 .statusCode())
@@ -105,7 +105,7 @@ class ChangeRequestsTest {
 
   @Test
   void aChangeIsMadeOnlyToTheVersionThatWasSeen() throws Exception {
-    api.volumes.create(VolumeRequest.empty("v", Api.MIB));
+    api.volumes.volumes().createVolume("v", Api.MIB, Set.of(), null, null);
     var path = "/api/v1/systems/local/volumes/v";
     var seen = api.own("GET", path, "").headers().firstValue("ETag").orElseThrow();
 
@@ -115,7 +115,7 @@ class ChangeRequestsTest {
     assertThat(mine.statusCode()).isEqualTo(200);
     assertThat(late.statusCode()).isEqualTo(412);
     assertThat(late.body()).contains("urn:lumeo:problem:changed", "read it again");
-    assertThat(api.volumes.get("v").tags()).containsExactly("mine");
+    assertThat(api.volumes.volumes().get("v").tags()).containsExactly("mine");
     assertThat(api.own("DELETE", path, "", "If-Match", seen).statusCode()).isEqualTo(412);
     var now = api.own("GET", path + "?usage=true", "").headers().firstValue("ETag").orElseThrow();
     assertThat(api.own("DELETE", path, "", "If-Match", now).statusCode()).isEqualTo(200);
@@ -124,7 +124,7 @@ class ChangeRequestsTest {
   @Test
   void aLongListComesInPieces() throws Exception {
     for (var name : new String[] {"d", "b", "a", "e", "c"}) {
-      api.volumes.create(VolumeRequest.empty(name, Api.MIB));
+      api.volumes.volumes().createVolume(name, Api.MIB, Set.of(), null, null);
     }
 
     var names = new ArrayList<Object>();
@@ -134,8 +134,8 @@ class ChangeRequestsTest {
       ((List<?>) Api.tree(page)).forEach(item -> names.add(((Map<?, ?>) item).get("name")));
       next =
           page.headers().firstValue("Link").orElse("").replaceFirst("^<(.*)>; rel=\"next\"$", "$1");
-      api.volumes.delete("b", Progress.NONE);
-      api.volumes.create(VolumeRequest.empty("b", Api.MIB));
+      api.volumes.volumes().delete("b", Progress.NONE);
+      api.volumes.volumes().createVolume("b", Api.MIB, Set.of(), null, null);
     }
 
     assertThat(names).containsExactly("a", "b", "c", "d", "e");

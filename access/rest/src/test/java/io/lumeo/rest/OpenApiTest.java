@@ -3,7 +3,6 @@ package io.lumeo.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.accounts.Role;
-import io.lumeo.pools.SnapshotRequest;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Delta;
 import io.lumeo.storage.Inventory;
@@ -18,6 +17,8 @@ import org.junit.jupiter.api.Test;
 
 /// That a server answers as its document says is shown where all of it is served, in `server`.
 class OpenApiTest {
+  record SnapshotRequest(String name, String origin, List<String> tags) {}
+
   private static Map<?, ?> at(Object tree, String... path) {
     for (var name : path) {
       tree = ((Map<?, ?>) tree).get(name);

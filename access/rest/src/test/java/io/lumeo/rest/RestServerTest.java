@@ -6,13 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.StorageException;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.IoView;
-import io.lumeo.pools.LocalVolumes;
+import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolSystem;
-import io.lumeo.pools.SnapshotRequest;
-import io.lumeo.pools.TrimView;
-import io.lumeo.pools.VolumeRequest;
-import io.lumeo.pools.VolumeService;
-import io.lumeo.pools.VolumeView;
 import io.lumeo.rest.client.Clients;
 import io.lumeo.rest.client.DirectoryPool;
 import io.lumeo.rest.client.RunningServer;
@@ -39,9 +34,6 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -85,7 +77,7 @@ class RestServerTest {
   @TempDir Path directory;
 
   private final HttpClient http = HttpClient.newHttpClient();
-  private LocalVolumes local;
+  private OpenPool local;
   private Token token;
   private RestServer server;
   private StorageSystem remote;
@@ -103,8 +95,7 @@ class RestServerTest {
             3,
             List.of("a", "b", "c"),
             new IoView(4096, 512, 2, 1));
-    local =
-        new LocalVolumes(Volumes.create(PoolFiles.in(directory), format), () -> List.of(export));
+    local = new OpenPool(Volumes.create(PoolFiles.in(directory), format), () -> List.of(export));
     token = Token.in(directory);
     server = start(0);
     remote = remote();
@@ -115,7 +106,7 @@ class RestServerTest {
     return serving(local.lend(), address).start();
   }
 
-  private RestServer.Builder serving(VolumeService volumes, InetSocketAddress address) {
+  private RestServer.Builder serving(OpenPool volumes, InetSocketAddress address) {
     return Api.serving(RestServer.builder(address, token, "test", "0.0"), volumes, directory);
   }
 
@@ -139,7 +130,7 @@ class RestServerTest {
   }
 
   private String uuid(String name) throws IOException {
-    return local.get(name).uuid();
+    return local.volumes().uuid(local.volumes().get(name)).toString();
   }
 
   private Change volume(String name) throws IOException {
@@ -229,7 +220,7 @@ class RestServerTest {
 
   @Test
   void snapshotsAreTakenTogetherOrNotAtAll() throws Exception {
-    local.create(VolumeRequest.empty("v", GIB));
+    local.volumes().createVolume("v", GIB, Set.of(), null, null);
 
     var both =
         send(
@@ -244,14 +235,14 @@ class RestServerTest {
             "[{\"name\":\"c\",\"origin\":\"v\"},{\"name\":\"a\",\"origin\":\"v\"}]");
     assertProblem(none, 409, "'a'");
 
-    assertThat(local.list()).extracting(VolumeView::name).containsExactly("a", "b", "v");
+    assertThat(local.list()).extracting(io.lumeo.thin.Volume::name).containsExactly("a", "b", "v");
     assertThat(send("GET", "/api/v1/systems/local/snapshots?origin=x", "").body()).isEqualTo("[]");
   }
 
   @Test
   void volumesAndSnapshotsAreNotTakenForEachOther() throws Exception {
-    local.create(VolumeRequest.empty("v", GIB));
-    local.snapshot(List.of(new SnapshotRequest("s", "v", List.of())));
+    local.volumes().createVolume("v", GIB, Set.of(), null, null);
+    local.volumes().createSnapshot("s", "v", Set.of());
 
     assertProblem(send("DELETE", "/api/v1/systems/local/volumes/s", ""), 404, "is a snapshot");
     assertProblem(send("DELETE", "/api/v1/systems/local/snapshots/v", ""), 404, "is a volume");
@@ -260,7 +251,7 @@ class RestServerTest {
 
   @Test
   void theMapOfThePoolIsWhatThePoolSays() throws Exception {
-    local.create(VolumeRequest.empty("v", GIB));
+    local.volumes().createVolume("v", GIB, Set.of(), null, null);
     assertThat(send("GET", "/api/v1/systems/local/pools/pool/allocation?parts=8", "").body())
         .isEqualTo(Json.text(local.allocation(8)));
     assertThat(send("GET", "/api/v1/systems/local/pools/pool/allocation", "").statusCode())
@@ -273,7 +264,7 @@ class RestServerTest {
   @Test
   void theClientDoesWhatTheServerCan() throws Exception {
     apply(volume("v"));
-    try (var device = local.open("v")) {
+    try (var device = local.volumes().open("v")) {
       device.write(0, MemorySegment.ofArray(new byte[] {1}));
     }
     apply(
@@ -358,7 +349,7 @@ class RestServerTest {
 
     remote.apply(forged, io.lumeo.storage.Progress.none());
 
-    assertThat(local.list()).extracting(VolumeView::name).containsExactly("v");
+    assertThat(local.list()).extracting(io.lumeo.thin.Volume::name).containsExactly("v");
     assertProblem(send("POST", "/api/v1/systems/local/plans/other/apply", ""), 409, "plan again");
   }
 
@@ -369,12 +360,17 @@ class RestServerTest {
             local.pool().uuid(), "copy", GIB, null, "s", "o", Instant.EPOCH, new TreeSet<>());
     apply(copy);
     var changes = new AtomicInteger();
-    serve((method, arguments) -> {
-      if (method.getName().equals("change") && changes.getAndIncrement() == 1) {
-        throw new IllegalStateException("cut, as by a crash");
-      }
-      return asIs(method, arguments);
-    });
+    serve(
+        new Lent() {
+          @Override
+          public void relabel(io.lumeo.thin.Volume volume, String name, Set<String> tags)
+              throws IOException {
+            if (changes.getAndIncrement() == 0) {
+              throw new IllegalStateException("cut, as by a crash");
+            }
+            super.relabel(volume, name, tags);
+          }
+        });
     var complete = new Change.CompleteCopy(uuid("copy"));
     assertThatThrownBy(() -> apply(complete)).isInstanceOf(StorageFailure.class);
 
@@ -383,7 +379,7 @@ class RestServerTest {
     assertThat(remote.finish(unfinished.getFirst(), io.lumeo.storage.Progress.none()).result())
         .isEqualTo(Outcome.Result.DONE);
     assertThat(remote.unfinished()).isEmpty();
-    assertThat(OwnTags.isArriving(local.get("copy").tags())).isFalse();
+    assertThat(OwnTags.isArriving(local.volumes().get("copy").tags())).isFalse();
   }
 
   /// Or nobody would record it.
@@ -519,7 +515,7 @@ class RestServerTest {
 
   @Test
   void theNamesOfTheMetricsStay() throws Exception {
-    local.create(VolumeRequest.empty("v", GIB));
+    local.volumes().createVolume("v", GIB, Set.of(), null, null);
 
     var response = send("GET", "/metrics", "");
 
@@ -627,40 +623,35 @@ class RestServerTest {
 
   /// Long work of a test.
   private interface Work {
-    TrimView run(Progress progress) throws IOException;
+    long run(Progress progress) throws IOException;
   }
 
   /// Serves the same pool, where trimming is `work`.
   private void serveInstead(Work work) throws IOException {
-    serve((method, arguments) ->
-        method.getName().equals("trim")
-            ? work.run((Progress) arguments[1])
-            : asIs(method, arguments));
+    serve(
+        new Lent() {
+          @Override
+          public long trim(io.lumeo.thin.Volume volume, Progress progress) throws IOException {
+            return work.run(progress);
+          }
+        });
   }
 
-  private interface Calls {
-    Object answer(Method method, Object[] arguments) throws Throwable;
+  /// The pool, for a test that overrides one of its changes.
+  private class Lent extends OpenPool {
+    Lent() {
+      super(local.volumes(), local::exports);
+    }
+
+    @Override
+    public void close() {}
   }
 
-  private void serve(Calls calls) throws IOException {
+  private void serve(OpenPool volumes) throws IOException {
     server.close();
-    var volumes =
-        (VolumeService)
-            Proxy.newProxyInstance(
-                VolumeService.class.getClassLoader(),
-                new Class<?>[] {VolumeService.class},
-                (_, method, arguments) -> calls.answer(method, arguments));
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     server = serving(volumes, address).start();
     remote = remote();
-  }
-
-  private Object asIs(Method method, Object... arguments) throws Throwable {
-    try {
-      return method.invoke(local.lend(), arguments);
-    } catch (InvocationTargetException e) {
-      throw e.getCause();
-    }
   }
 
   private HttpResponse<String> watch(String method, String path, String body) throws Exception {
@@ -672,12 +663,11 @@ class RestServerTest {
 
   @Test
   void aVolumeIsRolledBackOnlyToWhatItComesFromOrWhatComesFromIt() throws Exception {
-    local.create(VolumeRequest.empty("a", GIB));
-    local.create(VolumeRequest.empty("b", GIB));
-    local.snapshot(
-        List.of(
-            new SnapshotRequest("a1", "a", List.of()), new SnapshotRequest("b1", "b", List.of())));
-    local.create(VolumeRequest.clone("c", "a1", List.of()));
+    local.volumes().createVolume("a", GIB, Set.of(), null, null);
+    local.volumes().createVolume("b", GIB, Set.of(), null, null);
+    local.volumes().createSnapshot("a1", "a", Set.of());
+    local.volumes().createSnapshot("b1", "b", Set.of());
+    local.volumes().createClone("c", "a1", Set.of());
 
     assertThat(apply(new Change.RollBack(uuid("c"), uuid("a1"), true, null)).result())
         .isEqualTo(Outcome.Result.DONE);
@@ -690,18 +680,20 @@ class RestServerTest {
   /// A deletion holds off everything else until it is done.
   @Test
   void theServerSaysThatItLivesWhateverItDoes() throws Exception {
-    local.create(VolumeRequest.empty("v", GIB));
+    local.volumes().createVolume("v", GIB, Set.of(), null, null);
     var deleting = new CountDownLatch(1);
     var asked = new CountDownLatch(1);
     var deletion =
         CompletableFuture.runAsync(() -> {
           try {
-            local.delete(
-                "v",
-                (_, _) -> {
-                  deleting.countDown();
-                  return isOver(asked);
-                });
+            local
+                .volumes()
+                .delete(
+                    "v",
+                    (_, _) -> {
+                      deleting.countDown();
+                      return isOver(asked);
+                    });
           } catch (IOException e) {
             throw new UncheckedIOException(e);
           }

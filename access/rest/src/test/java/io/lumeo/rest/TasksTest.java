@@ -5,12 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.accounts.Caller;
 import io.lumeo.block.StorageException;
-import io.lumeo.pools.VolumeRequest;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -41,7 +41,7 @@ class TasksTest {
 
   @Test
   void whoDoesNotWaitIsToldWhereToLook() throws Exception {
-    api.volumes.create(VolumeRequest.empty("v", Api.MIB));
+    api.volumes.volumes().createVolume("v", Api.MIB, Set.of(), null, null);
 
     var accepted =
         api.own("POST", "/api/v1/systems/local/volumes/v/trim", "", "Prefer", "respond-async");

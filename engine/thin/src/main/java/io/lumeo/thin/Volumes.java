@@ -88,8 +88,8 @@ public final class Volumes implements Closeable {
     }
   }
 
-  /// One snapshot of a batch.
-  public record SnapshotRequest(String name, String origin, Set<String> tags) {}
+  /// One snapshot of a batch. Its origin is an id, which a concurrent rename cannot move.
+  public record SnapshotRequest(String name, ThinId origin, Set<String> tags) {}
 
   private Volumes(
       PoolFiles files,
@@ -787,7 +787,7 @@ public final class Volumes implements Closeable {
   /// Makes a point-in-time copy of a volume, clone or snapshot. Shares everything until one of them
   /// changes.
   public Volume createSnapshot(String name, String origin, Set<String> tags) throws IOException {
-    return createSnapshots(List.of(new SnapshotRequest(name, origin, tags))).getFirst();
+    return createSnapshots(List.of(new SnapshotRequest(name, get(origin).id(), tags))).getFirst();
   }
 
   /// Makes many snapshots at one moment, on one tick of the snapshot clock, in one transaction: all
@@ -798,13 +798,13 @@ public final class Volumes implements Closeable {
 
   /// Makes a writable volume that starts as `origin` is now; usually of a snapshot.
   public Volume createClone(String name, String origin, Set<String> tags) throws IOException {
-    return createClone(name, origin, tags, null);
+    return createClone(name, get(origin).id(), tags, null);
   }
 
-  /// The same with a quota of its own.
+  /// The same of the volume with this id, and with a quota of its own.
   ///
   /// @param quotaBytes the most it may map, or null for what its origin may
-  public Volume createClone(String name, String origin, Set<String> tags, @Nullable Long quotaBytes)
+  public Volume createClone(String name, ThinId origin, Set<String> tags, @Nullable Long quotaBytes)
       throws IOException {
     VolumeRules.checkQuota(quotaBytes);
     var request = new SnapshotRequest(name, origin, tags);
@@ -820,7 +820,7 @@ public final class Volumes implements Closeable {
       var asked = new HashSet<String>();
       for (var request : requests) {
         checkFree(request.name());
-        names.id(request.origin());
+        known(request.origin());
         VolumeRules.sorted(request.tags());
         if (!asked.add(request.name())) {
           throw new StorageException.AlreadyExists(
@@ -837,7 +837,7 @@ public final class Volumes implements Closeable {
       var now = clock.now();
       var free = names.newIds(requests.size()).iterator();
       for (var request : requests) {
-        var origin = volume(names.id(request.origin()));
+        var origin = known(request.origin());
         var volume =
             new Volume(
                 request.name(),
@@ -1307,10 +1307,15 @@ public final class Volumes implements Closeable {
   /// Limits how much the volume may map, from now on; null is no limit. What is mapped beyond
   /// stays.
   public Volume setQuota(String name, @Nullable Long quotaBytes) throws IOException {
+    return setQuota(get(name).id(), quotaBytes);
+  }
+
+  /// Limits the volume with this id, as [#setQuota(String, Long)].
+  public Volume setQuota(ThinId id, @Nullable Long quotaBytes) throws IOException {
     VolumeRules.checkQuota(quotaBytes);
     lock.lock();
     try {
-      var before = volume(names.id(name));
+      var before = known(id);
       var after = update(before, volume -> volume.withQuota(quotaBytes));
       pool.changeSettings(before.id(), state -> state.quotaBlocks = quotaBlocks(after));
       return after;
@@ -1359,7 +1364,12 @@ public final class Volumes implements Closeable {
   /// What the volume holds of the pool. Deleting it frees the exclusive bytes. Walks what is
   /// exclusive.
   public DeviceUsage usage(String name, Progress progress) throws IOException {
-    return pool.usage(get(name).id(), progress);
+    return usage(get(name).id(), progress);
+  }
+
+  /// The same of the volume with this id.
+  public DeviceUsage usage(ThinId id, Progress progress) throws IOException {
+    return pool.usage(id, progress);
   }
 
   /// Tells where a snapshot may hold something else than another one: `DATA` has to be read, `HOLE`
@@ -1412,7 +1422,12 @@ public final class Volumes implements Closeable {
 
   /// Gives back whole data blocks that hold only zeroes. Returns the bytes unmapped.
   public long trimZeroes(String name, Progress progress) throws IOException {
-    try (var device = open(name)) {
+    return trimZeroes(get(name).id(), progress);
+  }
+
+  /// The same of the volume with this id.
+  public long trimZeroes(ThinId id, Progress progress) throws IOException {
+    try (var device = open(id)) {
       return device.trimZeroes(progress);
     }
   }

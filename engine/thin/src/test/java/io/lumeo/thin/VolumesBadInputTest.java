@@ -423,9 +423,9 @@ class VolumesBadInputTest {
     try (var volumes = Volumes.open(files, null)) {
       volumes.createSnapshots(
           java.util.List.of(
-              new Volumes.SnapshotRequest("a", "v", Set.of()),
-              new Volumes.SnapshotRequest("b", "s", Set.of()),
-              new Volumes.SnapshotRequest("c", "v", Set.of())));
+              new Volumes.SnapshotRequest("a", volumes.get("v").id(), Set.of()),
+              new Volumes.SnapshotRequest("b", volumes.get("s").id(), Set.of()),
+              new Volumes.SnapshotRequest("c", volumes.get("v").id(), Set.of())));
     }
     var after = Files.readAllBytes(files.metadata());
     var catalogue = Files.readAllBytes(files.catalogue());

@@ -303,7 +303,7 @@ class VolumesCrashTest {
         var name = newName();
         var origin = any(true);
         var from = now.get(origin);
-        requests.add(new Volumes.SnapshotRequest(name, origin, Set.of("kept")));
+        requests.add(new Volumes.SnapshotRequest(name, volumes.get(origin).id(), Set.of("kept")));
         after.put(
             name,
             new Found(Volume.Kind.SNAPSHOT, from.blocks(), origin, Set.of("kept"), from.bytes()));

@@ -553,21 +553,22 @@ class VolumesTest {
     var made =
         volumes.createSnapshots(
             List.of(
-                new Volumes.SnapshotRequest("sa", "a", Set.of("t")),
-                new Volumes.SnapshotRequest("sb", "b", Set.of())));
+                new Volumes.SnapshotRequest("sa", volumes.get("a").id(), Set.of("t")),
+                new Volumes.SnapshotRequest("sb", volumes.get("b").id(), Set.of())));
 
     assertThat(made).extracting(Volume::name).containsExactly("sa", "sb");
     assertThat(volumes.status().snapshotTime()).isEqualTo(before + 1);
     for (var wrong :
         List.of(
-            new Volumes.SnapshotRequest("sa", "a", Set.of()),
-            new Volumes.SnapshotRequest("sc", "missing", Set.of()),
-            new Volumes.SnapshotRequest("-", "a", Set.of()),
-            new Volumes.SnapshotRequest("sc", "a", Set.of("not a tag")),
-            new Volumes.SnapshotRequest("sd", "b", Set.of()))) {
+            new Volumes.SnapshotRequest("sa", volumes.get("a").id(), Set.of()),
+            new Volumes.SnapshotRequest("sc", new ThinId(999), Set.of()),
+            new Volumes.SnapshotRequest("-", volumes.get("a").id(), Set.of()),
+            new Volumes.SnapshotRequest("sc", volumes.get("a").id(), Set.of("not a tag")),
+            new Volumes.SnapshotRequest("sd", volumes.get("b").id(), Set.of()))) {
       assertThatThrownBy(() ->
               volumes.createSnapshots(
-                  List.of(new Volumes.SnapshotRequest("sd", "a", Set.of()), wrong)))
+                  List.of(
+                      new Volumes.SnapshotRequest("sd", volumes.get("a").id(), Set.of()), wrong)))
           .isInstanceOf(StorageException.class);
     }
     assertThat(volumes.createSnapshots(List.of())).isEmpty();
@@ -783,8 +784,8 @@ class VolumesTest {
     var made =
         volumes.createSnapshots(
             List.of(
-                new Volumes.SnapshotRequest("a", "v", Set.of()),
-                new Volumes.SnapshotRequest("b", "v", Set.of())));
+                new Volumes.SnapshotRequest("a", volumes.get("v").id(), Set.of()),
+                new Volumes.SnapshotRequest("b", volumes.get("v").id(), Set.of())));
     assertThat(made).extracting(Volume::id).containsExactly(new ThinId(0), new ThinId(2));
   }
 

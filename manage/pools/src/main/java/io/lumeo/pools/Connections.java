@@ -1,6 +1,5 @@
 package io.lumeo.pools;
 
-import io.lumeo.storage.StorageFailure;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.concurrent.locks.ReentrantLock;
@@ -13,23 +12,14 @@ import org.jspecify.annotations.Nullable;
 final class Connections {
   private final PoolAccess access;
   private final ReentrantLock lock = new ReentrantLock();
-  private @Nullable VolumeService shared;
+  private @Nullable OpenPool shared;
   private int users;
 
   Connections(PoolAccess access) {
     this.access = access;
   }
 
-  /// Does something with the pool, which is reached for it and let go of.
-  ///
-  /// @throws io.lumeo.block.StorageException.Busy if somebody else has the pool open
-  <T> T with(PoolSystem.Work<T> work) throws StorageFailure, IOException {
-    try (var use = open()) {
-      return work.with(use.pool());
-    }
-  }
-
-  /// The pool for whoever needs it for longer.
+  /// Opens the pool, or joins those who have it open.
   ///
   /// @throws io.lumeo.block.StorageException.Busy if somebody else has the pool open
   Use open() throws IOException {
@@ -46,13 +36,13 @@ final class Connections {
 
   /// One use of the pool.
   final class Use implements Closeable {
-    private final VolumeService pool;
+    private final OpenPool pool;
 
-    private Use(VolumeService pool) {
+    private Use(OpenPool pool) {
       this.pool = pool;
     }
 
-    VolumeService pool() {
+    OpenPool pool() {
       return pool;
     }
 

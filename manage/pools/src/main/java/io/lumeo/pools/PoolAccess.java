@@ -11,7 +11,7 @@ public interface PoolAccess {
   ///
   /// @throws io.lumeo.block.StorageException.Busy if another process has it open and does not serve
   ///   it
-  VolumeService connect() throws IOException;
+  OpenPool connect() throws IOException;
 
   /// How the command line names the pool, as options of any of its commands: `--dir /srv/pool`.
   List<String> options();

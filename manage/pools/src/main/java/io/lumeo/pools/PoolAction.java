@@ -1,44 +1,24 @@
 package io.lumeo.pools;
 
+import io.lumeo.storage.Change;
 import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.Words;
-import io.lumeo.thin.Progress;
-import java.io.IOException;
+import io.lumeo.thin.Volume;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// One operation on a pool: its command line, its execution and its postcondition. Existing volumes
-/// are identified by uuid; the name is the one they have afterwards.
+/// One commit of the engine, as a step of a plan; [OpenPool#run] executes it. Existing volumes are
+/// identified by uuid, and their names are those at planning time. `plan` is the id in the tags of
+/// a new volume, by which a plan recognizes what it made.
+///
+/// Journals store these records, so their components are a file format.
 sealed interface PoolAction {
-
-  /// The words of the command that does the same, without those that name the pool; empty when no
-  /// command does.
-  List<String> words();
-
-  /// Why it cannot be done any more as it was planned, or empty when it can.
-  Optional<String> hindrance(PoolState now);
-
-  /// Whether it is so already. False of what leaves no trace.
-  boolean isDone(PoolState now);
-
-  /// The names of the volumes that it makes, removes or may give another size.
-  default List<String> affected() {
-    return List.of();
-  }
-
-  /// Does it.
-  ///
-  /// @return what is to be said of it besides what was expected; empty for nothing
-  String run(VolumeService pool, Progress progress) throws IOException;
-
-  /// Makes an empty volume. Its tags say which plan it was.
   record CreateVolume(
       String name,
       long sizeBytes,
@@ -46,86 +26,14 @@ sealed interface PoolAction {
       @Nullable Long quotaBytes,
       @Nullable String externalOrigin,
       String plan)
-      implements PoolAction {
-    @Override
-    public List<String> words() {
-      var words = tagged(tags, "volume", "create", name, Long.toString(sizeBytes));
-      option(words, "--quota", quotaBytes);
-      option(words, "--external-origin", externalOrigin);
-      return words;
-    }
-
-    @Override
-    public List<String> affected() {
-      return List.of(name);
-    }
-
-    @Override
-    public Optional<String> hindrance(PoolState now) {
-      return nameIsTaken(now, name);
-    }
-
-    @Override
-    public boolean isDone(PoolState now) {
-      return now.made(name, plan).isPresent();
-    }
-
-    @Override
-    public String run(VolumeService pool, Progress progress) throws IOException {
-      pool.create(
-          new VolumeRequest(name, sizeBytes, List.copyOf(tags), quotaBytes, externalOrigin, null));
-      return "";
-    }
-  }
+      implements PoolAction {}
 
   /// Takes snapshots at one instant, all or none.
-  record Snapshots(List<Snapshot> snapshots, String plan) implements PoolAction {
-    /// The command gives all of them the same tags, so it shows those they have in common.
-    @Override
-    public List<String> words() {
-      var words = new ArrayList<>(List.of("snapshot", "create"));
-      var tags = new TreeSet<>(snapshots.getFirst().tags());
-      for (var snapshot : snapshots) {
-        words.addAll(List.of(snapshot.origin(), snapshot.name()));
-        tags.retainAll(snapshot.tags());
-      }
-      return tagged(tags, words.toArray(String[]::new));
-    }
-
-    @Override
-    public List<String> affected() {
-      return snapshots.stream().map(Snapshot::name).toList();
-    }
-
-    @Override
-    public Optional<String> hindrance(PoolState now) {
-      return snapshots.stream()
-          .flatMap(one ->
-              nameIsTaken(now, one.name())
-                  .or(() -> isAnother(now, one.originUuid(), one.origin()))
-                  .stream())
-          .findFirst();
-    }
-
-    @Override
-    public boolean isDone(PoolState now) {
-      return snapshots.stream().anyMatch(one -> now.made(one.name(), plan).isPresent());
-    }
-
-    @Override
-    public String run(VolumeService pool, Progress progress) throws IOException {
-      pool.snapshot(
-          snapshots.stream()
-              .map(one -> new SnapshotRequest(one.name(), one.origin(), List.copyOf(one.tags())))
-              .toList());
-      return "";
-    }
-  }
+  record Snapshots(List<Snapshot> snapshots, String plan) implements PoolAction {}
 
   /// One of [Snapshots].
   record Snapshot(String originUuid, String origin, String name, SortedSet<String> tags) {}
 
-  /// Makes a writable volume of what another holds.
   record Clone(
       String originUuid,
       String origin,
@@ -133,376 +41,178 @@ sealed interface PoolAction {
       SortedSet<String> tags,
       @Nullable Long quotaBytes,
       String plan)
-      implements PoolAction {
-    /// No command gives a clone a quota.
-    @Override
-    public List<String> words() {
-      return quotaBytes == null ? tagged(tags, "clone", origin, name) : List.of();
-    }
-
-    @Override
-    public List<String> affected() {
-      return List.of(name);
-    }
-
-    @Override
-    public Optional<String> hindrance(PoolState now) {
-      return nameIsTaken(now, name).or(() -> isAnother(now, originUuid, origin));
-    }
-
-    @Override
-    public boolean isDone(PoolState now) {
-      return now.made(name, plan).isPresent();
-    }
-
-    @Override
-    public String run(VolumeService pool, Progress progress) throws IOException {
-      pool.create(new VolumeRequest(name, null, List.copyOf(tags), quotaBytes, null, origin));
-      return "";
-    }
-  }
+      implements PoolAction {}
 
   /// Removes again what the plan made.
-  record RemoveMade(String name, boolean snapshot, String plan) implements PoolAction {
-    @Override
-    public List<String> words() {
-      return deletion(snapshot, name);
-    }
+  record RemoveMade(String name, boolean snapshot, String plan) implements PoolAction {}
 
-    @Override
-    public Optional<String> hindrance(PoolState now) {
-      return Optional.empty();
-    }
-
-    @Override
-    public boolean isDone(PoolState now) {
-      return now.made(name, plan).isEmpty();
-    }
-
-    @Override
-    public String run(VolumeService pool, Progress progress) throws IOException {
-      pool.delete(name, progress);
-      return "";
-    }
-  }
-
-  /// Removes a volume for good, if it still has the tags that it had when that was decided.
+  /// Removes a volume for good, if it still has these tags.
   record Delete(String uuid, String name, boolean snapshot, SortedSet<String> tags)
-      implements PoolAction {
-    @Override
-    public List<String> affected() {
-      return List.of(name);
-    }
+      implements PoolAction {}
 
-    @Override
-    public List<String> words() {
-      return OwnTags.isInTrash(tags)
-          ? List.of("trash", "purge", name, "--yes")
-          : deletion(snapshot, name);
-    }
+  record Resize(String uuid, String name, long fromBytes, long sizeBytes) implements PoolAction {}
 
-    @Override
-    public Optional<String> hindrance(PoolState now) {
-      return isAnother(now, uuid, name).or(() -> hasOtherTags(now, uuid, tags));
-    }
+  /// @param bytes null for no limit
+  record Quota(String uuid, String name, @Nullable Long bytes) implements PoolAction {}
 
-    @Override
-    public boolean isDone(PoolState now) {
-      return now.volume(uuid).isEmpty();
-    }
+  /// Turns a volume into a snapshot.
+  record Freeze(String uuid, String name) implements PoolAction {}
 
-    @Override
-    public String run(VolumeService pool, Progress progress) throws IOException {
-      pool.delete(name, progress);
-      return "";
-    }
-  }
-
-  /// Gives a volume another size, if it still has the size that was seen.
-  record Resize(String uuid, String name, long fromBytes, long sizeBytes) implements PoolAction {
-    @Override
-    public List<String> words() {
-      var size = Long.toString(sizeBytes);
-      return sizeBytes < fromBytes
-          ? List.of("volume", "resize", name, size, "--yes")
-          : List.of("volume", "resize", name, size);
-    }
-
-    @Override
-    public List<String> affected() {
-      return List.of(name);
-    }
-
-    @Override
-    public Optional<String> hindrance(PoolState now) {
-      return isAnother(now, uuid, name);
-    }
-
-    @Override
-    public boolean isDone(PoolState now) {
-      return now.volume(uuid).filter(volume -> volume.sizeBytes() == sizeBytes).isPresent();
-    }
-
-    @Override
-    public String run(VolumeService pool, Progress progress) throws IOException {
-      pool.change(name, VolumeChange.size(fromBytes, sizeBytes));
-      return "";
-    }
-  }
-
-  /// Sets a volume's quota; 0 is none.
-  record Quota(String uuid, String name, long bytes) implements PoolAction {
-    @Override
-    public List<String> words() {
-      return List.of("volume", "set", name, "--quota", Long.toString(bytes));
-    }
-
-    @Override
-    public Optional<String> hindrance(PoolState now) {
-      return isAnother(now, uuid, name);
-    }
-
-    @Override
-    public boolean isDone(PoolState now) {
-      return now.volume(uuid)
-          .filter(volume -> Objects.requireNonNullElse(volume.quotaBytes(), 0L) == bytes)
-          .isPresent();
-    }
-
-    @Override
-    public String run(VolumeService pool, Progress progress) throws IOException {
-      pool.change(name, new VolumeChange(null, null, null, bytes, null));
-      return "";
-    }
-  }
-
-  /// Makes a snapshot of a volume itself.
-  record Freeze(String uuid, String name) implements PoolAction {
-    @Override
-    public List<String> words() {
-      return List.of();
-    }
-
-    @Override
-    public Optional<String> hindrance(PoolState now) {
-      return isAnother(now, uuid, name);
-    }
-
-    @Override
-    public boolean isDone(PoolState now) {
-      return now.volume(uuid).filter(VolumeView::isSnapshot).isPresent();
-    }
-
-    @Override
-    public String run(VolumeService pool, Progress progress) throws IOException {
-      pool.change(name, VolumeChange.freeze());
-      return "";
-    }
-  }
-
-  /// Sets a volume's name and tags in one write, if its tags are still those that were seen.
+  /// Sets a volume's name and tags in one write, if it still has `tags`.
   record Relabel(
       String uuid, String name, SortedSet<String> tags, String newName, SortedSet<String> newTags)
-      implements PoolAction {
-    @Override
-    public List<String> words() {
-      return List.of();
-    }
+      implements PoolAction {}
 
-    @Override
-    public Optional<String> hindrance(PoolState now) {
-      return isAnother(now, uuid, name).or(() -> hasOtherTags(now, uuid, tags));
-    }
-
-    @Override
-    public boolean isDone(PoolState now) {
-      return now.volume(uuid)
-          .filter(volume -> volume.name().equals(newName) && newTags.equals(set(volume.tags())))
-          .isPresent();
-    }
-
-    @Override
-    public String run(VolumeService pool, Progress progress) throws IOException {
-      pool.change(name, VolumeChange.relabel(newName, newTags));
-      return "";
-    }
-  }
-
-  /// Makes a volume what its snapshot is.
-  ///
-  /// @param since the pool's snapshot clock when that was planned. A rollback gives both a later
-  ///   time in the very transaction that it is made in; nothing else that this plan does gives the
-  ///   snapshot one
+  /// @param since the pool's snapshot clock at planning time. A rollback gives volume and snapshot
+  ///   a later time in its own transaction; no other step of the plan gives the snapshot one
   record RollBack(String uuid, String name, String snapshotUuid, String snapshot, long since)
-      implements PoolAction {
-    @Override
-    public List<String> affected() {
-      return List.of(name);
-    }
+      implements PoolAction {}
 
-    @Override
-    public List<String> words() {
-      return List.of("snapshot", "rollback", name, "--to", snapshot, "--yes");
-    }
+  record Trim(String uuid, String name) implements PoolAction {}
 
-    @Override
-    public Optional<String> hindrance(PoolState now) {
-      return isAnother(now, uuid, name).or(() -> isAnother(now, snapshotUuid, snapshot));
-    }
+  record ExtendData(long sizeBytes) implements PoolAction {}
 
-    @Override
-    public boolean isDone(PoolState now) {
-      return tookPart(now, uuid) && tookPart(now, snapshotUuid);
-    }
+  record ExtendMetadata(long sizeBytes) implements PoolAction {}
 
-    private boolean tookPart(PoolState now, String volume) {
-      return now.volume(volume).filter(found -> found.snapshotTime() > since).isPresent();
-    }
-
-    @Override
-    public String run(VolumeService pool, Progress progress) throws IOException {
-      pool.rollback(name, snapshot, progress);
-      return "";
-    }
-  }
-
-  /// Gives blocks of zeroes back.
-  record Trim(String uuid, String name) implements PoolAction {
-    @Override
-    public List<String> words() {
-      return List.of("volume", "trim", name);
-    }
-
-    @Override
-    public Optional<String> hindrance(PoolState now) {
-      return isAnother(now, uuid, name);
-    }
-
-    @Override
-    public boolean isDone(PoolState now) {
-      return false;
-    }
-
-    @Override
-    public String run(VolumeService pool, Progress progress) throws IOException {
-      return "%s given back by '%s'"
-          .formatted(Words.bytes(pool.trim(name, progress).freedBytes()), name);
-    }
-  }
-
-  /// Makes the pool's data larger.
-  record ExtendData(long sizeBytes) implements PoolAction {
-    @Override
-    public List<String> words() {
-      return List.of("pool", "extend", "--data-size", Long.toString(sizeBytes));
-    }
-
-    @Override
-    public Optional<String> hindrance(PoolState now) {
-      return Optional.empty();
-    }
-
-    @Override
-    public boolean isDone(PoolState now) {
-      return now.pool().dataSizeBytes() >= sizeBytes;
-    }
-
-    @Override
-    public String run(VolumeService pool, Progress progress) throws IOException {
-      pool.changePool(PoolChange.extension(sizeBytes, null));
-      return "";
-    }
-  }
-
-  /// Makes the pool's metadata larger.
-  record ExtendMetadata(long sizeBytes) implements PoolAction {
-    @Override
-    public List<String> words() {
-      return List.of("pool", "extend", "--meta-size", Long.toString(sizeBytes));
-    }
-
-    @Override
-    public Optional<String> hindrance(PoolState now) {
-      return Optional.empty();
-    }
-
-    @Override
-    public boolean isDone(PoolState now) {
-      return now.pool().metadataSizeBytes() >= sizeBytes;
-    }
-
-    @Override
-    public String run(VolumeService pool, Progress progress) throws IOException {
-      pool.changePool(PoolChange.extension(null, sizeBytes));
-      return "";
-    }
-  }
-
-  /// Sets options of the pool.
-  record Configure(PoolChange options) implements PoolAction {
-    @Override
-    public List<String> words() {
-      var words = new ArrayList<>(List.of("pool", "set"));
-      var discard = options.discard();
-      option(
-          words,
-          "--discard",
-          discard == null ? null : discard.name().toLowerCase(Locale.ROOT).replace('_', '-'));
-      option(words, "--low-water", options.lowWaterBytes());
-      option(words, "--auto-extend-step", options.autoExtendStepBytes());
-      option(words, "--auto-extend-max", options.autoExtendMaximumBytes());
-      option(words, "--zero-new-blocks", options.zeroNewBlocks());
-      option(words, "--error-if-no-space", options.errorIfNoSpace());
-      option(words, "--no-space-timeout", options.noSpaceTimeoutSeconds());
-      option(words, "--commit-period", options.commitPeriodSeconds());
-      option(words, "--read-only", options.readOnly());
-      return words;
-    }
-
-    @Override
-    public Optional<String> hindrance(PoolState now) {
-      return Optional.empty();
-    }
-
-    /// Read-only takes effect at the next opening, so the pool does not show whether it is set.
-    @Override
-    public boolean isDone(PoolState now) {
-      return options.readOnly() == null && !options.isChangeOf(now.pool());
-    }
-
-    @Override
-    public String run(VolumeService pool, Progress progress) throws IOException {
-      pool.changePool(options);
-      return "";
-    }
-  }
+  record Configure(Change.SetPoolOptions options) implements PoolAction {}
 
   /// Sends the pool one of the kernel's messages.
-  record Message(String text) implements PoolAction {
-    @Override
-    public List<String> words() {
-      return List.of("pool", "message", text);
-    }
+  record Message(String text) implements PoolAction {}
 
-    @Override
-    public Optional<String> hindrance(PoolState now) {
-      return Optional.empty();
-    }
-
-    @Override
-    public boolean isDone(PoolState now) {
-      return false;
-    }
-
-    @Override
-    public String run(VolumeService pool, Progress progress) throws IOException {
-      pool.message(text);
-      return "";
-    }
+  /// The arguments of the command that does the same, without those that name the pool; empty if no
+  /// command does.
+  default List<String> words() {
+    return switch (this) {
+      case CreateVolume a -> {
+        var words =
+            tagged(a.tags(), List.of("volume", "create", a.name(), Long.toString(a.sizeBytes())));
+        option(words, "--quota", a.quotaBytes());
+        option(words, "--external-origin", a.externalOrigin());
+        yield words;
+      }
+      case Snapshots a -> snapshotWords(a.snapshots());
+      // No command gives a clone a quota.
+      case Clone a ->
+          a.quotaBytes() == null
+              ? tagged(a.tags(), List.of("clone", a.origin(), a.name()))
+              : List.of();
+      case RemoveMade a -> deleteWords(a.snapshot(), a.name());
+      case Delete a when OwnTags.isInTrash(a.tags()) ->
+          List.of("trash", "purge", a.name(), "--yes");
+      case Delete a -> deleteWords(a.snapshot(), a.name());
+      case Resize a when a.sizeBytes() < a.fromBytes() ->
+          List.of("volume", "resize", a.name(), Long.toString(a.sizeBytes()), "--yes");
+      case Resize a -> List.of("volume", "resize", a.name(), Long.toString(a.sizeBytes()));
+      case Quota a ->
+          List.of("volume", "set", a.name(), "--quota", Objects.toString(a.bytes(), "0"));
+      case Freeze _, Relabel _ -> List.of();
+      case RollBack a ->
+          List.of("snapshot", "rollback", a.name(), "--to", a.snapshot(), "--yes", "--no-safety");
+      case Trim a -> List.of("volume", "trim", a.name());
+      case ExtendData a -> List.of("pool", "extend", "--data-size", Long.toString(a.sizeBytes()));
+      case ExtendMetadata a ->
+          List.of("pool", "extend", "--meta-size", Long.toString(a.sizeBytes()));
+      case Configure a -> optionWords(a.options());
+      case Message a -> List.of("pool", "message", a.text());
+    };
   }
 
-  private static List<String> deletion(boolean isSnapshot, String name) {
+  /// Whether its effect is there. False for actions that leave no trace.
+  default boolean isDone(PoolState now) {
+    return switch (this) {
+      case CreateVolume a -> now.made(a.name(), a.plan()).isPresent();
+      case Snapshots a ->
+          newNames().stream().anyMatch(name -> now.made(name, a.plan()).isPresent());
+      case Clone a -> now.made(a.name(), a.plan()).isPresent();
+      case RemoveMade a -> now.made(a.name(), a.plan()).isEmpty();
+      case Delete a -> now.volume(a.uuid()).isEmpty();
+      case Resize a -> now.has(a.uuid(), volume -> volume.sizeBytes() == a.sizeBytes());
+      case Quota a -> now.has(a.uuid(), volume -> Objects.equals(volume.quotaBytes(), a.bytes()));
+      case Freeze a -> now.has(a.uuid(), Volume::isSnapshot);
+      case Relabel a ->
+          now.has(
+              a.uuid(),
+              volume -> volume.name().equals(a.newName()) && volume.tags().equals(a.newTags()));
+      case RollBack a ->
+          Stream.of(a.uuid(), a.snapshotUuid())
+              .allMatch(uuid -> now.has(uuid, volume -> now.snapshotTime(volume) > a.since()));
+      case ExtendData a -> now.pool().status().dataTotalBytes() >= a.sizeBytes();
+      case ExtendMetadata a -> now.pool().status().metadataTotalBytes() >= a.sizeBytes();
+      case Configure a -> PoolOptionChanges.isInEffect(a.options(), now.pool());
+      case Trim _, Message _ -> false;
+    };
+  }
+
+  /// The names of the volumes that it creates.
+  default List<String> newNames() {
+    return switch (this) {
+      case CreateVolume a -> List.of(a.name());
+      case Snapshots a -> a.snapshots().stream().map(Snapshot::name).toList();
+      case Clone a -> List.of(a.name());
+      default -> List.of();
+    };
+  }
+
+  /// Why it can no longer run as planned; empty if it can. Asked only in plans of several steps: a
+  /// single step is planned again right before it runs.
+  default Optional<String> hindrance(PoolState now) {
+    return switch (this) {
+      case Snapshots a ->
+          a.snapshots().stream()
+              .flatMap(one ->
+                  taken(now, one.name())
+                      .or(() -> moved(now, one.originUuid(), one.origin()))
+                      .stream())
+              .findFirst();
+      case Delete a -> moved(now, a.uuid(), a.name()).or(() -> retagged(now, a.uuid(), a.tags()));
+      case Relabel a -> moved(now, a.uuid(), a.name()).or(() -> retagged(now, a.uuid(), a.tags()));
+      case Freeze a -> moved(now, a.uuid(), a.name());
+      case RollBack a ->
+          moved(now, a.uuid(), a.name()).or(() -> moved(now, a.snapshotUuid(), a.snapshot()));
+      case CreateVolume _,
+          Clone _,
+          RemoveMade _,
+          Resize _,
+          Quota _,
+          Trim _,
+          ExtendData _,
+          ExtendMetadata _,
+          Configure _,
+          Message _ ->
+          throw new AssertionError(this + " is no step of a longer plan");
+    };
+  }
+
+  /// The command gives all snapshots the same tags, so it shows those they have in common.
+  private static List<String> snapshotWords(List<Snapshot> snapshots) {
+    var words = new ArrayList<>(List.of("snapshot", "create"));
+    var tags = new TreeSet<>(snapshots.getFirst().tags());
+    for (var snapshot : snapshots) {
+      words.addAll(List.of(snapshot.origin(), snapshot.name()));
+      tags.retainAll(snapshot.tags());
+    }
+    return tagged(tags, words);
+  }
+
+  private static List<String> deleteWords(boolean isSnapshot, String name) {
     return List.of(isSnapshot ? "snapshot" : "volume", "delete", name, "--now", "--yes");
+  }
+
+  private static List<String> optionWords(Change.SetPoolOptions options) {
+    var words = new ArrayList<>(List.of("pool", "set"));
+    option(
+        words,
+        "--discard",
+        "nopassdown".equals(options.discards()) ? "no-passdown" : options.discards());
+    option(words, "--low-water", options.lowWaterBytes());
+    option(words, "--auto-extend-step", options.autoExtendStepBytes());
+    option(words, "--auto-extend-max", options.autoExtendMaximumBytes());
+    option(words, "--zero-new-blocks", options.zeroNewBlocks());
+    option(words, "--error-if-no-space", options.errorIfNoSpace());
+    option(words, "--no-space-timeout", options.noSpaceTimeoutSeconds());
+    option(words, "--commit-period", options.commitPeriodSeconds());
+    option(words, "--read-only", options.readOnly());
+    return words;
   }
 
   private static void option(List<String> words, String name, @Nullable Object value) {
@@ -511,35 +221,31 @@ sealed interface PoolAction {
     }
   }
 
-  private static List<String> tagged(Collection<String> tags, String... words) {
-    var all = new ArrayList<>(List.of(words));
+  private static List<String> tagged(Collection<String> tags, List<String> words) {
+    var all = new ArrayList<>(words);
     // The command adds Lumeo's own tags by itself, and refuses them from a person.
-    new TreeSet<>(OwnTags.without(tags)).forEach(tag -> all.addAll(List.of("--tag", tag)));
+    new TreeSet<>(OwnTags.without(tags)).forEach(tag -> option(all, "--tag", tag));
     return all;
   }
 
-  private static Optional<String> nameIsTaken(PoolState now, String name) {
+  private static Optional<String> taken(PoolState now, String name) {
     return now.named(name).map(_ -> "there is a volume '%s' already".formatted(name));
   }
 
-  /// Whatever is called so must still be what was meant.
-  private static Optional<String> isAnother(PoolState now, String uuid, String name) {
+  /// A volume that was renamed since is wanted by somebody.
+  private static Optional<String> moved(PoolState now, String uuid, String name) {
     var found = now.volume(uuid);
     if (found.isEmpty()) {
       return Optional.of("'%s' is no longer there".formatted(name));
     }
-    return found.get().name().equals(name)
-        ? Optional.empty()
-        : Optional.of("'%s' is called '%s' now".formatted(name, found.get().name()));
+    return found
+        .filter(volume -> !volume.name().equals(name))
+        .map(volume -> "'%s' is called '%s' now".formatted(name, volume.name()));
   }
 
-  private static Optional<String> hasOtherTags(PoolState now, String uuid, SortedSet<String> tags) {
+  private static Optional<String> retagged(PoolState now, String uuid, SortedSet<String> tags) {
     return now.volume(uuid)
-        .filter(volume -> !tags.equals(set(volume.tags())))
+        .filter(volume -> !tags.equals(volume.tags()))
         .map(volume -> "'%s' has other tags now".formatted(volume.name()));
-  }
-
-  private static SortedSet<String> set(Collection<String> tags) {
-    return new TreeSet<>(tags);
   }
 }

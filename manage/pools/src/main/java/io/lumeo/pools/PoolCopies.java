@@ -2,12 +2,11 @@ package io.lumeo.pools;
 
 import io.lumeo.storage.Change.BeginCopy;
 import io.lumeo.storage.Change.CompleteCopy;
-import io.lumeo.storage.Draft;
 import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.PlanId;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.Words;
+import io.lumeo.thin.Volume;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -15,11 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Plans copies of snapshots from other systems. Each begins as a clone of the previous copy, is
 /// tagged as arriving, and becomes a snapshot when complete.
-final class PoolCopies {
-  private PoolCopies() {}
+record PoolCopies(PoolState state, PoolDrafting draft) {
 
-  static Draft<PoolStep> begin(PoolState state, PoolDrafting draft, BeginCopy change, PlanId id)
-      throws StorageFailure {
+  PoolDrafting begin(BeginCopy change) throws StorageFailure {
     PoolGuards.isThisPool(state, change.pool());
     PoolGuards.hasRoom(state.pool());
     zeroesNewBlocks(state.pool());
@@ -27,38 +24,28 @@ final class PoolCopies {
     PoolGuards.tagsOfNew(change.tags());
     draft.require("no volume is called '%s'", change.name());
     var base = change.base();
-    return base == null
-        ? empty(draft, change, id)
-        : onBase(state, draft, change, PoolGuards.volume(state, base), id);
+    return base == null ? empty(change) : onBase(change, PoolGuards.volume(state, base));
   }
 
   /// A copy is written only where its snapshot has data. The rest of a new block would hold stale
   /// data that is no part of the snapshot.
-  private static void zeroesNewBlocks(PoolView pool) throws Refused {
-    if (!pool.zeroNewBlocks()) {
+  private static void zeroesNewBlocks(PoolSummary pool) throws Refused {
+    if (!pool.options().zeroNewBlocks()) {
       throw new Refused(
           "the pool does not zero new blocks, so a copy there would show what others have deleted; let it: lumeo pool set --zero-new-blocks");
     }
   }
 
   /// Exactly the snapshot's size, so that a restore from here gives the same volume.
-  private static Draft<PoolStep> empty(PoolDrafting draft, BeginCopy change, PlanId id) {
+  private PoolDrafting empty(BeginCopy change) {
     var name = change.name();
     var size = Words.bytes(change.sizeBytes());
     return draft
-        .step(
-            PoolStep.of(
-                    "make volume '%s' of %s".formatted(name, size),
-                    new PoolAction.CreateVolume(
-                        name, change.sizeBytes(), tags(change, null, id), null, null, id.text()))
-                .undoneBy(new PoolAction.RemoveMade(name, false, id.text())))
-        .expect("an empty volume '%s' of %s, which a copy is written to", name, size)
-        .finished();
+        .create(name, change.sizeBytes(), tags(change, null), null, null)
+        .expect("an empty volume '%s' of %s, which a copy is written to", name, size);
   }
 
-  private static Draft<PoolStep> onBase(
-      PoolState state, PoolDrafting draft, BeginCopy change, VolumeView base, PlanId id)
-      throws StorageFailure {
+  private PoolDrafting onBase(BeginCopy change, Volume base) throws StorageFailure {
     PoolGuards.clockGoesOn(state.pool(), 1);
     var copied = OwnTags.copiedIn(base.tags());
     if (copied.isEmpty() || OwnTags.isArriving(base.tags())) {
@@ -69,23 +56,12 @@ final class PoolCopies {
     var name = change.name();
     return draft
         .touching(base)
-        .step(
-            PoolStep.of(
-                    "clone '%s' as '%s'".formatted(base.name(), name),
-                    new PoolAction.Clone(
-                        base.uuid(),
-                        base.name(),
-                        name,
-                        tags(change, copied.get(), id),
-                        null,
-                        id.text()))
-                .undoneBy(new PoolAction.RemoveMade(name, false, id.text())))
-        .expect("a volume '%s' that begins as '%s', which a copy is written to", name, base.name())
-        .finished();
+        .cloneOf(base, name, tags(change, copied.get()), null)
+        .expect("a volume '%s' that begins as '%s', which a copy is written to", name, base.name());
   }
 
-  private static SortedSet<String> tags(BeginCopy change, @Nullable String base, PlanId id) {
-    var tags = PoolPlanner.tagsOf(change.tags(), id, change.origin());
+  private SortedSet<String> tags(BeginCopy change, @Nullable String base) {
+    var tags = draft.newTags(change.tags(), change.origin());
     tags.add(OwnTags.arriving(base));
     tags.add(OwnTags.copy(change.snapshot()));
     tags.add(OwnTags.created(change.createdAt()));
@@ -94,24 +70,21 @@ final class PoolCopies {
 
   /// The tag goes last: while it is there, the copy counts as incomplete. The freeze detects open
   /// clients, and waits for one that has just left.
-  static Draft<PoolStep> complete(PoolState state, PoolDrafting draft, CompleteCopy change)
-      throws StorageFailure {
+  PoolDrafting complete(CompleteCopy change) throws StorageFailure {
     var volume = PoolGuards.volume(state, change.volume());
     draft.touching(volume);
     if (!OwnTags.isArriving(volume.tags())) {
-      return draft.alreadySo("'%s' is not about to become a copy", volume.name());
+      return draft.note("'%s' is not about to become a copy", volume.name());
     }
     if (!volume.isSnapshot()) {
       draft.step(
-          PoolStep.of(
-              "make a snapshot of '%s' itself".formatted(volume.name()),
-              new PoolAction.Freeze(volume.uuid(), volume.name())));
+          "make a snapshot of '%s' itself".formatted(volume.name()),
+          new PoolAction.Freeze(state.uuid(volume), volume.name()));
     }
     var tags = new TreeSet<>(volume.tags());
     tags.removeIf(tag -> OwnTags.isArriving(List.of(tag)));
     return draft
-        .step(PoolPlanner.tagging(volume, tags))
-        .expect("'%s' is a snapshot, and nobody writes to it", volume.name())
-        .finished();
+        .retag(volume, tags)
+        .expect("'%s' is a snapshot, and nobody writes to it", volume.name());
   }
 }

@@ -10,6 +10,7 @@ import io.lumeo.storage.StorageFailure.OutOfSpace;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.Words;
 import io.lumeo.thin.PoolMode;
+import io.lumeo.thin.Volume;
 import io.lumeo.thin.Volumes;
 import java.util.Collection;
 import java.util.regex.Pattern;
@@ -29,7 +30,7 @@ final class PoolGuards {
     }
   }
 
-  static VolumeView volume(PoolState state, String uuid) throws NotFound {
+  static Volume volume(PoolState state, String uuid) throws NotFound {
     return state
         .volume(uuid)
         .orElseThrow(() ->
@@ -39,7 +40,7 @@ final class PoolGuards {
   }
 
   /// A volume that is not a snapshot.
-  static VolumeView writable(PoolState state, String uuid) throws StorageFailure {
+  static Volume writable(PoolState state, String uuid) throws StorageFailure {
     var volume = volume(state, uuid);
     if (volume.isSnapshot()) {
       throw new Refused(
@@ -49,34 +50,30 @@ final class PoolGuards {
     return volume;
   }
 
-  static void canBeChanged(PoolView pool) throws Refused {
-    if (!PoolCondition.canBeChanged(pool)) {
-      throw new StorageFailure.ReadOnly(PoolCondition.health(pool).reason());
+  static void canBeChanged(PoolSummary pool) throws Refused {
+    if (!pool.canBeChanged()) {
+      throw new StorageFailure.ReadOnly(pool.health().reason());
     }
   }
 
   /// What is made in a full pool could never be written to; a snapshot would even stop its origin
   /// from being written.
-  static void hasRoom(PoolView pool) throws OutOfSpace {
-    if (pool.mode() == PoolMode.OUT_OF_DATA_SPACE
-        || pool.mode() == PoolMode.OUT_OF_METADATA_SPACE) {
-      throw new OutOfSpace(PoolCondition.health(pool).reason(), pool.dataBlockSizeBytes());
+  static void hasRoom(PoolSummary pool) throws OutOfSpace {
+    var mode = pool.status().mode();
+    if (mode == PoolMode.OUT_OF_DATA_SPACE || mode == PoolMode.OUT_OF_METADATA_SPACE) {
+      throw new OutOfSpace(pool.health().reason(), pool.status().dataBlockBytes());
     }
   }
 
-  static void clockGoesOn(PoolView pool, int ticks) throws Refused {
-    if (pool.snapshotTicksLeft() < ticks) {
+  static void clockGoesOn(PoolSummary pool, int ticks) throws Refused {
+    if (pool.status().snapshotTicksLeft() < ticks) {
       throw new Refused(
           "the pool's snapshot clock has come to its end, so there are no more snapshots; copy its volumes to a new pool");
     }
   }
 
   static void nameIsFree(PoolState state, String name) throws Refused {
-    try {
-      Volumes.checkNewName(name);
-    } catch (StorageException e) {
-      throw new InvalidArgument(String.valueOf(e.getMessage()));
-    }
+    isValid(() -> Volumes.checkNewName(name));
     if (state.named(name).isPresent()) {
       throw new StorageFailure.AlreadyExists(
           "there is a volume '%s' already; choose another name".formatted(name));
@@ -104,9 +101,15 @@ final class PoolGuards {
     }
   }
 
-  static void isVolumeSize(long sizeBytes) throws InvalidArgument {
+  /// A check of arguments by the engine.
+  @FunctionalInterface
+  interface Check {
+    void run() throws StorageException;
+  }
+
+  static void isValid(Check check) throws InvalidArgument {
     try {
-      Volumes.checkSize(sizeBytes);
+      check.run();
     } catch (StorageException e) {
       throw new InvalidArgument(String.valueOf(e.getMessage()));
     }
@@ -122,14 +125,14 @@ final class PoolGuards {
   }
 
   /// A volume that is neither held nor in use.
-  static VolumeView removable(PoolState state, String uuid) throws StorageFailure {
+  static Volume removable(PoolState state, String uuid) throws StorageFailure {
     var volume = volume(state, uuid);
     OwnTags.checkNotHeld(volume.name(), volume.tags());
     notInUse(state, volume);
     return volume;
   }
 
-  static void notInUse(PoolState state, VolumeView volume) throws Busy {
+  static void notInUse(PoolState state, Volume volume) throws Busy {
     var clients = state.clients(volume);
     if (!clients.isEmpty()) {
       throw new Busy(
@@ -138,11 +141,9 @@ final class PoolGuards {
     }
   }
 
-  /// A snapshot of the volume, or of one that has an ancestor in common with it.
-  static void isSnapshotOf(PoolState state, VolumeView snapshot, VolumeView volume) throws Refused {
-    boolean related =
-        volume.uuid().equals(state.origin(snapshot)) || Lineage.areRelated(state, volume, snapshot);
-    if (!snapshot.isSnapshot() || !related) {
+  /// A snapshot of the volume or of a relative. Any other would replace the content, not revert it.
+  static void isSnapshotOf(PoolState state, Volume snapshot, Volume volume) throws Refused {
+    if (!snapshot.isSnapshot() || !Lineage.of(state, volume).mayMeet(Lineage.of(state, snapshot))) {
       throw new Refused(
           "'%s' is no snapshot of '%s', which would become another thing by it; clone it instead"
               .formatted(snapshot.name(), volume.name()));

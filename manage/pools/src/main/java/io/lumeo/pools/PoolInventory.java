@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -67,10 +66,10 @@ final class PoolInventory {
     var mapping = new PoolInventory(state);
     var pool = state.pool();
     var samples = new ArrayList<UsageSample>();
-    samples.add(
-        new UsageSample(pool.uuid(), data(pool), metadata(pool), PoolCondition.health(pool)));
+    samples.add(new UsageSample(pool.uuid(), data(pool), metadata(pool), pool.health()));
     for (var volume : state.volumes()) {
-      samples.add(new UsageSample(volume.uuid(), data(volume), null, mapping.health()));
+      samples.add(
+          new UsageSample(state.uuid(volume), mapping.data(volume), null, mapping.health()));
     }
     return samples;
   }
@@ -84,41 +83,37 @@ final class PoolInventory {
         null,
         data(pool),
         metadata(pool),
-        pool.dataBlockSizeBytes(),
+        pool.status().dataBlockBytes(),
         pool.sequence(),
         selfExtension(pool),
         new TreeSet<>(),
-        PoolCondition.health(pool),
+        pool.health(),
         capabilities(),
         Layout.PLAIN,
         options(pool));
   }
 
-  private static Pool.Options options(PoolView pool) {
-    var discards =
-        switch (pool.discard()) {
-          case IGNORE -> "ignore";
-          case NO_PASSDOWN -> "nopassdown";
-          case PASSDOWN -> "passdown";
-        };
+  private static Pool.Options options(PoolSummary pool) {
+    var options = pool.options();
+    var extension = options.autoExtension();
     return new Pool.Options(
-        discards,
-        pool.zeroNewBlocks(),
-        pool.errorIfNoSpace(),
+        PoolOptionChanges.word(options.discard()),
+        options.zeroNewBlocks(),
+        options.errorIfNoSpace(),
         pool.lowWaterBytes(),
-        pool.readOnly(),
-        pool.noSpaceTimeoutSeconds(),
-        Objects.requireNonNullElse(pool.autoExtendStepBytes(), 0L),
-        pool.autoExtendMaximumBytes(),
-        pool.commitPeriodSeconds());
+        options.readOnly(),
+        options.noSpaceTimeout().toSeconds(),
+        extension == null ? 0 : extension.stepBytes(),
+        extension == null ? null : extension.maximumBytes(),
+        options.commitPeriod().toSeconds());
   }
 
-  private static Usage data(PoolView pool) {
-    return usage(pool.dataSizeBytes(), pool.dataUsedBytes());
+  private static Usage data(PoolSummary pool) {
+    return usage(pool.status().dataTotalBytes(), pool.status().dataUsedBytes());
   }
 
-  private static Usage metadata(PoolView pool) {
-    return usage(pool.metadataSizeBytes(), pool.metadataUsedBytes());
+  private static Usage metadata(PoolSummary pool) {
+    return usage(pool.status().metadataTotalBytes(), pool.status().metadataUsedBytes());
   }
 
   private static Usage usage(long sizeBytes, long usedBytes) {
@@ -126,17 +121,17 @@ final class PoolInventory {
   }
 
   /// The pool that grows is watched by the very process that fills it.
-  private static Pool.@Nullable SelfExtension selfExtension(PoolView pool) {
-    var step = pool.autoExtendStepBytes();
-    if (step == null) {
+  private static Pool.@Nullable SelfExtension selfExtension(PoolSummary pool) {
+    var extension = pool.options().autoExtension();
+    if (extension == null) {
       return null;
     }
-    int free = percent(pool.lowWaterBytes(), pool.dataSizeBytes());
+    int free = percent(pool.lowWaterBytes(), pool.status().dataTotalBytes());
     return new Pool.SelfExtension(
         Math.clamp(100L - free, LEAST_THRESHOLD, LARGEST_THRESHOLD),
-        Math.max(1, percent(step, pool.dataSizeBytes())),
+        Math.max(1, percent(extension.stepBytes(), pool.status().dataTotalBytes())),
         true,
-        pool.autoExtendMaximumBytes());
+        extension.maximumBytes());
   }
 
   private static int percent(long part, long whole) {
@@ -144,7 +139,7 @@ final class PoolInventory {
   }
 
   private Set<Capability> capabilities() {
-    if (!PoolCondition.canBeChanged(state.pool())) {
+    if (!state.pool().canBeChanged()) {
       return Set.of();
     }
     var can =
@@ -155,15 +150,15 @@ final class PoolInventory {
             Capability.QUOTA,
             Capability.EXTERNAL_ORIGIN,
             Capability.EXTENDS_ITSELF);
-    if (state.pool().discard() != DiscardMode.IGNORE) {
+    if (state.pool().options().discard() != DiscardMode.IGNORE) {
       can.add(Capability.TRIM);
     }
     return can;
   }
 
-  private Volume volume(VolumeView volume) {
+  private Volume volume(io.lumeo.thin.Volume volume) {
     return new Volume(
-        volume.uuid(),
+        state.uuid(volume),
         volume.name(),
         state.pool().uuid(),
         volume.isSnapshot() ? Volume.Kind.THIN_SNAPSHOT : Volume.Kind.THIN,
@@ -172,7 +167,7 @@ final class PoolInventory {
         data(volume),
         state.origin(volume),
         OwnTags.createdIn(volume.tags()).orElse(volume.createdAt()),
-        new TreeSet<>(volume.tags()),
+        volume.tags(),
         true,
         !state.clients(volume).isEmpty(),
         volume.isSnapshot(),
@@ -185,7 +180,7 @@ final class PoolInventory {
 
   /// Snapshots are served by name but are not listed as exports. So every address is that of the
   /// first export with the volume's name as its path.
-  private @Nullable String address(VolumeView volume) {
+  private @Nullable String address(io.lumeo.thin.Volume volume) {
     var served = state.exports().isEmpty() ? null : state.exports().getFirst().address();
     if (served == null || OwnTags.isInTrash(volume.tags())) {
       return null;
@@ -195,17 +190,17 @@ final class PoolInventory {
         .replaceFirst("$1" + URLEncoder.encode(volume.name(), StandardCharsets.UTF_8));
   }
 
-  private static Usage data(VolumeView volume) {
-    return usage(volume.sizeBytes(), volume.mappedBytes());
+  private Usage data(io.lumeo.thin.Volume volume) {
+    return usage(volume.sizeBytes(), state.mappedBytes(volume));
   }
 
   private Health health() {
-    var pool = PoolCondition.health(state.pool());
+    var pool = state.pool().health();
     return pool.state() == Health.State.FAILED ? pool : Health.ok();
   }
 
-  private Set<Capability> capabilities(VolumeView volume) {
-    if (!PoolCondition.canBeChanged(state.pool())) {
+  private Set<Capability> capabilities(io.lumeo.thin.Volume volume) {
+    if (!state.pool().canBeChanged()) {
       return Set.of();
     }
     var can = EnumSet.of(Capability.THIN_SNAPSHOT, Capability.CLONE, Capability.TRASH);

@@ -1,58 +1,59 @@
 package io.lumeo.pools;
 
+import io.lumeo.block.StorageException;
 import io.lumeo.storage.OwnTags;
+import io.lumeo.thin.DeviceDetails;
+import io.lumeo.thin.ThinId;
+import io.lumeo.thin.Volume;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The state of a pool at one moment, for planning and for checking steps.
 ///
-/// Indexed by uuid and by name: a pool can have 100,000 volumes, and an inventory looks up the
-/// origin and clients of each.
-final class PoolState {
+/// @param clients the clients of each volume, by its name: one entry per connection
+record PoolState(
+    PoolSummary pool,
+    Index index,
+    List<ExportView> exports,
+    Map<String, List<String>> clients,
+    Instant takenAt) {
   /// How often a concurrently changing pool is read again.
   private static final int LOOKS = 5;
 
-  private final PoolView pool;
-  private final List<VolumeView> volumes;
-  private final List<ExportView> exports;
-  private final Instant takenAt;
-  private final Map<String, VolumeView> byUuid;
-  private final Map<String, VolumeView> byName;
+  /// The volumes by uuid and by name: a pool can have 100,000, and an inventory looks up the origin
+  /// of each.
+  static final class Index {
+    private final List<Volume> volumes;
+    private final Map<String, DeviceDetails> details;
+    private final Map<ThinId, String> uuids = new HashMap<>();
+    private final Map<String, Volume> byUuid = new HashMap<>();
+    private final Map<String, Volume> byName = new HashMap<>();
 
-  /// The clients of each volume, by its name.
-  private final Map<String, List<String>> clients = new HashMap<>();
-
-  PoolState(PoolView pool, List<VolumeView> volumes, List<ExportView> exports, Instant takenAt) {
-    this(
-        pool,
-        volumes,
-        index(volumes, VolumeView::uuid),
-        index(volumes, VolumeView::name),
-        exports,
-        takenAt);
+    /// @param details by name; a volume that was deleted a moment ago has none
+    Index(List<Volume> volumes, Function<Volume, ?> uuid, Map<String, DeviceDetails> details) {
+      this.volumes = volumes;
+      this.details = details;
+      for (var volume : volumes) {
+        uuids.put(volume.id(), uuid.apply(volume).toString());
+        byUuid.put(uuids.get(volume.id()), volume);
+        byName.put(volume.name(), volume);
+      }
+    }
   }
 
-  private PoolState(
-      PoolView pool,
-      List<VolumeView> volumes,
-      Map<String, VolumeView> byUuid,
-      Map<String, VolumeView> byName,
-      List<ExportView> exports,
-      Instant takenAt) {
-    this.pool = pool;
-    this.volumes = volumes;
-    this.byUuid = byUuid;
-    this.byName = byName;
-    this.exports = exports;
-    this.takenAt = takenAt;
+  PoolState(PoolSummary pool, Index index, List<ExportView> exports, Instant takenAt) {
+    this(pool, index, exports, new HashMap<>(), takenAt);
     for (var export : exports) {
       var all = clients.computeIfAbsent(export.name(), _ -> new ArrayList<>());
       all.addAll(export.clients());
@@ -62,96 +63,118 @@ final class PoolState {
     }
   }
 
-  private static Map<String, VolumeView> index(
-      List<VolumeView> volumes, Function<VolumeView, String> key) {
-    var index = HashMap.<String, VolumeView>newHashMap(volumes.size());
-    volumes.forEach(volume -> index.put(key.apply(volume), volume));
-    return index;
-  }
-
   /// Reads a pool's state. It is consistent unless others change the pool all the time; then each
   /// volume is right by itself, and the sequence is that before the listing, so that [#refreshed]
   /// does not take the list for current.
-  static PoolState read(VolumeService service, Instant now) throws IOException {
-    var pool = service.pool();
+  static PoolState read(OpenPool open, Instant now) throws IOException {
+    var pool = open.summary();
     for (int look = 1; ; look++) {
-      var volumes = service.list();
-      var exports = service.exports();
-      var after = service.pool();
+      var index = new Index(open.list(), open.volumes()::uuid, open.volumes().details());
+      var exports = open.exports();
+      var after = open.summary();
       boolean isConsistent = after.sequence() == pool.sequence();
       if (isConsistent || look == LOOKS) {
-        return new PoolState(isConsistent ? after : pool, volumes, exports, now);
+        return new PoolState(isConsistent ? after : pool, index, exports, now);
       }
       pool = after;
     }
+  }
+
+  /// Reads only the volumes that have these names, and no clients. The cost does not depend on how
+  /// many others there are.
+  static PoolState readNamed(Collection<String> names, OpenPool open, Instant now)
+      throws IOException {
+    var pool = open.summary();
+    var volumes = new ArrayList<Volume>();
+    for (var name : names) {
+      try {
+        volumes.add(open.volumes().get(name));
+      } catch (StorageException.NotFound _) {
+        // The name is free, which the state tells by having no such volume.
+      }
+    }
+    return new PoolState(pool, new Index(volumes, open.volumes()::uuid, Map.of()), List.of(), now);
   }
 
   /// This state brought up to date for planning. The volumes are listed again only if the pool's
   /// sequence has moved, so what they map may be out of date.
   ///
   /// @param withClients whether the plan depends on who is connected; if not, nobody may seem to be
-  PoolState refreshed(VolumeService service, boolean withClients, Instant now) throws IOException {
-    var current = service.pool();
+  PoolState refreshed(OpenPool open, boolean withClients, Instant now) throws IOException {
+    var current = open.summary();
     if (current.sequence() != pool.sequence() || !current.uuid().equals(pool.uuid())) {
-      return read(service, now);
+      return read(open, now);
     }
-    return new PoolState(
-        current, volumes, byUuid, byName, withClients ? service.exports() : List.of(), now);
+    return new PoolState(current, index, withClients ? open.exports() : List.of(), now);
   }
 
-  PoolView pool() {
-    return pool;
+  List<Volume> volumes() {
+    return index.volumes;
   }
 
-  List<VolumeView> volumes() {
-    return volumes;
+  Optional<Volume> volume(String uuid) {
+    return Optional.ofNullable(index.byUuid.get(uuid));
   }
 
-  List<ExportView> exports() {
-    return exports;
+  /// A volume that a guard has found in this state.
+  Volume get(String uuid) {
+    return Objects.requireNonNull(index.byUuid.get(uuid), uuid);
   }
 
-  Instant takenAt() {
-    return takenAt;
+  /// Whether the volume exists and meets the condition.
+  boolean has(String uuid, Predicate<Volume> condition) {
+    return volume(uuid).filter(condition).isPresent();
   }
 
-  Optional<VolumeView> volume(String uuid) {
-    return Optional.ofNullable(byUuid.get(uuid));
-  }
-
-  Optional<VolumeView> named(String name) {
-    return Optional.ofNullable(byName.get(name));
+  Optional<Volume> named(String name) {
+    return Optional.ofNullable(index.byName.get(name));
   }
 
   /// The volume of that name that the plan made.
-  Optional<VolumeView> made(String name, String plan) {
+  Optional<Volume> made(String name, String plan) {
     return named(name)
         .filter(volume -> OwnTags.runIn(volume.tags()).filter(plan::equals).isPresent());
   }
 
-  /// A volume's network clients: one entry per connection.
-  List<String> clients(VolumeView volume) {
+  String uuid(Volume volume) {
+    return Objects.requireNonNull(index.uuids.get(volume.id()), volume.name());
+  }
+
+  /// What it holds of the pool, shared or not.
+  long mappedBytes(Volume volume) {
+    var details = index.details.get(volume.name());
+    return details == null ? 0 : details.mappedBlocks() * pool.status().dataBlockBytes();
+  }
+
+  /// The pool's snapshot clock when it last took part in a snapshot or a rollback.
+  long snapshotTime(Volume volume) {
+    var details = index.details.get(volume.name());
+    return details == null ? 0 : details.snapshotTime();
+  }
+
+  List<String> clients(Volume volume) {
     return clients.getOrDefault(volume.name(), List.of());
   }
 
-  /// The uuid of a volume's origin, or null if it has none or it is unknown. A volume younger than
-  /// this one only reuses the name of a deleted origin. A copy from another system has the volume
-  /// there as its origin, whatever it began as here.
-  @Nullable String origin(VolumeView volume) {
+  /// The uuid of a volume's origin, or null if it has none or it is unknown. A copy from another
+  /// system has the volume there as its origin, whatever it began as here.
+  @Nullable String origin(Volume volume) {
     var tagged = OwnTags.originIn(volume.tags());
-    if (volume.origin() == null
-        || OwnTags.copiedIn(volume.tags()).isPresent()
-        || tagged.flatMap(this::volume).isPresent()) {
+    if (OwnTags.copiedIn(volume.tags()).isPresent() || tagged.flatMap(this::volume).isPresent()) {
       return tagged.orElse(null);
     }
-    return named(volume.origin())
-        .filter(origin -> !isYounger(origin, volume))
-        .map(VolumeView::uuid)
-        .or(() -> tagged)
-        .orElse(null);
+    return parent(volume).map(this::uuid).or(() -> tagged).orElse(null);
   }
 
-  static boolean isYounger(VolumeView one, VolumeView other) {
+  /// What the catalogue says a volume was made from, if that still exists. A younger volume only
+  /// reuses the name of a deleted origin.
+  Optional<Volume> parent(Volume volume) {
+    return Optional.ofNullable(volume.origin())
+        .flatMap(this::named)
+        .filter(one -> !isYounger(one, volume));
+  }
+
+  private static boolean isYounger(Volume one, Volume other) {
     var born = one.createdAt();
     var otherBorn = other.createdAt();
     return born != null && otherBorn != null && born.isAfter(otherBorn);

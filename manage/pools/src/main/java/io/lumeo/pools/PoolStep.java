@@ -10,14 +10,6 @@ import org.jspecify.annotations.Nullable;
 /// @param undo what takes it back while it is done, or null when nothing does
 record PoolStep(String title, PoolAction action, @Nullable PoolAction undo) {
 
-  static PoolStep of(String title, PoolAction action) {
-    return new PoolStep(title, action, null);
-  }
-
-  PoolStep undoneBy(PoolAction back) {
-    return new PoolStep(title, action, back);
-  }
-
   /// As others see it.
   ///
   /// @param options by which the command line names the pool

@@ -1,6 +1,5 @@
 package io.lumeo.pools;
 
-import io.lumeo.block.StorageException;
 import io.lumeo.storage.Difference;
 import io.lumeo.storage.Draft;
 import io.lumeo.storage.Outcome;
@@ -15,6 +14,7 @@ import io.lumeo.storage.StorageFailure.CommandFailed;
 import io.lumeo.storage.StorageFailure.Partial;
 import io.lumeo.storage.StorageFailure.Unreachable;
 import io.lumeo.storage.Words;
+import io.lumeo.thin.Volume;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -27,18 +27,15 @@ import java.util.TreeSet;
 
 /// Runs the steps of one plan in a pool. If the pool does not answer, a step's outcome is unknown.
 final class PoolSteps implements StepRunner<PoolStep> {
-  /// More volumes than this are cheaper to list than to ask for one by one.
-  private static final int MOST_ASKED_SINGLY = 16;
-
-  private final VolumeService pool;
+  private final OpenPool pool;
   private final InstantSource clock;
   private final PlanId plan;
   private final List<String> said = new ArrayList<>();
-  private PoolState before;
+  private final PoolState before;
   private PoolState now;
 
   /// @param before the pool as it was found
-  PoolSteps(VolumeService pool, InstantSource clock, PlanId plan, PoolState before) {
+  PoolSteps(OpenPool pool, InstantSource clock, PlanId plan, PoolState before) {
     this.pool = pool;
     this.clock = clock;
     this.plan = plan;
@@ -55,12 +52,12 @@ final class PoolSteps implements StepRunner<PoolStep> {
       throw new Cancelled("plan %s was stopped before it could %s".formatted(plan, step.title()));
     }
     try {
-      if (perform(step, progress, "look at the pool when it answers again")) {
-        lookAt(step.action().affected());
-      }
+      perform(step, progress, "look at the pool when it answers again");
     } catch (StepFailed failed) {
       throw failed.failure();
     }
+    var touched = draft.volumes().stream().map(before::get).toList();
+    lookAt(touched, step.action());
     progress.report("done", 1, 1);
     var volumes = new TreeSet<>(draft.volumes());
     volumes.addAll(made());
@@ -73,34 +70,21 @@ final class PoolSteps implements StepRunner<PoolStep> {
         effects,
         List.of(),
         null,
-        difference());
+        Difference.between(sizes(before, touched), sizes(now, now.volumes())));
   }
 
-  /// Looks at the pool and at these volumes only, and forgets the others.
-  private void lookAt(List<String> names) throws StorageFailure {
-    if (names.size() > MOST_ASKED_SINGLY) {
-      look();
-      return;
+  /// Looks at the pool and only at the volumes of one action, and forgets the others.
+  private void lookAt(List<Volume> touched, PoolAction action) throws StorageFailure {
+    var names = new ArrayList<>(action.newNames());
+    if (action instanceof PoolAction.Relabel relabel) {
+      names.add(relabel.newName());
+    } else {
+      touched.forEach(volume -> names.add(volume.name()));
     }
-    var were = new ArrayList<VolumeView>();
-    var are = new ArrayList<VolumeView>();
     try {
-      for (var name : names) {
-        before.named(name).ifPresent(were::add);
-        find(name).ifPresent(are::add);
-      }
-      now = new PoolState(pool.pool(), are, List.of(), clock.instant());
+      now = PoolState.readNamed(names, pool, clock.instant());
     } catch (IOException e) {
       throw PoolFailures.of("look at the pool after the change was made", e);
-    }
-    before = new PoolState(before.pool(), were, List.of(), before.takenAt());
-  }
-
-  private Optional<VolumeView> find(String name) throws IOException {
-    try {
-      return Optional.of(pool.get(name));
-    } catch (StorageException.NotFound _) {
-      return Optional.empty();
     }
   }
 
@@ -136,9 +120,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
 
   @Override
   public void run(PoolStep step, Progress progress) throws StepFailed, StorageFailure {
-    if (!perform(step, progress, "it is unfinished")) {
-      return;
-    }
+    perform(step, progress, "it is unfinished");
     look();
     if (!isRepeated(step) && !isDone(step)) {
       throw new StepFailed(
@@ -148,20 +130,16 @@ final class PoolSteps implements StepRunner<PoolStep> {
     }
   }
 
-  /// Returns false if the pool reported an error but the step proved to be done.
-  ///
   /// @param advice what to say when nobody knows whether it was done
-  private boolean perform(PoolStep step, Progress progress, String advice)
+  private void perform(PoolStep step, Progress progress, String advice)
       throws StepFailed, StorageFailure {
     try {
-      var words = step.action().run(pool, watched(step, progress));
-      if (!words.isEmpty()) {
-        said.add(words);
+      long freed = pool.run(step.action(), now, watched(step, progress));
+      if (step.action() instanceof PoolAction.Trim trim) {
+        said.add("%s given back by '%s'".formatted(Words.bytes(freed), trim.name()));
       }
-      return true;
     } catch (IOException e) {
       afterComplaint(step, PoolFailures.of(step.title(), e), advice);
-      return false;
     }
   }
 
@@ -183,7 +161,8 @@ final class PoolSteps implements StepRunner<PoolStep> {
               .formatted(plan, step.title(), complaint.getMessage(), advice),
           complaint);
     }
-    if (!isDone(step)) {
+    // Busy means that nothing was done; an effect that is there all the same is somebody else's.
+    if (complaint instanceof StorageFailure.Busy || !isDone(step)) {
       throw new StepFailed(complaint);
     }
   }
@@ -195,7 +174,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
       throw new AssertionError("nothing undoes '%s' of plan %s".formatted(step.title(), plan));
     }
     try {
-      undo.run(pool, io.lumeo.thin.Progress.NONE);
+      pool.run(undo, now, io.lumeo.thin.Progress.NONE);
     } catch (IOException e) {
       throw new Partial(
           "plan %s is half done, and one step could not be taken back, to %s: %s; the plan can be finished"
@@ -209,7 +188,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
   public Collection<String> made() {
     return now.volumes().stream()
         .filter(volume -> volume.tags().contains(OwnTags.run(plan)))
-        .map(VolumeView::uuid)
+        .map(now::uuid)
         .toList();
   }
 
@@ -217,7 +196,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
   @Override
   public List<String> effects() {
     var effects = new ArrayList<String>();
-    long freed = now.pool().dataFreeBytes() - before.pool().dataFreeBytes();
+    long freed = now.pool().status().dataFreeBytes() - before.pool().status().dataFreeBytes();
     if (freed != 0) {
       effects.add(
           "the pool has %s %s than before"
@@ -229,16 +208,16 @@ final class PoolSteps implements StepRunner<PoolStep> {
 
   @Override
   public Difference difference() {
-    return Difference.between(sizes(before), sizes(now));
+    return Difference.between(sizes(before, before.volumes()), sizes(now, now.volumes()));
   }
 
-  private static SortedMap<String, Long> sizes(PoolState look) {
+  private static SortedMap<String, Long> sizes(PoolState look, List<Volume> volumes) {
     var sizes = new TreeMap<String, Long>();
     var pool = look.pool();
     sizes.put(Difference.SEQUENCE, pool.sequence());
-    sizes.put(pool.uuid(), pool.dataSizeBytes());
-    sizes.put(pool.uuid() + " metadata", pool.metadataSizeBytes());
-    look.volumes().forEach(volume -> sizes.put(volume.uuid(), volume.sizeBytes()));
+    sizes.put(pool.uuid(), pool.status().dataTotalBytes());
+    sizes.put(pool.uuid() + " metadata", pool.status().metadataTotalBytes());
+    volumes.forEach(volume -> sizes.put(look.uuid(volume), volume.sizeBytes()));
     return sizes;
   }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.pools;
 
+import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.ChangeLocks;
@@ -28,15 +29,16 @@ import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.VolumeParts;
 import io.lumeo.storage.Words;
+import io.lumeo.thin.Volume;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -50,8 +52,8 @@ import org.jspecify.annotations.Nullable;
 /// time, those of other processes with the same state folder included.
 public final class PoolSystem implements StorageSystem {
   private final String name;
-  private final PoolPlanner planner;
   private final PlanJournal<PoolStep> journal;
+  private final List<String> options;
   private final ChangeLocks locks;
   private final InstantSource clock;
   private final RandomGenerator random;
@@ -90,8 +92,8 @@ public final class PoolSystem implements StorageSystem {
       throw new IllegalArgumentException("'%s' is not the name of a system".formatted(name));
     }
     this.name = name;
-    this.planner = new PoolPlanner(name, access.options());
     this.journal = new PlanJournal<>(stateFolder.resolve("plans").resolve(name), PoolStep.class);
+    this.options = access.options();
     this.locks = new ChangeLocks(stateFolder.resolve("locks").resolve(name));
     this.clock = clock;
     this.random = random;
@@ -122,10 +124,18 @@ public final class PoolSystem implements StorageSystem {
 
   @Override
   public Map<String, @Nullable Object> details(String uuid) throws StorageFailure {
-    var state = look();
-    return Records.fields(
-        state.pool().uuid().equals(uuid) ? state.pool() : PoolGuards.volume(state, uuid));
+    return with(pool -> {
+      if (pool.summary().uuid().equals(uuid)) {
+        return Records.fields(pool.pool());
+      }
+      var state = look(pool);
+      var volume = PoolGuards.volume(state, uuid);
+      return Records.fields(new VolumeDetails(volume.id().value(), state.snapshotTime(volume)));
+    });
   }
+
+  /// @param id the number of its thin device
+  private record VolumeDetails(int id, long snapshotTime) {}
 
   @Override
   public List<UsageSample> usage() throws StorageFailure {
@@ -137,8 +147,8 @@ public final class PoolSystem implements StorageSystem {
     return with(service -> {
       var state = look(service);
       PoolGuards.isThisPool(state, pool);
-      var snapshots = state.volumes().stream().filter(VolumeView::isSnapshot).toList();
-      return count(service, snapshots, Progress.none()).entrySet().stream()
+      var snapshots = state.volumes().stream().filter(Volume::isSnapshot).toList();
+      return count(service, state, snapshots, Progress.none()).entrySet().stream()
           .map(one -> new SnapshotSpace(one.getKey(), one.getValue(), one.getValue()))
           .toList();
     });
@@ -148,13 +158,15 @@ public final class PoolSystem implements StorageSystem {
   public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
       throws StorageFailure {
     return with(pool -> {
-      var wanted = look(pool).volumes().stream().filter(one -> volumes.contains(one.uuid()));
-      return count(pool, wanted.toList(), progress);
+      var state = look(pool);
+      var wanted = state.volumes().stream().filter(one -> volumes.contains(state.uuid(one)));
+      return count(pool, state, wanted.toList(), progress);
     });
   }
 
   private static Map<String, Long> count(
-      VolumeService pool, List<VolumeView> volumes, Progress progress) throws StorageFailure {
+      OpenPool pool, PoolState state, List<Volume> volumes, Progress progress)
+      throws StorageFailure {
     var bytes = new LinkedHashMap<String, Long>();
     for (var volume : volumes) {
       var what = "count what '%s' holds alone".formatted(volume.name());
@@ -171,12 +183,9 @@ public final class PoolSystem implements StorageSystem {
             "counting was stopped before '%s'".formatted(volume.name()));
       }
       try {
-        var counted = pool.show(volume.name(), watched);
-        if (counted.uuid().equals(volume.uuid())) {
-          bytes.put(volume.uuid(), Objects.requireNonNullElse(counted.exclusiveBytes(), 0L));
-        }
+        bytes.put(state.uuid(volume), pool.volumes().usage(volume.id(), watched).exclusiveBytes());
       } catch (StorageException.NotFound _) {
-        // It was deleted or renamed since it was listed, and is left out.
+        // It was deleted since it was listed, and is left out.
       } catch (IOException e) {
         throw PoolFailures.of(what, e);
       }
@@ -197,7 +206,19 @@ public final class PoolSystem implements StorageSystem {
       var newer = PoolGuards.volume(state, snapshot).name();
       var older = base == null ? null : PoolGuards.volume(state, base).name();
       try {
-        return ChangedExtent.delta(pool.changes(newer, older, begin, limit));
+        var written = new ArrayList<Extent>();
+        var emptied = new ArrayList<Extent>();
+        pool.volumes()
+            .changes(
+                newer,
+                older,
+                begin,
+                (offset, lengthBytes, kind) -> {
+                  (kind == ExtentState.HOLE ? emptied : written)
+                      .add(new Extent(offset, lengthBytes));
+                  return written.size() + emptied.size() < limit;
+                });
+        return new Delta(written, emptied);
       } catch (IOException e) {
         throw PoolFailures.of("tell what '%s' holds".formatted(newer), e);
       }
@@ -213,7 +234,7 @@ public final class PoolSystem implements StorageSystem {
       try {
         var found = PoolGuards.volume(look(use.pool()), volume);
         PoolParts.checkAccess(found.name(), found.tags(), writable);
-        return new PoolParts(found.name(), use.pool().open(found.name()), use, parts);
+        return new PoolParts(found.name(), use.pool().volumes().open(found.id()), use, parts);
       } catch (IOException | StorageFailure | RuntimeException e) {
         use.close();
         throw e;
@@ -227,7 +248,7 @@ public final class PoolSystem implements StorageSystem {
     return with(this::look);
   }
 
-  private PoolState look(VolumeService pool) throws StorageFailure {
+  private PoolState look(OpenPool pool) throws StorageFailure {
     try {
       var state = PoolState.read(pool, clock.instant());
       lastLook = state;
@@ -237,13 +258,22 @@ public final class PoolSystem implements StorageSystem {
     }
   }
 
-  /// The pool as a change has to know it. Lists the volumes only if they have changed.
-  private PoolState lookFor(Change change, VolumeService pool) throws StorageFailure {
+  /// The pool as a change has to know it. Lists the volumes only if they have changed, and not for
+  /// a snapshot of a known volume.
+  private PoolState lookFor(Change change, OpenPool pool) throws StorageFailure {
     var last = lastLook;
     if (last == null) {
       return look(pool);
     }
     try {
+      // Policies take many snapshots in a row, and each moves the sequence.
+      if (change instanceof Change.CreateSnapshot one && last.volume(one.volume()).isPresent()) {
+        var names = List.of(last.get(one.volume()).name(), one.name());
+        var few = PoolState.readNamed(names, pool, clock.instant());
+        if (few.volume(one.volume()).isPresent()) {
+          return few;
+        }
+      }
       var state = last.refreshed(pool, PoolPlanner.dependsOnClients(change), clock.instant());
       if (state.pool().sequence() != last.pool().sequence()) {
         lastLook = state;
@@ -255,14 +285,14 @@ public final class PoolSystem implements StorageSystem {
   }
 
   @FunctionalInterface
-  interface Work<T> {
-    T with(VolumeService pool) throws StorageFailure;
+  private interface Work<T> {
+    T with(OpenPool pool) throws StorageFailure, IOException;
   }
 
-  /// Does something with the pool, which is reached for it and let go of.
+  /// Opens the pool for the time of `work`.
   private <T> T with(Work<T> work) throws StorageFailure {
-    try {
-      return connections.with(work);
+    try (var use = connections.open()) {
+      return work.with(use.pool());
     } catch (IOException e) {
       throw PoolFailures.of("reach the pool of " + name, e);
     }
@@ -270,7 +300,10 @@ public final class PoolSystem implements StorageSystem {
 
   @Override
   public Plan plan(Change change) throws StorageFailure {
-    return plan(look(), change);
+    // A snapshot needs only two names, and those are always read anew.
+    return change instanceof Change.CreateSnapshot
+        ? planFromLastLook(change)
+        : plan(look(), change);
   }
 
   @Override
@@ -278,12 +311,16 @@ public final class PoolSystem implements StorageSystem {
     return plan(with(pool -> lookFor(change, pool)), change);
   }
 
+  private Draft<PoolStep> draft(PoolState state, Change change, PlanId id) throws StorageFailure {
+    return new PoolPlanner(state, id).plan(change).finished(name, options, change);
+  }
+
   /// A client that has just hung up may still be listed for a moment, so it is waited for.
   private Plan plan(PoolState first, Change change) throws StorageFailure {
     var waiting = new RetryWindow(clientGrace, Duration.ofMillis(20));
     for (var state = first; ; state = with(pool -> lookFor(change, pool))) {
       try {
-        return planner.plan(state, change, PlanId.at(clock.instant(), random)).plan();
+        return draft(state, change, PlanId.at(clock.instant(), random)).plan();
       } catch (StorageFailure.Busy inUse) {
         if (clientGrace.isZero() || !waiting.goesOn()) {
           throw inUse;
@@ -297,7 +334,7 @@ public final class PoolSystem implements StorageSystem {
     var state = lastLook;
     return state == null
         ? StorageSystem.super.preview(change)
-        : planner.plan(state, change, PlanId.at(clock.instant(), random)).plan();
+        : draft(state, change, PlanId.at(clock.instant(), random)).plan();
   }
 
   @Override
@@ -320,7 +357,7 @@ public final class PoolSystem implements StorageSystem {
     }
   }
 
-  private Outcome run(VolumeService pool, PoolState state, Draft<PoolStep> draft, Progress progress)
+  private Outcome run(OpenPool pool, PoolState state, Draft<PoolStep> draft, Progress progress)
       throws StorageFailure {
     return draft.steps().size() == 1
         ? new PoolSteps(pool, clock, new PlanId(draft.plan().id()), state)
@@ -329,7 +366,7 @@ public final class PoolSystem implements StorageSystem {
   }
 
   private PlanExecution<PoolStep> execution(
-      VolumeService pool, Progress progress, PlanEntry<PoolStep> entry, PoolState state) {
+      OpenPool pool, Progress progress, PlanEntry<PoolStep> entry, PoolState state) {
     var steps = new PoolSteps(pool, clock, new PlanId(entry.id()), state);
     return new PlanExecution<>(steps, journal, progress, entry);
   }
@@ -350,7 +387,7 @@ public final class PoolSystem implements StorageSystem {
           "the pool of %s is at sequence %d and the plan was made at %d; plan again"
               .formatted(name, state.pool().sequence(), plan.sequence()));
     }
-    var draft = planner.plan(state, plan.change(), new PlanId(plan.id()));
+    var draft = draft(state, plan.change(), new PlanId(plan.id()));
     if (!draft.doesTheSameAs(plan) || !draft.plan().preconditions().equals(plan.preconditions())) {
       throw new Moved("the pool has changed, and the plan would be another now; plan again");
     }

@@ -63,8 +63,8 @@ class CopiesBetweenPoolsTest {
     }
 
     @Override
-    public VolumeService connect() throws IOException {
-      return LocalVolumes.open(PoolFiles.in(directory));
+    public OpenPool connect() throws IOException {
+      return OpenPool.open(PoolFiles.in(directory));
     }
 
     @Override
@@ -93,7 +93,7 @@ class CopiesBetweenPoolsTest {
     /// All that a volume holds.
     byte[] content(String name) throws IOException {
       try (var pool = connect();
-          var device = pool.open(name)) {
+          var device = pool.volumes().open(name)) {
         var bytes = new byte[(int) device.sizeBytes()];
         device.read(0, MemorySegment.ofArray(bytes));
         return bytes;
@@ -106,7 +106,7 @@ class CopiesBetweenPoolsTest {
 
     void change(Writing writing) throws IOException {
       try (var pool = connect();
-          var device = pool.open("v")) {
+          var device = pool.volumes().open("v")) {
         writing.to(device);
       }
     }
@@ -173,7 +173,7 @@ class CopiesBetweenPoolsTest {
     }
     if (time == 2) {
       try (var pool = here.connect()) {
-        pool.change("v", VolumeChange.size(size + 512L * (1 + random.nextInt(3000))));
+        pool.volumes().resize("v", size + 512L * (1 + random.nextInt(3000)));
       }
     }
   }
@@ -229,8 +229,7 @@ class CopiesBetweenPoolsTest {
   @Test
   void aPoolThatDoesNotZeroNewBlocksTakesNoCopies() throws Exception {
     try (var pool = there.connect()) {
-      pool.changePool(
-          new PoolChange(null, null, null, null, false, null, null, null, null, null, null));
+      pool.volumes().setOptions(pool.volumes().options().withZeroNewBlocks(false));
     }
     here.write(0, 1, new Random(1));
     var snapshot = here.snapshot("s");

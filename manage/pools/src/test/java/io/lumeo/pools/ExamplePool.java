@@ -13,9 +13,6 @@ import io.lumeo.thin.Volumes;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -28,13 +25,11 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /// A real pool that is served by this process, as a server would, and can be made to fail at any
-/// change: what is asked of it goes through a [VolumeService] that counts.
+/// change: its [OpenPool] counts what is asked of it.
 final class ExamplePool implements PoolAccess, AutoCloseable {
   static final long BLOCK = 64 << 10;
   static final long MIB = 1 << 20;
   static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
-  private static final Set<String> CHANGES =
-      Set.of("changePool", "create", "snapshot", "change", "rollback", "trim", "delete");
 
   /// What happens at a change.
   enum Trouble {
@@ -48,6 +43,10 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
     ANSWER_IS_LOST,
     /// It is not done, and from then on the server does not answer.
     SERVER_IS_GONE
+  }
+
+  interface Interference {
+    void run() throws IOException;
   }
 
   /// The end of our process.
@@ -69,6 +68,10 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
   private boolean gone;
   private boolean servesAll;
   int listings;
+
+  /// What somebody else does between the last check of each change and the change.
+  Interference meanwhile = () -> {};
+
   Instant now = NOW;
   PoolSystem system;
 
@@ -105,41 +108,41 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
   }
 
   @Override
-  public VolumeService connect() throws IOException {
-    var local = new LocalVolumes(volumes, servesAll ? this::all : () -> List.copyOf(exports));
-    return (VolumeService)
-        Proxy.newProxyInstance(
-            VolumeService.class.getClassLoader(),
-            new Class<?>[] {VolumeService.class},
-            (_, method, arguments) -> {
-              if (method.getName().equals("close")) {
-                return null; // it stays open, as in a server
-              }
-              return answer(local, method, arguments);
-            });
-  }
-
-  private Object answer(VolumeService local, Method method, Object[] arguments) throws Throwable {
-    if (gone) {
-      throw new StorageException.Failed("the server does not answer");
-    }
-    if (method.getName().equals("list")) {
-      listings++;
-    }
-    boolean troubled = CHANGES.contains(method.getName()) && changes++ == troubleAt;
-    if (troubled) {
-      metTrouble = true;
-      before();
-    }
-    try {
-      var answer = method.invoke(local, arguments);
-      if (troubled) {
-        after();
+  public OpenPool connect() throws IOException {
+    return new OpenPool(volumes, servesAll ? this::all : () -> List.copyOf(exports)) {
+      @Override
+      PoolSummary summary() throws IOException {
+        if (gone) {
+          throw new StorageException.Failed("the server does not answer");
+        }
+        return super.summary();
       }
-      return answer;
-    } catch (InvocationTargetException e) {
-      throw e.getCause();
-    }
+
+      @Override
+      public List<io.lumeo.thin.Volume> list() {
+        listings++;
+        return super.list();
+      }
+
+      @Override
+      long run(PoolAction action, PoolState state, io.lumeo.thin.Progress progress)
+          throws IOException {
+        boolean troubled = changes++ == troubleAt;
+        if (troubled) {
+          metTrouble = true;
+          before();
+        }
+        meanwhile.run();
+        long freed = super.run(action, state, progress);
+        if (troubled) {
+          after();
+        }
+        return freed;
+      }
+
+      @Override
+      public void close() {} // it stays open, as in a server
+    };
   }
 
   private void before() throws IOException {

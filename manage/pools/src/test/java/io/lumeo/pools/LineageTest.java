@@ -1,16 +1,14 @@
 package io.lumeo.pools;
 
-import static org.assertj.core.api.Assertions.assertThatCode;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.block.StorageException;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.Progress;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -21,12 +19,12 @@ class LineageTest {
 
   @TempDir Path directory;
 
-  private LocalVolumes volumes;
+  private Volumes volumes;
 
   @BeforeEach
   void makeAPool() throws IOException {
     var format = new Volumes.Format(64 << 10, 64 * MIB, 0, PoolOptions.DEFAULT);
-    volumes = new LocalVolumes(Volumes.create(PoolFiles.in(directory), format), Serving.NOBODY);
+    volumes = Volumes.create(PoolFiles.in(directory), format);
   }
 
   @AfterEach
@@ -35,29 +33,28 @@ class LineageTest {
   }
 
   private void volume(String name) throws IOException {
-    volumes.create(VolumeRequest.empty(name, MIB));
+    volumes.createVolume(name, MIB, Set.of(), null, null);
   }
 
   private void snapshot(String origin, String name) throws IOException {
-    volumes.snapshot(List.of(new SnapshotRequest(name, origin, List.of())));
+    volumes.createSnapshot(name, origin, Set.of());
   }
 
   private void copy(String origin, String name) throws IOException {
-    volumes.create(VolumeRequest.clone(name, origin, List.of()));
+    volumes.createClone(name, origin, Set.of());
   }
 
-  private void assertRelated(String volume, String snapshot) {
-    assertThatCode(() -> check(volume, snapshot)).doesNotThrowAnyException();
+  private void assertRelated(String volume, String snapshot) throws IOException {
+    assertThat(mayMeet(volume, snapshot)).isTrue();
   }
 
-  private void assertStrange(String volume, String snapshot) {
-    assertThatThrownBy(() -> check(volume, snapshot))
-        .isInstanceOf(StorageException.Unsupported.class)
-        .hasMessageContaining("has nothing in common with '" + volume + "'");
+  private void assertStrange(String volume, String snapshot) throws IOException {
+    assertThat(mayMeet(volume, snapshot)).isFalse();
   }
 
-  private void check(String volume, String snapshot) throws IOException {
-    new Lineage(volumes).requireRelated(volumes.get(volume), volumes.get(snapshot));
+  private boolean mayMeet(String volume, String snapshot) throws IOException {
+    var state = PoolState.read(new OpenPool(volumes, Serving.NOBODY), ExamplePool.NOW);
+    return Lineage.of(state, volumes.get(volume)).mayMeet(Lineage.of(state, volumes.get(snapshot)));
   }
 
   @Test
@@ -101,7 +98,7 @@ class LineageTest {
   void aNewNameChangesNothing() throws Exception {
     volume("v");
     snapshot("v", "s");
-    volumes.change("v", new VolumeChange("renamed", null, null, null, null));
+    volumes.rename("v", "renamed");
 
     assertRelated("renamed", "s");
   }

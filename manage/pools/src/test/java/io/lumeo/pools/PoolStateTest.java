@@ -2,10 +2,12 @@ package io.lumeo.pools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.thin.ThinId;
 import io.lumeo.thin.Volume;
 import java.nio.file.Path;
 import java.util.AbstractList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,12 +40,17 @@ class PoolStateTest {
   @Test
   void howOftenAVolumeIsLookedAtDoesNotDependOnHowManyThereAre(@TempDir Path folder)
       throws Exception {
-    var volumes = new Counted<VolumeView>(PoolStateTest::snapshot);
+    var volumes = new Counted<Volume>(PoolStateTest::snapshot);
     var exports =
         new Counted<ExportView>(
             i -> new ExportView("v" + i, null, null, 512, true, 2, List.of("127.0.0.1:" + i)));
     try (var example = new ExamplePool(folder)) {
-      var state = new PoolState(example.connect().pool(), volumes, exports, ExamplePool.NOW);
+      var state =
+          new PoolState(
+              example.connect().summary(),
+              new PoolState.Index(volumes, one -> "uuid" + one.id().value(), Map.of()),
+              exports,
+              ExamplePool.NOW);
 
       var last = PoolInventory.of("s", state).volumes().getLast();
 
@@ -55,21 +62,16 @@ class PoolStateTest {
     assertThat(exports.taken).isLessThan(10 * MANY);
   }
 
-  private static VolumeView snapshot(int i) {
-    return new VolumeView(
+  private static Volume snapshot(int i) {
+    return new Volume(
         "v" + i,
-        Volume.Kind.SNAPSHOT,
-        i,
+        new ThinId(i),
         512,
-        0,
-        null,
-        null,
+        Volume.Kind.SNAPSHOT,
         "v" + (i - 1),
         ExamplePool.NOW,
-        List.of(),
+        ExamplePool.tags(),
         null,
-        null,
-        i,
-        "uuid" + i);
+        null);
   }
 }

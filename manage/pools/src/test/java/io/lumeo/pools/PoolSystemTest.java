@@ -37,6 +37,7 @@ import io.lumeo.storage.Volume;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolMode;
+import io.lumeo.thin.PoolStatus;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -194,11 +195,11 @@ class PoolSystemTest {
 
   @Test
   void aPoolThatIsOpenElsewhereIsBusyAndOneThatIsNotThereIsNotFound() throws Exception {
-    var elsewhere = system(() -> new LocalVolumes(open(folder), Serving.NOBODY));
+    var elsewhere = system(() -> new OpenPool(open(folder), Serving.NOBODY));
     assertThatThrownBy(elsewhere::inventory)
         .isInstanceOf(Busy.class)
         .hasMessageContaining("could not reach the pool of other");
-    var nowhere = system(() -> new LocalVolumes(open(folder.resolve("no")), Serving.NOBODY));
+    var nowhere = system(() -> new OpenPool(open(folder.resolve("no")), Serving.NOBODY));
     assertThatThrownBy(nowhere::usage).isInstanceOf(NotFound.class);
   }
 
@@ -208,14 +209,14 @@ class PoolSystemTest {
 
   @FunctionalInterface
   private interface Opening {
-    VolumeService open() throws IOException;
+    OpenPool open() throws IOException;
   }
 
   private PoolSystem system(Opening opening) {
     var access =
         new PoolAccess() {
           @Override
-          public VolumeService connect() throws IOException {
+          public OpenPool connect() throws IOException {
             return opening.open();
           }
 
@@ -231,7 +232,7 @@ class PoolSystemTest {
   void aPoolThatNobodyServesIsOpenedForEachLookAndEachChange() throws Exception {
     pool.foreign("v");
     pool.close();
-    var system = system(() -> new LocalVolumes(open(folder), Serving.NOBODY));
+    var system = system(() -> new OpenPool(open(folder), Serving.NOBODY));
     var volume = system.inventory().volume("pool/v").orElseThrow();
     var outcome = system.apply(system.plan(snapshot(volume.uuid(), "s")), Progress.none());
     assertThat(outcome.result()).isEqualTo(Result.DONE);
@@ -245,7 +246,7 @@ class PoolSystemTest {
   void threadsOfOneSystemWaitForEachOtherAtAPoolThatNobodyServes() throws Exception {
     pool.foreign("v");
     pool.close();
-    var system = system(() -> new LocalVolumes(open(folder), Serving.NOBODY));
+    var system = system(() -> new OpenPool(open(folder), Serving.NOBODY));
     Callable<Inventory> look = system::inventory;
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var looks = threads.invokeAll(Collections.nCopies(16, look));
@@ -830,6 +831,71 @@ class PoolSystemTest {
   }
 
   @Test
+  void snapshotsInARowDoNotListThePoolAgain() throws Exception {
+    var v = pool.foreign("v");
+    int listings = pool.listings;
+    pool.apply(snapshot(v, "a"));
+    pool.apply(snapshot(v, "b"));
+    assertThatThrownBy(() -> pool.apply(snapshot(v, "a"))).isInstanceOf(AlreadyExists.class);
+    assertThat(pool.listings).isEqualTo(listings);
+    pool.volumes.rename("v", "w");
+    pool.foreign("other");
+    pool.volumes.rename("w", "x");
+    pool.volumes.rename("other", "w");
+    pool.apply(snapshot(v, "c"));
+    assertThat(pool.volumes.get("c").origin()).isEqualTo("x");
+  }
+
+  @Test
+  void aChangeHitsItsVolumeEvenIfAnotherTakesItsNameAtThatInstant() throws Exception {
+    var v = pool.foreign("v");
+    var other = pool.foreign("other");
+    pool.write("v", 1);
+    pool.meanwhile =
+        () -> {
+          pool.volumes.rename("v", "between");
+          pool.volumes.rename("other", "v");
+          pool.volumes.rename("between", "other");
+        };
+    pool.apply(snapshot(v, "s"));
+    pool.apply(new Change.CreateClone(v, "c", true, tags()));
+    var grown = pool.apply(new Change.ExtendVolume(v, 2 * MIB, WithFileSystem.LEAVE));
+    assertThat(List.of(pool.read("s"), pool.read("c"))).containsOnly(1);
+    assertThat(pool.system.inventory().volume(v).orElseThrow().sizeBytes()).isEqualTo(2 * MIB);
+    assertThat(pool.system.inventory().volume(other).orElseThrow().sizeBytes()).isEqualTo(MIB);
+    assertThat(grown.volumes()).containsExactly(v);
+  }
+
+  @Test
+  void ofTwoExtensionsFromTheSameSizeOneIsRefusedAsStale() throws Exception {
+    var v = pool.foreign("v");
+    var plan = pool.system.plan(new Change.ExtendVolume(v, 3 * MIB, WithFileSystem.LEAVE));
+    pool.volumes.resize("v", 2 * MIB);
+    assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(Moved.class);
+    pool.meanwhile = () -> pool.volumes.resize("v", 3 * MIB);
+    assertThatThrownBy(() -> pool.apply(plan.change()))
+        .isInstanceOf(Busy.class)
+        .hasMessageContaining("the size of 'v' was changed meanwhile");
+  }
+
+  @Test
+  void aFullPoolRefusesASafetySnapshotAndRollsBackWithout() throws Exception {
+    var v = pool.foreign("v");
+    var s = pool.snapshot("v", "s");
+    pool.volumes.createVolume("large", 32 * MIB, Set.of(), null, null);
+    try (var device = pool.volumes.open("large")) {
+      var bytes =
+          java.lang.foreign.MemorySegment.ofArray(new byte[(int) (17 * MIB)]).fill((byte) 1);
+      assertThatThrownBy(() -> device.write(0, bytes)).isInstanceOf(IOException.class);
+    }
+    assertRefused(
+        new Change.RollBack(v, s, true, "before"),
+        StorageFailure.OutOfSpace.class,
+        "no data block is free");
+    assertThat(pool.apply(new Change.RollBack(v, s, true, null)).result()).isEqualTo(Result.DONE);
+  }
+
+  @Test
   void aListingThatWasOvertakenIsNotUsedForTheNextPlan() throws Exception {
     var v = pool.foreign("v");
     Serving renamesAfterEachListing =
@@ -838,7 +904,7 @@ class PoolSystemTest {
           pool.volumes.rename(name, name + "x");
           return List.of();
         };
-    var overtaken = PoolState.read(new LocalVolumes(pool.volumes, renamesAfterEachListing), NOW);
+    var overtaken = PoolState.read(new OpenPool(pool.volumes, renamesAfterEachListing), NOW);
     assertThat(overtaken.refreshed(pool.connect(), false, NOW).volume(v).orElseThrow().name())
         .isEqualTo(pool.volumes.list().getFirst().name());
   }
@@ -899,7 +965,7 @@ class PoolSystemTest {
   void aReadOnlyPoolIsShownAndNotChanged() throws Exception {
     pool.foreign("v");
     pool.close();
-    var system = system(() -> new LocalVolumes(readOnly(), Serving.NOBODY));
+    var system = system(() -> new OpenPool(readOnly(), Serving.NOBODY));
     var seen = system.inventory().pools().getFirst();
     assertThat(seen.health().state()).isEqualTo(Health.State.READ_ONLY);
     assertThat(seen.capabilities()).isEmpty();
@@ -999,7 +1065,7 @@ class PoolSystemTest {
 
   @Test
   void eachModeOfThePoolIsAHealthOfItsOwn() throws Exception {
-    var now = new LocalVolumes(pool.volumes, Serving.NOBODY).pool();
+    var now = pool.connect().summary();
     assertThat(health(now, PoolMode.WRITE, false)).isEqualTo(Health.State.OK);
     assertThat(health(now, PoolMode.WRITE, true)).isEqualTo(Health.State.READ_ONLY);
     assertThat(health(now, PoolMode.OUT_OF_METADATA_SPACE, false))
@@ -1008,41 +1074,27 @@ class PoolSystemTest {
     assertThat(health(now, PoolMode.FAIL, true)).isEqualTo(Health.State.FAILED);
   }
 
-  private static Health.State health(PoolView now, PoolMode mode, boolean needsCheck) {
-    var pool =
-        new PoolView(
-            now.name(),
-            now.metadata(),
-            now.data(),
+  private static Health.State health(PoolSummary now, PoolMode mode, boolean needsCheck) {
+    var status =
+        new PoolStatus(
             mode,
             needsCheck,
-            now.transactionId(),
-            now.dataBlockSizeBytes(),
-            now.dataSizeBytes(),
-            now.dataUsedBytes(),
-            now.dataFreeBytes(),
-            now.metadataSizeBytes(),
-            now.metadataUsedBytes(),
-            now.lowWaterBytes(),
-            now.discard(),
-            now.zeroNewBlocks(),
-            now.readOnly(),
-            now.errorIfNoSpace(),
-            now.noSpaceTimeoutSeconds(),
-            now.commitPeriodSeconds(),
-            now.autoExtendStepBytes(),
-            now.autoExtendMaximumBytes(),
-            now.volumeCount(),
-            now.snapshotCount(),
-            now.virtualSizeBytes(),
-            now.overProvisioning(),
-            now.overProvisioningWithoutSnapshots(),
-            now.snapshotTime(),
-            now.snapshotTicksLeft(),
-            now.metadataSnapshotBlock(),
-            now.sequence(),
-            now.uuid());
-    var inventory = PoolInventory.of("s", new PoolState(pool, List.of(), List.of(), NOW));
+            0,
+            BLOCK,
+            1,
+            512,
+            1,
+            0,
+            256,
+            null,
+            DiscardMode.PASSDOWN,
+            false,
+            0,
+            9,
+            0);
+    var pool = new PoolSummary(now.name(), now.uuid(), 0, status, now.options());
+    var none = new PoolState.Index(List.of(), _ -> "", Map.of());
+    var inventory = PoolInventory.of("s", new PoolState(pool, none, List.of(), NOW));
     var health = inventory.pools().getFirst().health();
     assertThat(health.isOk() || !health.reason().isEmpty()).isTrue();
     return health.state();

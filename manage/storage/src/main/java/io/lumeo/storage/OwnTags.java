@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Lumeo's own volume tags. They are stored with the volume, by LVM or in the pool's catalogue, so
@@ -261,12 +262,23 @@ public final class OwnTags {
     return tag.startsWith("lumeo.");
   }
 
-  /// The tags that lists show: those of people, of a policy and of a hold. Lumeo's bookkeeping is
-  /// left out.
+  /// The tags as lists show them: those of people, then a hold and a policy in words. Lumeo's other
+  /// records are left out.
   public static List<String> forPeople(Collection<String> tags) {
-    return tags.stream()
-        .filter(tag -> !isRecord(tag) || tag.startsWith(POLICY) || tag.startsWith(HOLD))
+    return Stream.of(
+            tags.stream().filter(tag -> !isRecord(tag)),
+            valueOf(POLICY, tags).map("policy %s"::formatted).stream(),
+            tags.stream()
+                .filter(tag -> tag.startsWith(HOLD))
+                .map(tag -> "held by " + tag.substring(HOLD.length())))
+        .flatMap(words -> words)
         .toList();
+  }
+
+  /// The tags of people in a sentence: `the tags a, b` or `no tags`.
+  public static String inWords(Collection<String> tags) {
+    var shown = tags.stream().filter(tag -> !isRecord(tag)).toList();
+    return shown.isEmpty() ? "no tags" : "the tags " + String.join(", ", shown);
   }
 
   private static boolean isReserved(String tag) {

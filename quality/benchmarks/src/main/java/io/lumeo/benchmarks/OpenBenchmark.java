@@ -44,10 +44,10 @@ final class OpenBenchmark {
     var files = PoolFiles.in(folder);
     var format = new Volumes.Format(64 << 10, 1L << 30, 256L << 20, PoolOptions.DEFAULT);
     try (var volumes = Volumes.create(files, format)) {
-      volumes.createVolume("origin", 256L << 20, Set.of(), null, null);
+      var origin = volumes.createVolume("origin", 256L << 20, Set.of(), null, null);
       volumes.createSnapshots(
           IntStream.range(1, DEVICES)
-              .mapToObj(i -> new Volumes.SnapshotRequest("s" + i, "origin", Set.of()))
+              .mapToObj(i -> new Volumes.SnapshotRequest("s" + i, origin.id(), Set.of()))
               .toList());
     }
     return files;

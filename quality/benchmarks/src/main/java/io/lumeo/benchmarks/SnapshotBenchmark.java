@@ -1,12 +1,10 @@
 package io.lumeo.benchmarks;
 
 import io.lumeo.benchmarks.Figure.Target;
-import io.lumeo.pools.LocalVolumes;
+import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
 import io.lumeo.pools.Serving;
-import io.lumeo.pools.SnapshotRequest;
-import io.lumeo.pools.VolumeService;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
@@ -64,9 +62,10 @@ final class SnapshotBenchmark {
         Files.createTempDirectory(Files.isWritable(shared) ? shared : scratch, "lumeo-snapshot");
     try (var volumes = Volumes.open(LargePool.make(folder, mappedBytes), null)) {
       if (behind > 0) {
+        var origin = volumes.get(LargePool.VOLUME).id();
         volumes.createSnapshots(
             IntStream.range(0, behind)
-                .mapToObj(i -> new Volumes.SnapshotRequest("s" + i, LargePool.VOLUME, Set.of()))
+                .mapToObj(i -> new Volumes.SnapshotRequest("s" + i, origin, Set.of()))
                 .toList());
       }
       return measurement.of(volumes);
@@ -96,11 +95,11 @@ final class SnapshotBenchmark {
   /// In turns: a snapshot through [PoolSystem], planned and applied, and one asked of the pool
   /// directly. Both are deleted again, since a plan costs more with every volume there is.
   private static Figure plans(String what, Volumes volumes) throws IOException, StorageFailure {
-    var direct = new LocalVolumes(volumes, Serving.NOBODY).lend();
+    var direct = new OpenPool(volumes, Serving.NOBODY).lend();
     var state = volumes.files().metadata().resolveSibling("state");
     var system =
-        new PoolSystem("pool", new OpenPool(direct), state, InstantSource.system(), new Random(1));
-    var origin = direct.get(LargePool.VOLUME).uuid();
+        new PoolSystem("pool", new Lent(direct), state, InstantSource.system(), new Random(1));
+    var origin = volumes.uuid(volumes.get(LargePool.VOLUME)).toString();
     var change = new Change.CreateSnapshot(origin, "planned", null, true, true, new TreeSet<>());
     var planned = new ArrayList<Double>();
     var asked = new ArrayList<Double>();
@@ -108,7 +107,7 @@ final class SnapshotBenchmark {
       var began = System.nanoTime();
       system.apply(system.plan(change), Progress.none());
       var between = System.nanoTime();
-      direct.snapshot(List.of(new SnapshotRequest("direct", LargePool.VOLUME, List.of())));
+      volumes.createSnapshot("direct", LargePool.VOLUME, Set.of());
       if (round >= WARM_UP_ROUNDS) {
         asked.add((System.nanoTime() - between) / 1e6);
         planned.add((between - began) / 1e6);
@@ -119,9 +118,9 @@ final class SnapshotBenchmark {
     return figure(what, Medians.median(planned), Medians.median(asked), new Target.None());
   }
 
-  private record OpenPool(LocalVolumes pool) implements PoolAccess {
+  private record Lent(OpenPool pool) implements PoolAccess {
     @Override
-    public VolumeService connect() {
+    public OpenPool connect() {
       return pool;
     }
 

@@ -2,11 +2,10 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.pools.LocalVolumes;
+import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
 import io.lumeo.pools.Serving;
-import io.lumeo.pools.VolumeService;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.thin.PoolFiles;
@@ -50,23 +49,33 @@ class OperationsOnOwnPoolTest extends OperationsSuite {
   private record InProcess(Path folder, Volumes volumes, Writer writer) implements Place {
     @Override
     public StorageSystem system() {
-      return system(() -> new LocalVolumes(volumes, Serving.NOBODY));
+      return system(() -> new OpenPool(volumes, Serving.NOBODY).lend());
     }
 
+    /// Dies at the second step of completing a copy.
     StorageSystem dyingHalfway() {
-      return system(() -> WatchedVolumes.dyingHalfway(new LocalVolumes(volumes, Serving.NOBODY)));
+      return system(() ->
+          new OpenPool(volumes, Serving.NOBODY) {
+            @Override
+            public void relabel(io.lumeo.thin.Volume volume, String name, Set<String> tags) {
+              throw new Died();
+            }
+
+            @Override
+            public void close() {}
+          });
     }
 
     private interface Connection {
-      VolumeService open() throws IOException;
+      OpenPool open() throws IOException;
     }
 
     private StorageSystem system(Connection connection) {
       var access =
           new PoolAccess() {
             @Override
-            public VolumeService connect() throws IOException {
-              return WatchedVolumes.staysOpen(connection.open());
+            public OpenPool connect() throws IOException {
+              return connection.open();
             }
 
             @Override

@@ -10,8 +10,6 @@ import io.lumeo.copies.CopyRequest;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
-import io.lumeo.pools.SnapshotRequest;
-import io.lumeo.pools.VolumeRequest;
 import io.lumeo.rest.client.DirectoryPool;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.InspectionRequest;
@@ -30,6 +28,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -115,13 +114,13 @@ class SnapshotCopiesIT {
     assertThat(sum(access, "two")).isEqualTo(sum(guest, "vg/two", Long.MAX_VALUE));
 
     long size = 8 * MIB + 512;
-    try (var volumes = access.connect()) {
-      volumes.create(VolumeRequest.empty("small", size));
-      try (var device = volumes.open("small")) {
+    try (var open = access.connect()) {
+      open.volumes().createVolume("small", size, Set.of(), null, null);
+      try (var device = open.volumes().open("small")) {
         device.write(
             size - MIB - 7, MemorySegment.ofArray(Contents.random(new Random(2), 1 << 20)));
       }
-      volumes.snapshot(List.of(new SnapshotRequest("odd", "small", List.of())));
+      open.volumes().createSnapshot("odd", "small", Set.of());
     }
     var odd = own.outline().volume("pool/odd").orElseThrow().uuid();
     copy(own, odd, guest.system, pool(guest).uuid(), "odd");
@@ -138,8 +137,8 @@ class SnapshotCopiesIT {
   }
 
   private static String sum(PoolAccess pool, String volume) throws IOException {
-    try (var volumes = pool.connect();
-        var device = volumes.open(volume)) {
+    try (var open = pool.connect();
+        var device = open.volumes().open(volume)) {
       return Contents.sha256(device);
     }
   }

@@ -3,6 +3,7 @@ package io.lumeo.cli.pools;
 import io.lumeo.block.TrustedFolder;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Size;
+import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.Serving;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
@@ -43,7 +44,7 @@ final class PoolCreate implements Callable<Integer> {
       TrustedFolder.make(change.directory()).close();
     }
     try (var volumes = Volumes.create(files, format)) {
-      var pool = new io.lumeo.pools.LocalVolumes(volumes, Serving.NOBODY).pool();
+      var pool = new OpenPool(volumes, Serving.NOBODY).pool();
       session
           .printer(change)
           .done(

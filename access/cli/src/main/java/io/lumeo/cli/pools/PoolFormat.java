@@ -4,7 +4,7 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.storage.PoolSettings;
-import io.lumeo.pools.PoolChange;
+import io.lumeo.pools.PoolOptionChanges;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.Volumes;
@@ -73,7 +73,7 @@ public final class PoolFormat {
               .formatted(blockSize));
     }
     var dataBytes = dataBytes(files);
-    PoolChange.of(settings.change("")).requirePossibleFor(dataBytes);
+    PoolOptionChanges.requirePossible(settings.change(""), dataBytes);
     return new Volumes.Format(
         blockBytes, dataBytes, metadataSize == null ? 0 : metadataSize.bytes(), options());
   }
@@ -105,7 +105,9 @@ public final class PoolFormat {
   }
 
   private PoolOptions options() throws StorageException {
-    return PoolChange.of(settings.change(""))
-        .applyTo(PoolOptions.DEFAULT.withZeroNewBlocks(!skipBlockZeroing), blockSize.bytes());
+    return PoolOptionChanges.apply(
+        settings.change(""),
+        PoolOptions.DEFAULT.withZeroNewBlocks(!skipBlockZeroing),
+        blockSize.bytes());
   }
 }

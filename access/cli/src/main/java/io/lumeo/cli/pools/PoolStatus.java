@@ -2,7 +2,7 @@ package io.lumeo.cli.pools;
 
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.ServedElsewhere;
-import io.lumeo.pools.LocalVolumes;
+import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.StatusView;
 import io.lumeo.rest.client.DirectoryPool;
 import io.lumeo.rest.client.ServerClient;
@@ -43,7 +43,7 @@ final class PoolStatus implements Callable<Integer> {
     try (var pool =
         options.isDirectory()
             ? DirectoryPool.files(options.directory()).connect()
-            : ServedElsewhere.orSaid(options, () -> LocalVolumes.open(options.files()))) {
+            : ServedElsewhere.orSaid(options, () -> OpenPool.open(options.files()))) {
       return pool.status();
     }
   }

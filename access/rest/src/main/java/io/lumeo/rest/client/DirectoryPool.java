@@ -2,12 +2,11 @@ package io.lumeo.rest.client;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.pools.FileSystemInspector;
-import io.lumeo.pools.LocalVolumes;
+import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolFailures;
 import io.lumeo.pools.PoolSystem;
 import io.lumeo.pools.Turn;
-import io.lumeo.pools.VolumeService;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Delta;
 import io.lumeo.storage.Extent;
@@ -71,7 +70,7 @@ public final class DirectoryPool implements StorageSystem {
   public static PoolAccess files(Path directory) {
     return new PoolAccess() {
       @Override
-      public VolumeService connect() throws IOException {
+      public OpenPool connect() throws IOException {
         return Turn.await(() -> openUnlessServed(directory))
             .orElseThrow(() ->
                 new StorageException.Busy(
@@ -85,7 +84,7 @@ public final class DirectoryPool implements StorageSystem {
     };
   }
 
-  private static Optional<VolumeService> openUnlessServed(Path directory) throws IOException {
+  private static Optional<OpenPool> openUnlessServed(Path directory) throws IOException {
     if (RunningServer.find(directory).isPresent()) {
       return Optional.empty();
     }
@@ -95,7 +94,7 @@ public final class DirectoryPool implements StorageSystem {
           "there is no pool in %s; make one with 'lumeo up %s', or name its folder: with --dir, or as the host's 'folder' in the configuration"
               .formatted(directory, directory));
     }
-    return Optional.of(LocalVolumes.open(files));
+    return Optional.of(OpenPool.open(files));
   }
 
   @FunctionalInterface

@@ -13,8 +13,8 @@ import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.policies.GrowthTarget;
+import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolView;
-import io.lumeo.pools.VolumeService;
 import io.lumeo.rest.Events;
 import io.lumeo.rest.Tasks;
 import io.lumeo.rest.operations.AlertResources.AlertView;
@@ -63,7 +63,7 @@ public final class EventPublisher implements Monitoring {
       AgentState state,
       Events events,
       Tasks tasks,
-      Optional<VolumeService> pool,
+      Optional<OpenPool> pool,
       Predicate<HostSettings> isServed)
       throws IOException {
     this.isServed = isServed;
@@ -153,13 +153,13 @@ public final class EventPublisher implements Monitoring {
     private final AgentState state;
     private final Events events;
     private final Tasks tasks;
-    private final Optional<VolumeService> pool;
+    private final Optional<OpenPool> pool;
 
     private long told;
     private Map<String, AlertView> alerts;
     private @Nullable PoolView seen;
 
-    Glances(Watch watch, AgentState state, Events events, Tasks tasks, Optional<VolumeService> pool)
+    Glances(Watch watch, AgentState state, Events events, Tasks tasks, Optional<OpenPool> pool)
         throws IOException {
       this.watch = watch;
       this.state = state;
@@ -257,7 +257,7 @@ public final class EventPublisher implements Monitoring {
           && java.util.Objects.equals(before.silencedBy(), now.silencedBy());
     }
 
-    private void pool(VolumeService service) throws IOException {
+    private void pool(OpenPool service) throws IOException {
       var now = service.pool();
       if (!now.equals(seen)) {
         events.publish(Events.Type.POOL, now);

@@ -3,8 +3,8 @@ package io.lumeo.rest.operations;
 import io.lumeo.block.StorageException;
 import io.lumeo.pools.AllocationView;
 import io.lumeo.pools.ExportView;
+import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.StatusView;
-import io.lumeo.pools.VolumeService;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
 import io.lumeo.rest.Page;
@@ -26,9 +26,9 @@ final class ServedPoolResources implements ResourceGroup {
   private static final String USUAL_PARTS = "512";
 
   private final ServedSystems systems;
-  private final VolumeService volumes;
+  private final OpenPool volumes;
 
-  ServedPoolResources(ServedSystems systems, VolumeService volumes) {
+  ServedPoolResources(ServedSystems systems, OpenPool volumes) {
     this.systems = systems;
     this.volumes = volumes;
   }

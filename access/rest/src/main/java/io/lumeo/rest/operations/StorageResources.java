@@ -1,6 +1,6 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.pools.VolumeService;
+import io.lumeo.pools.OpenPool;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import java.util.ArrayList;
@@ -12,7 +12,7 @@ public final class StorageResources implements ResourceGroup {
   private final List<Route> routes = new ArrayList<>();
 
   /// @param pool that the server serves
-  public StorageResources(ServedSystems systems, Optional<? extends VolumeService> pool) {
+  public StorageResources(ServedSystems systems, Optional<? extends OpenPool> pool) {
     routes.addAll(new SystemResources(systems).routes());
     routes.addAll(new ChangeResources(systems).routes());
     if (pool.isPresent()) {

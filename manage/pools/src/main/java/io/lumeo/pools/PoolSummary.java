@@ -2,18 +2,35 @@ package io.lumeo.pools;
 
 import io.lumeo.storage.Health;
 import io.lumeo.thin.PoolMode;
+import io.lumeo.thin.PoolOptions;
+import io.lumeo.thin.PoolStatus;
 
-/// A pool's condition, from its mode.
-final class PoolCondition {
-  private PoolCondition() {}
+/// A pool at one moment, without its volumes.
+///
+/// @param name that of its metadata file without `.meta`
+/// @param changeCount of its catalogue
+record PoolSummary(
+    String name, String uuid, long changeCount, PoolStatus status, PoolOptions options) {
+  /// A sum of monotonic counters; every change of the pool raises one. Not the transaction id,
+  /// which its owner may set back.
+  long sequence() {
+    return changeCount
+        + status.snapshotTime()
+        + status.dataTotalBlocks()
+        + status.metadataTotalBlocks();
+  }
 
-  static Health health(PoolView pool) {
-    if (pool.needsCheck() && pool.mode() != PoolMode.FAIL) {
+  long lowWaterBytes() {
+    return options.lowWaterBlocks() * status.dataBlockBytes();
+  }
+
+  Health health() {
+    if (status.needsCheck() && status.mode() != PoolMode.FAIL) {
       return new Health(
           Health.State.READ_ONLY,
           "the pool needs a check and takes no writes; stop who has it open, then 'lumeo pool check --clear-needs-check'");
     }
-    return switch (pool.mode()) {
+    return switch (status.mode()) {
       case WRITE -> Health.ok();
       case FAIL ->
           new Health(
@@ -30,17 +47,17 @@ final class PoolCondition {
       case READ_ONLY ->
           new Health(
               Health.State.READ_ONLY,
-              pool.readOnly()
+              options.readOnly()
                   ? "the pool is read-only, as its options say; 'lumeo pool set --read-only false' ends that at the next opening"
                   : "the pool takes no writes since a commit failed; stop who has it open and check it with 'lumeo pool check'");
     };
   }
 
   /// Whether its metadata can be changed at all.
-  static boolean canBeChanged(PoolView pool) {
-    return pool.mode() != PoolMode.FAIL
-        && pool.mode() != PoolMode.READ_ONLY
-        && !pool.needsCheck()
-        && !pool.readOnly();
+  boolean canBeChanged() {
+    return status.mode() != PoolMode.FAIL
+        && status.mode() != PoolMode.READ_ONLY
+        && !status.needsCheck()
+        && !options.readOnly();
   }
 }
