@@ -14,6 +14,7 @@ import io.lumeo.cli.Version;
 import io.lumeo.cli.operations.ConfiguredHosts;
 import io.lumeo.cli.operations.PoolConfiguration;
 import io.lumeo.cli.operations.ProcessEnvironment;
+import io.lumeo.cli.pools.MountGuard;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationFolder;
 import io.lumeo.configuration.ProviderSettings;
@@ -205,7 +206,7 @@ final class Operations implements Closeable {
     var state = agent.state();
     var clock = state.time();
     var managed = new ManagedSystems(agent, watch, new ConfigurationFolder(file));
-    var systems = new ServedSystems(Optional.of(managed), pool, poolState);
+    var systems = new ServedSystems(Optional.of(managed), pool, poolState, MountGuard::new);
     var told = state.configuration().get().server();
     http.events(events)
         .names(told.names())

@@ -4,8 +4,9 @@ import io.lumeo.agent.Standby;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Version;
 import io.lumeo.cli.operations.PoolConfiguration;
-import io.lumeo.rest.NetworkNamespace;
+import io.lumeo.cli.pools.MountGuard;
 import io.lumeo.pools.OpenPool;
+import io.lumeo.rest.NetworkNamespace;
 import io.lumeo.rest.RestServer;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Token;
@@ -158,7 +159,7 @@ public final class Server implements AutoCloseable {
     var systems =
         operations.isPresent()
             ? operations.get().attach(http, own, state)
-            : new ServedSystems(Optional.empty(), own, state);
+            : new ServedSystems(Optional.empty(), own, state, MountGuard::new);
     http.resources(new StorageResources(systems, pool.map(ServedPool::volumes)));
     full.ifPresent(http::witness);
     return http.start();

@@ -370,6 +370,13 @@ class HostChangesApiTest {
         .anySatisfy(item -> assertThat(item).containsEntry("was", "web-1"));
     api.ask("POST", own + "/trash/web-1/restore", "");
     assertThat(api.ask("GET", own + "/snapshots/web-1", "")).containsEntry("origin", "web");
+
+    // Renaming is guarded as on the command line: a mount is found again by the volume's name.
+    var mounts = Files.createDirectory(folder.resolve("pool/mounts"));
+    var record = Files.writeString(mounts.resolve("web.json"), "unreadable");
+    api.refused(
+        403, "whether 'web' is mounted", "PATCH", own + "/volumes/web", "{\"name\": \"w\"}");
+    Files.delete(record);
   }
 
   @Test

@@ -147,7 +147,8 @@ class ServerTest {
         assertThat(content(there, name)).isEqualTo(content(here, name));
         var copy = there.volumes().volumes().get(name);
         assertThat(copy.isSnapshot()).isTrue();
-        assertThat(there.volumes().volumes().details(copy).orElseThrow().mappedBlocks()).isEqualTo(here.volumes().volumes().details(taken).orElseThrow().mappedBlocks());
+        assertThat(there.volumes().volumes().details(copy).orElseThrow().mappedBlocks())
+            .isEqualTo(here.volumes().volumes().details(taken).orElseThrow().mappedBlocks());
       }
     }
   }

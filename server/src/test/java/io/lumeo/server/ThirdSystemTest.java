@@ -225,7 +225,7 @@ class ThirdSystemTest {
     assertThat(api.list(RACK + "/snapshots"))
         .extracting(snapshot -> (String) snapshot.get("name"))
         .allSatisfy(name -> assertThat(name).startsWith("lum").hasSizeLessThanOrEqualTo(40));
-    assertThat(lumeo("snapshot list")).contains("lumeo.policy=often");
+    assertThat(lumeo("snapshot list")).contains("policy often");
   }
 
   private long snapshotsTaken() {

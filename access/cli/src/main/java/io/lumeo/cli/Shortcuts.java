@@ -104,7 +104,7 @@ final class Shortcuts {
       case "volume remove" -> "volume delete";
       case "volume tag" -> "volume set --add-tag";
       case "snapshot clone" -> "volume clone";
-      case "snapshot merge" -> "snapshot rollback --safety NAME";
+      case "snapshot merge" -> "snapshot rollback --consume";
       case "pool discard" -> "pool set --discard";
       case "pool autoextend" -> "pool set --auto-extend-at";
       default -> null;

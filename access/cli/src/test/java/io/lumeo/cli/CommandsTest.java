@@ -136,7 +136,7 @@ class CommandsTest {
         .isEqualTo("snapshot 'monday' taken\n");
     fill("v", 2);
     assertThat(ok("clone", "monday", "c").out()).isEqualTo("'c' is a clone of 'monday'\n");
-    assertThat(ok("snapshot", "rollback", "v", "--to", "monday", "-y").out())
+    assertThat(ok("snapshot", "rollback", "v", "--to", "monday", "-y", "--no-safety").out())
         .isEqualTo("'v' is as it was at 'monday'\n");
     assertThat(fields("volume", "show", "v")).containsEntry("mappedBytes", 65536L);
     assertThat(ok("snapshot", "list", "v").out()).contains("monday  snapshot");
@@ -144,6 +144,26 @@ class CommandsTest {
     assertThat(ok("snapshot", "delete", "monday", "--now", "--yes").out())
         .isEqualTo("snapshot 'monday' deleted\n");
     assertThat(ok("pool", "check").out()).startsWith("sound: 2 devices, 1 data blocks");
+  }
+
+  @Test
+  void aRollbackKeepsWhatTheVolumeHeldUnlessToldNotTo() throws Exception {
+    ok("volume", "create", "v", "1G");
+    ok("snapshot", "create", "v", "monday");
+    fill("v", 2);
+    fails(
+        2, "either", lumeo.run("snapshot", "rollback", "v@monday", "--safety", "s", "--no-safety"));
+
+    assertThat(ok("snapshot", "rollback", "v@monday", "-y").out())
+        .startsWith(
+            "'v' is as it was at 'monday'; what it held is kept in the snapshot 'v-before-restore-");
+    assertThat(fields("snapshot", "show", "v@latest")).containsEntry("mappedBytes", 2 * 65536L);
+
+    ok("volume", "delete", "v");
+    assertThat(ok("volume", "list").out())
+        .startsWith(
+            "there are no volumes, only snapshots or copies (2); list them with: lumeo snapshot list")
+        .hasLineCount(1);
   }
 
   @Test
@@ -394,7 +414,7 @@ class CommandsTest {
         .isEqualTo("would shrink 'v' to 1 MiB\n");
     assertThat(would("volume", "trim", "v", "-n").out()).startsWith("would give");
     assertThat(would("snapshot", "create", "v", "t", "-n").out()).contains("would take");
-    assertThat(would("snapshot", "rollback", "v", "--to", "s", "-n").out())
+    assertThat(would("snapshot", "rollback", "v", "--to", "s", "-n", "--no-safety").out())
         .contains("would roll 'v'");
     assertThat(would("snapshot", "delete", "s", "-n").out()).contains("would move 's'");
     assertThat(would("clone", "s", "c", "-n").out()).isEqualTo("would clone 's' as 'c'\n");

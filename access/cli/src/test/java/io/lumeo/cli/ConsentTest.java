@@ -48,7 +48,7 @@ class ConsentTest {
           Map.entry("snapshot create", "v t"),
           Map.entry("snapshot delete", "s"),
           Map.entry("snapshot rename", "s t"),
-          Map.entry("snapshot rollback", "v --to s"),
+          Map.entry("snapshot rollback", "v --to s --no-safety"),
           Map.entry("trash purge", "gone"),
           Map.entry("trash restore", "gone"),
           Map.entry("volume clone", "s c"),

@@ -1,6 +1,7 @@
 package io.lumeo.rest;
 
 import io.lumeo.accounts.Accounts;
+import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.commands.LocalCommands;
 import io.lumeo.configuration.HostSettings;
@@ -107,7 +108,9 @@ final class Api implements AutoCloseable {
             new HostSettings("local", new HostSettings.LumeoPool(directory)),
             new PoolSystem("local", access, state, Clock.systemUTC(), new Random()),
             LocalCommands.direct());
-    var systems = new ServedSystems(Optional.empty(), Optional.of(host), state);
+    var systems =
+        new ServedSystems(
+            Optional.empty(), Optional.of(host), state, _ -> (_, _) -> new AdmissionCheck.Open());
     return http.pool(pool).resources(new StorageResources(systems, Optional.of(pool)));
   }
 

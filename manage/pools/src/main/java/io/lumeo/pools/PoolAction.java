@@ -52,7 +52,7 @@ sealed interface PoolAction {
 
   record Resize(String uuid, String name, long fromBytes, long sizeBytes) implements PoolAction {}
 
-  /// @param bytes null for no limit
+  /// Sets a volume's quota; null is none.
   record Quota(String uuid, String name, @Nullable Long bytes) implements PoolAction {}
 
   /// Turns a volume into a snapshot.
@@ -63,6 +63,8 @@ sealed interface PoolAction {
       String uuid, String name, SortedSet<String> tags, String newName, SortedSet<String> newTags)
       implements PoolAction {}
 
+  /// Gives a volume the content of a snapshot.
+  ///
   /// @param since the pool's snapshot clock at planning time. A rollback gives volume and snapshot
   ///   a later time in its own transaction; no other step of the plan gives the snapshot one
   record RollBack(String uuid, String name, String snapshotUuid, String snapshot, long since)

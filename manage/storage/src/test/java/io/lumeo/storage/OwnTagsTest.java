@@ -23,7 +23,8 @@ class OwnTagsTest {
   void listsLeaveOutWhatOnlyProgramsRead() {
     var copy = OwnTags.copy("u-1");
     assertThat(OwnTags.forPeople(tags("web", OwnTags.hold("anna"), copy, OwnTags.origin("u-2"))))
-        .containsExactly("lumeo.hold=anna", "web");
+        .containsExactly("web", "held by anna");
+    assertThat(OwnTags.inWords(tags("web", copy))).isEqualTo("the tags web");
   }
 
   @Test

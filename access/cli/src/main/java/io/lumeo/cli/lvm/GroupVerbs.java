@@ -2,7 +2,6 @@ package io.lumeo.cli.lvm;
 
 import io.lumeo.cli.storage.ChangeOptions;
 import io.lumeo.cli.storage.DestroyOptions;
-import io.lumeo.cli.storage.StorageSession;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.StorageFailure;
@@ -20,9 +19,9 @@ import picocli.CommandLine.Parameters;
     description = "Give devices to a volume group, or its metadata back what they were.",
     synopsisSubcommandLabel = "COMMAND")
 final class GroupVerbs {
-  private final StorageSession session;
+  private final LvmSession session;
 
-  GroupVerbs(StorageSession session) {
+  GroupVerbs(LvmSession session) {
     this.session = session;
   }
 
@@ -38,12 +37,8 @@ final class GroupVerbs {
       @Parameters(arity = "1..*", paramLabel = "DEVICE", description = "Block devices.")
           List<String> devices)
       throws StorageFailure, IOException {
-    return session.change(
-        options,
-        group,
-        found ->
-            new Change.AddDevices(
-                LvmNames.group(found, group.path()).uuid(), List.copyOf(devices)));
+    return session.onGroup(
+        options, group, uuid -> new Change.AddDevices(uuid, List.copyOf(devices)));
   }
 
   @Command(
@@ -63,10 +58,6 @@ final class GroupVerbs {
               description = "The backup's file name, as the plan that made it said.")
           String backup)
       throws StorageFailure, IOException {
-    return session.change(
-        options,
-        group,
-        found ->
-            new Change.RestoreGroupMetadata(LvmNames.group(found, group.path()).uuid(), backup));
+    return session.onGroup(options, group, uuid -> new Change.RestoreGroupMetadata(uuid, backup));
   }
 }

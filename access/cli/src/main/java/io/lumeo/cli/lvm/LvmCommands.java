@@ -2,6 +2,7 @@ package io.lumeo.cli.lvm;
 
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.storage.StorageSession;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -19,16 +20,18 @@ public final class LvmCommands {
 
   private static CommandSpec lvm(StorageSession session) {
     var lvm = CommandSpec.forAnnotatedObject(new Lvm());
-    lvm.addSubcommand("snapshot", described(new SnapshotVerbs(session)));
-    lvm.addSubcommand("volume", described(new VolumeVerbs(session)));
-    lvm.addSubcommand("pool", described(new PoolVerbs(session)));
-    lvm.addSubcommand("group", described(new GroupVerbs(session)));
-    lvm.addSubcommand("maintain", described(new MaintenanceVerbs(session)));
+    var verbs = new LvmSession(session);
+    for (var group :
+        List.of(
+            new SnapshotVerbs(session),
+            new VolumeVerbs(verbs),
+            new PoolVerbs(verbs),
+            new GroupVerbs(verbs),
+            new MaintenanceVerbs(verbs))) {
+      var command = CommandSpec.forAnnotatedObject(group);
+      lvm.addSubcommand(command.name(), command);
+    }
     return lvm;
-  }
-
-  private static CommandSpec described(Object verbs) {
-    return CommandSpec.forAnnotatedObject(verbs);
   }
 
   @Command(

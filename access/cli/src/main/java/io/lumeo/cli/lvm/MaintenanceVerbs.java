@@ -1,7 +1,6 @@
 package io.lumeo.cli.lvm;
 
 import io.lumeo.cli.storage.ChangeOptions;
-import io.lumeo.cli.storage.StorageSession;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Change.Maintenance;
@@ -17,9 +16,9 @@ import picocli.CommandLine.Parameters;
     description = "Do the routine maintenance that 'lumeo doctor' recommends.",
     synopsisSubcommandLabel = "COMMAND")
 final class MaintenanceVerbs {
-  private final StorageSession session;
+  private final LvmSession session;
 
-  MaintenanceVerbs(StorageSession session) {
+  MaintenanceVerbs(LvmSession session) {
     this.session = session;
   }
 
@@ -28,11 +27,7 @@ final class MaintenanceVerbs {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "GROUP", description = "The volume group.") Address name)
       throws StorageFailure, IOException {
-    return session.change(
-        options,
-        name,
-        found ->
-            new Change.Maintain(LvmNames.group(found, name.path()).uuid(), Maintenance.BACKUP));
+    return session.onGroup(options, name, uuid -> new Change.Maintain(uuid, Maintenance.BACKUP));
   }
 
   @Command(
@@ -42,11 +37,7 @@ final class MaintenanceVerbs {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "GROUP", description = "The volume group.") Address name)
       throws StorageFailure, IOException {
-    return session.change(
-        options,
-        name,
-        found ->
-            new Change.Maintain(LvmNames.group(found, name.path()).uuid(), Maintenance.METADATA));
+    return session.onGroup(options, name, uuid -> new Change.Maintain(uuid, Maintenance.METADATA));
   }
 
   @Command(name = "resize", description = "Lets a group use all of its devices that have grown.")
@@ -54,11 +45,7 @@ final class MaintenanceVerbs {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "GROUP", description = "The volume group.") Address name)
       throws StorageFailure, IOException {
-    return session.change(
-        options,
-        name,
-        found ->
-            new Change.Maintain(LvmNames.group(found, name.path()).uuid(), Maintenance.RESIZE));
+    return session.onGroup(options, name, uuid -> new Change.Maintain(uuid, Maintenance.RESIZE));
   }
 
   @Command(name = "monitor", description = "Has dmeventd watch a thin pool or a classic snapshot.")
@@ -66,11 +53,19 @@ final class MaintenanceVerbs {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "NAME", description = "GROUP/NAME.") Address name)
       throws StorageFailure, IOException {
-    return session.change(
-        options,
-        name,
-        found ->
-            new Change.Maintain(LvmNames.poolOrVolume(found, name.path()), Maintenance.MONITOR));
+    return session
+        .storage()
+        .change(
+            options,
+            name,
+            found -> {
+              var path = name.path();
+              var uuid =
+                  found.isPool(path)
+                      ? LvmSession.thinPool(found, path).uuid()
+                      : found.volumeOrSnapshot(path).uuid();
+              return new Change.Maintain(uuid, Maintenance.MONITOR);
+            });
   }
 
   @Command(
@@ -80,11 +75,7 @@ final class MaintenanceVerbs {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name)
       throws StorageFailure, IOException {
-    return session.change(
-        options,
-        name,
-        found ->
-            new Change.Maintain(
-                found.volumeOrSnapshot(name.path()).uuid(), Maintenance.AUTOACTIVATE));
+    return session.onVolume(
+        options, name, uuid -> new Change.Maintain(uuid, Maintenance.AUTOACTIVATE));
   }
 }

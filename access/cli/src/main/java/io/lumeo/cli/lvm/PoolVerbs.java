@@ -4,7 +4,6 @@ import io.lumeo.cli.Size;
 import io.lumeo.cli.Tags;
 import io.lumeo.cli.storage.ChangeOptions;
 import io.lumeo.cli.storage.DestroyOptions;
-import io.lumeo.cli.storage.StorageSession;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.StorageFailure;
@@ -24,9 +23,9 @@ import picocli.CommandLine.Parameters;
     description = "Make and repair thin pools.",
     synopsisSubcommandLabel = "COMMAND")
 final class PoolVerbs {
-  private final StorageSession session;
+  private final LvmSession session;
 
-  PoolVerbs(StorageSession session) {
+  PoolVerbs(LvmSession session) {
     this.session = session;
   }
 
@@ -69,12 +68,12 @@ final class PoolVerbs {
           @Nullable String profile,
       @Mixin Tags tags)
       throws StorageFailure, IOException {
-    return session.change(
+    return session.onGroup(
         options,
         group,
-        found ->
+        uuid ->
             new Change.CreateThinPool(
-                LvmNames.group(found, group.path()).uuid(),
+                uuid,
                 name,
                 size.bytes(),
                 bytes(metadata),
@@ -104,9 +103,11 @@ final class PoolVerbs {
       @Mixin DestroyOptions options,
       @Parameters(paramLabel = "POOL", description = "GROUP/POOL.") Address name)
       throws StorageFailure, IOException {
-    return session.change(
-        options,
-        name,
-        found -> new Change.RepairPoolMetadata(LvmNames.thinPool(found, name.path()).uuid()));
+    return session
+        .storage()
+        .change(
+            options,
+            name,
+            found -> new Change.RepairPoolMetadata(LvmSession.thinPool(found, name.path()).uuid()));
   }
 }

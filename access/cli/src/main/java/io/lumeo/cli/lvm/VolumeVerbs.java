@@ -1,7 +1,6 @@
 package io.lumeo.cli.lvm;
 
 import io.lumeo.cli.storage.ChangeOptions;
-import io.lumeo.cli.storage.StorageSession;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.StorageFailure;
@@ -19,9 +18,9 @@ import picocli.CommandLine.Parameters;
     description = "Activate, deactivate, lock and unlock volumes and snapshots.",
     synopsisSubcommandLabel = "COMMAND")
 final class VolumeVerbs {
-  private final StorageSession session;
+  private final LvmSession session;
 
-  VolumeVerbs(StorageSession session) {
+  VolumeVerbs(LvmSession session) {
     this.session = session;
   }
 
@@ -32,10 +31,7 @@ final class VolumeVerbs {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name)
       throws StorageFailure, IOException {
-    return session.change(
-        options,
-        name,
-        found -> new Change.Activate(found.volumeOrSnapshot(name.path()).uuid(), true));
+    return session.onVolume(options, name, uuid -> new Change.Activate(uuid, true));
   }
 
   @Command(name = "deactivate", description = "Takes the device of an unused volume away.")
@@ -43,10 +39,7 @@ final class VolumeVerbs {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name)
       throws StorageFailure, IOException {
-    return session.change(
-        options,
-        name,
-        found -> new Change.Activate(found.volumeOrSnapshot(name.path()).uuid(), false));
+    return session.onVolume(options, name, uuid -> new Change.Activate(uuid, false));
   }
 
   @Command(
@@ -64,10 +57,7 @@ final class VolumeVerbs {
               description = "The file on the host that its key is in; without it, that of before.")
           @Nullable String keyFile)
       throws StorageFailure, IOException {
-    return session.change(
-        options,
-        name,
-        found -> new Change.Unlock(found.volumeOrSnapshot(name.path()).uuid(), keyFile));
+    return session.onVolume(options, name, uuid -> new Change.Unlock(uuid, keyFile));
   }
 
   @Command(name = "lock", description = "Ends that what is on an encrypted volume can be read.")
@@ -75,7 +65,6 @@ final class VolumeVerbs {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name)
       throws StorageFailure, IOException {
-    return session.change(
-        options, name, found -> new Change.Lock(found.volumeOrSnapshot(name.path()).uuid()));
+    return session.onVolume(options, name, uuid -> new Change.Lock(uuid));
   }
 }

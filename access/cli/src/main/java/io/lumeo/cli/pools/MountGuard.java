@@ -16,6 +16,11 @@ import java.util.Optional;
 /// @param directory of the pool
 /// @param next judges what this lets through
 public record MountGuard(Path directory, AdmissionCheck next) implements AdmissionCheck {
+  /// This guard alone.
+  public MountGuard(Path directory) {
+    this(directory, (_, _) -> new Open());
+  }
+
   /// The rules `next`, behind this guard if the system has a `directory`.
   public static AdmissionCheck of(Optional<Path> directory, AdmissionCheck next) {
     return directory.<AdmissionCheck>map(pool -> new MountGuard(pool, next)).orElse(next);

@@ -5,12 +5,16 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
-/// The kernel's mount table, `/proc/self/mountinfo`.
+/// The kernel's mount table, `/proc/self/mountinfo`. The LVM driver's table is no use here: it
+/// leaves FUSE out.
 record MountTable(List<Entry> entries) {
+  private static final Pattern OCTAL = Pattern.compile("\\\\([0-7]{3})");
+
   /// One mount: the device (or whatever the source is called) and the directory.
   record Entry(String directory, String source) {}
 
@@ -33,22 +37,16 @@ record MountTable(List<Entry> entries) {
 
   /// What covers the directory: of several mounts the last.
   Optional<Entry> at(String directory) {
-    var newestFirst = new ArrayList<>(entries);
-    Collections.reverse(newestFirst);
-    return newestFirst.stream().filter(entry -> entry.directory().equals(directory)).findFirst();
+    return entries.reversed().stream()
+        .filter(entry -> entry.directory().equals(directory))
+        .findFirst();
   }
 
   /// Spaces and the like are written as `\040`.
   private static String unescape(String field) {
-    var text = new StringBuilder();
-    for (int i = 0; i < field.length(); i++) {
-      if (field.charAt(i) == '\\' && i + 3 < field.length()) {
-        text.append((char) Integer.parseInt(field.substring(i + 1, i + 4), 8));
-        i += 3;
-      } else {
-        text.append(field.charAt(i));
-      }
-    }
-    return text.toString();
+    return OCTAL
+        .matcher(field)
+        .replaceAll(code ->
+            Matcher.quoteReplacement(Character.toString(Integer.parseInt(code.group(1), 8))));
   }
 }

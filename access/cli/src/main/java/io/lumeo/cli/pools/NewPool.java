@@ -116,7 +116,8 @@ public final class NewPool {
     }
   }
 
-  private static Path existingFolder(Path path) throws IOException {
+  /// The nearest folder above `path` that exists.
+  static Path existingFolder(Path path) throws IOException {
     for (var folder = path.toAbsolutePath().getParent();
         folder != null;
         folder = folder.getParent()) {

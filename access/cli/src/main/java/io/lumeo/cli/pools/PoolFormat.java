@@ -10,7 +10,6 @@ import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -88,20 +87,9 @@ public final class PoolFormat {
         return device.sizeBytes();
       }
     }
-    var free = existingParent(data).toFile().getUsableSpace();
+    var free = NewPool.existingFolder(data).toFile().getUsableSpace();
     var generous = Math.max(LEAST_DATA_BYTES, free / 10 * 9);
     return generous - generous % blockSize.bytes();
-  }
-
-  private static Path existingParent(Path path) throws IOException {
-    for (var parent = path.toAbsolutePath().getParent();
-        parent != null;
-        parent = parent.getParent()) {
-      if (Files.exists(parent)) {
-        return parent;
-      }
-    }
-    throw new IOException("no folder above " + path + " exists");
   }
 
   private PoolOptions options() throws StorageException {

@@ -1,22 +1,22 @@
 package io.lumeo.cli.storage;
 
+import static io.lumeo.cli.storage.StorageCommands.percent;
+
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -47,27 +47,27 @@ final class HostCommands {
               description = "The physical devices too.")
           boolean devices)
       throws StorageFailure, IOException {
-    var found = new NameResolver(session.locate(options, null).reader().inventory());
+    var found = session.locate(options, null).reader().inventory();
     var printer = session.printer(options);
-    printer.document(found.inventory(), () -> print(printer, found, devices));
+    printer.document(found, () -> print(printer, found, devices));
   }
 
-  private static void print(Printer printer, NameResolver found, boolean devices) {
-    var all = found.inventory();
-    if (all.pools().isEmpty()) {
+  private static void print(Printer printer, Inventory found, boolean devices) {
+
+    if (found.pools().isEmpty()) {
       printer.line(
           "there is no volume group on %s; --host names another host, or a pool of the configuration"
-              .formatted(all.system()));
+              .formatted(found.system()));
     } else {
-      printer.table(all.pools(), poolColumns(found));
+      printer.table(found.pools(), poolColumns(found));
     }
-    if (!all.volumes().isEmpty()) {
+    if (!found.volumes().isEmpty()) {
       printer.line("");
-      printer.table(all.volumes(), volumeColumns(found));
+      printer.table(found.volumes(), volumeColumns(found));
     }
-    if (devices && !all.devices().isEmpty()) {
+    if (devices && !found.devices().isEmpty()) {
       printer.line("");
-      printer.table(all.devices(), deviceColumns(found));
+      printer.table(found.devices(), deviceColumns(found));
     }
     var complaints = complaints(found);
     if (!complaints.isEmpty()) {
@@ -76,9 +76,9 @@ final class HostCommands {
     }
   }
 
-  private static List<Column<Pool>> poolColumns(NameResolver found) {
+  private static List<Column<Pool>> poolColumns(Inventory found) {
     return List.of(
-        Column.text("POOL", found.inventory()::nameOf),
+        Column.text("POOL", found::nameOf),
         Column.text("KIND", pool -> pool.traits().label()),
         Column.number("SIZE", pool -> Size.human(pool.data().sizeBytes())),
         Column.number("FREE", pool -> Size.human(pool.data().freeBytes())),
@@ -107,9 +107,9 @@ final class HostCommands {
                 rule.watched() ? "" : ", but nobody watches");
   }
 
-  private static List<Column<Volume>> volumeColumns(NameResolver found) {
+  private static List<Column<Volume>> volumeColumns(Inventory found) {
     return List.of(
-        Column.text("VOLUME", found.inventory()::nameOf),
+        Column.text("VOLUME", found::nameOf),
         Column.text("KIND", volume -> Records.word(volume.kind())),
         Column.number("SIZE", volume -> Size.human(volume.sizeBytes())),
         Column.number("DATA%", volume -> percent(volume.data())),
@@ -122,11 +122,10 @@ final class HostCommands {
         Column.<Volume>text("ALL TAGS", volume -> String.join(",", volume.tags())).ifWide());
   }
 
-  private static @Nullable String origin(NameResolver found, Volume volume) {
-    return found.inventory().volumes().stream()
-        .filter(other -> other.uuid().equals(volume.origin()))
+  private static @Nullable String origin(Inventory found, Volume volume) {
+    return Optional.ofNullable(volume.origin())
+        .flatMap(found::volume)
         .map(Volume::name)
-        .findFirst()
         .orElse(null);
   }
 
@@ -157,26 +156,21 @@ final class HostCommands {
     return String.join(",", words);
   }
 
-  private static List<Column<Inventory.Device>> deviceColumns(NameResolver found) {
+  private static List<Column<Inventory.Device>> deviceColumns(Inventory found) {
     return List.of(
         Column.text("DEVICE", Inventory.Device::path),
-        Column.text(
-            "GROUP", device -> found.inventory().pool(device.pool()).map(Pool::name).orElse(null)),
+        Column.text("GROUP", device -> found.pool(device.pool()).map(Pool::name).orElse(null)),
         Column.number("SIZE", device -> Size.human(device.usage().sizeBytes())),
         Column.number("FREE", device -> Size.human(device.usage().freeBytes())),
         Column.text("STATE", device -> device.missing() ? "missing" : "there"));
   }
 
-  private static @Nullable String percent(@Nullable Usage usage) {
-    return usage == null ? null : String.format(Locale.ROOT, "%.1f", 100 * usage.ratio());
-  }
-
   /// What is not well, in the system's own words.
-  private static List<String> complaints(NameResolver found) {
+  private static List<String> complaints(Inventory found) {
     var lines = new ArrayList<String>();
-    found.inventory().pools().forEach(pool -> complain(lines, pool.health()));
-    found.inventory().volumes().forEach(volume -> complain(lines, volume.health()));
-    found.inventory().warnings().forEach(warning -> lines.add("warning: " + warning));
+    found.pools().forEach(pool -> complain(lines, pool.health()));
+    found.volumes().forEach(volume -> complain(lines, volume.health()));
+    found.warnings().forEach(warning -> lines.add("warning: " + warning));
     return lines;
   }
 
@@ -201,7 +195,7 @@ final class HostCommands {
           @Nullable String name)
       throws StorageFailure, IOException {
     var system = session.locate(options, null).reader();
-    var found = new NameResolver(system.inventory());
+    var found = system.inventory();
     var lines = new ArrayList<UsageLine>();
     for (var sample : system.usage()) {
       var line = UsageLine.of(found, sample);

@@ -75,16 +75,7 @@ final class PlanCommands {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "PLAN", description = "As 'lumeo plan list' names it.") String id)
       throws StorageFailure, IOException {
-    var host = session.locate(options, null).writable();
-    var system = host.system();
-    var half = find(system, id);
-    if (options.dryRun) {
-      return session.printPlans(options, List.of(PlanView.of(half.plan(), system.inventory())));
-    }
-    return session.settle(
-        options,
-        half.plan(),
-        progress -> host.changes().finish(system, host.author(), half, progress));
+    return end(options, id, false);
   }
 
   @Command(
@@ -97,20 +88,31 @@ final class PlanCommands {
       @Mixin DestroyOptions options,
       @Parameters(paramLabel = "PLAN", description = "As 'lumeo plan list' names it.") String id)
       throws StorageFailure, IOException {
+    return end(options, id, true);
+  }
+
+  private int end(ChangeOptions options, String id, boolean undo)
+      throws StorageFailure, IOException {
     var host = session.locate(options, null).writable();
     var system = host.system();
     var half = find(system, id);
     if (options.dryRun) {
       return session.printPlans(options, List.of(PlanView.of(half.plan(), system.inventory())));
     }
-    session
-        .console()
-        .requireConsent(
-            options.isConfirmed(), "what plan %s has done so far is taken back".formatted(id));
+    if (undo) {
+      session
+          .console()
+          .requireConsent(
+              options.isConfirmed(), "what plan %s has done so far is taken back".formatted(id));
+    }
+    var changes = host.changes();
     return session.settle(
         options,
         half.plan(),
-        progress -> host.changes().undo(system, host.author(), half, progress));
+        progress ->
+            undo
+                ? changes.undo(system, host.author(), half, progress)
+                : changes.finish(system, host.author(), half, progress));
   }
 
   private static UnfinishedPlan find(StorageSystem system, String id) throws StorageFailure {

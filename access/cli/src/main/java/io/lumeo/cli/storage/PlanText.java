@@ -1,6 +1,7 @@
 package io.lumeo.cli.storage;
 
 import io.lumeo.agent.ChangeResult;
+import io.lumeo.storage.Change;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.PlanView;
@@ -26,12 +27,12 @@ final class PlanText {
         .toList();
   }
 
-  /// What a command prints after its changes: its summary if each was one step, else their effects.
+  /// What a command prints after its changes: its summary if that tells all, else their effects.
   static List<String> report(Request request, List<ChangeResult> results) {
     var made = results.stream().filter(result -> !result.plan().isEmpty()).toList();
     var summary = request.summary();
     var lines = new ArrayList<String>();
-    if (summary != null && !made.isEmpty() && made.stream().allMatch(PlanText::isOneStep)) {
+    if (summary != null && !made.isEmpty() && made.stream().allMatch(PlanText::isPlain)) {
       lines.add(summary);
       made.forEach(result -> warnings(result.plan().notes()).forEach(lines::add));
     } else {
@@ -43,8 +44,11 @@ final class PlanText {
     return lines;
   }
 
-  private static boolean isOneStep(ChangeResult result) {
-    return result.plan().steps().size() == 1
+  /// Whether a change is done and was one step, or a rollback, whose summary covers its other
+  /// steps.
+  private static boolean isPlain(ChangeResult result) {
+    var plan = result.plan();
+    return (plan.steps().size() == 1 || plan.change() instanceof Change.RollBack)
         && result.outcome().orElseThrow().result() == Outcome.Result.DONE;
   }
 
@@ -102,7 +106,7 @@ final class PlanText {
   static List<String> outcome(Plan plan, Outcome outcome) {
     return switch (outcome.result()) {
       case DONE -> outcome.effects();
-      case UNCHANGED -> unchanged(plan, outcome);
+      case UNCHANGED -> nothingToDo(outcome.effects().isEmpty() ? plan.notes() : outcome.effects());
       case DELAYED -> {
         var lines = new ArrayList<>(outcome.effects());
         outcome.pending().forEach(pending -> lines.add("not yet: " + pending));
@@ -113,10 +117,6 @@ final class PlanText {
         yield List.of("plan %s has ended: %s".formatted(outcome.plan(), why));
       }
     };
-  }
-
-  private static List<String> unchanged(Plan plan, Outcome outcome) {
-    return nothingToDo(outcome.effects().isEmpty() ? plan.notes() : outcome.effects());
   }
 
   private static List<String> nothingToDo(List<String> why) {

@@ -1,26 +1,25 @@
 package io.lumeo.cli.storage;
 
+import io.lumeo.agent.runs.SnapshotOperations;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.Tags;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
-import io.lumeo.storage.Extent;
+import io.lumeo.storage.ChangedExtent;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,11 +30,11 @@ import picocli.CommandLine.Parameters;
 
 @Command(name = "snapshot", addMethodSubcommands = false, synopsisSubcommandLabel = "COMMAND")
 final class SnapshotCommands {
-  private static final List<Column<ChangedRange>> CHANGES =
+  private static final List<Column<ChangedExtent>> CHANGES =
       List.of(
-          Column.number("OFFSET", ChangedRange::offset),
+          Column.number("OFFSET", ChangedExtent::offset),
           Column.number("LENGTH", range -> Size.human(range.lengthBytes())),
-          Column.text("CHANGE", ChangedRange::kind));
+          Column.text("CHANGE", range -> Records.word(range.kind())));
 
   private final StorageSession session;
 
@@ -142,12 +141,7 @@ final class SnapshotCommands {
               description = "Only those of this SYSTEM:, pool or volume.")
           @Nullable Address address)
       throws StorageFailure, IOException {
-    var listing = new VolumeListing(session, options);
-    listing.print(
-        listing.rows(
-            address,
-            options.exact,
-            volume -> volume.isSnapshot() && !NameResolver.isTrashed(volume)));
+    new VolumeListing(session, options).print(address, options.exact, Volume::isSnapshot);
   }
 
   @Command(
@@ -157,13 +151,9 @@ final class SnapshotCommands {
       @Mixin ReadOptions options,
       @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) Address address)
       throws StorageFailure, IOException {
-    new VolumeListing(session, options).show(address, names -> names.snapshot(address.path()));
+    new VolumeListing(session, options)
+        .show(address, names -> StorageCommands.select(names, address));
   }
-
-  /// A range in which two snapshots differ.
-  ///
-  /// @param kind `written` or `emptied`
-  public record ChangedRange(long offset, long lengthBytes, String kind) {}
 
   @Command(
       name = "changes",
@@ -189,13 +179,9 @@ final class SnapshotCommands {
                 target
                     .reader()
                     .delta(
-                        names.snapshot(address.path()).uuid(),
-                        since == null ? null : names.snapshot(since.path()).uuid()));
-    var ranges =
-        Stream.concat(ranges(delta.written(), "written"), ranges(delta.emptied(), "emptied"))
-            .sorted(Comparator.comparingLong(ChangedRange::offset))
-            .toList();
-    session.printer(options).list(ranges, CHANGES);
+                        StorageCommands.select(names, address).uuid(),
+                        since == null ? null : StorageCommands.select(names, since).uuid()));
+    session.printer(options).list(ChangedExtent.of(delta), CHANGES);
   }
 
   /// The second address is looked up on the system of the first, where a namesake may be.
@@ -206,10 +192,6 @@ final class SnapshotCommands {
           "'%s' and '%s' name different systems; name the system in the first address"
               .formatted(first, second));
     }
-  }
-
-  private static Stream<ChangedRange> ranges(List<Extent> extents, String kind) {
-    return extents.stream().map(one -> new ChangedRange(one.offset(), one.lengthBytes(), kind));
   }
 
   @Command(name = "rename", description = "Gives a snapshot another name.")
@@ -228,6 +210,7 @@ final class SnapshotCommands {
       name = "rollback",
       description = {
         "Makes a volume what it was when the snapshot was taken. Asks first.",
+        "What it holds now is kept in a safety snapshot, unless you say --no-safety.",
         "A thin snapshot stays; a classic one is used up. A volume that is in use is not touched, or changes when it is activated anew, which is said."
       })
   int rollback(
@@ -245,22 +228,49 @@ final class SnapshotCommands {
       @Option(
               names = "--safety",
               paramLabel = "NAME",
-              description = "First keep what the volume holds now in a snapshot of this name.")
-          @Nullable String safety,
+              description =
+                  "The name of the safety snapshot (default: VOLUME-before-restore-TIME).")
+          @Nullable String safetyName,
+      @Option(
+              names = "--no-safety",
+              description = "Take no safety snapshot: what the volume holds now is lost.")
+          boolean noSafety,
       @Option(names = "--consume", description = "Use the snapshot up, as LVM's merge does.")
           boolean consume)
       throws StorageFailure, IOException {
     requireSameSystem(address, to);
-    return session.request(
-        options,
-        address,
+    if (noSafety && safetyName != null) {
+      throw new StorageException.InvalidArgument("say either --safety or --no-safety");
+    }
+    StorageSession.Lookup<Request> rollback =
         names -> {
           var snapshot = names.snapshot((to == null ? address : to).path());
           var volume = to == null ? names.origin(snapshot) : names.volume(address.path());
           boolean keep = !consume && snapshot.kind() != Volume.Kind.CLASSIC_SNAPSHOT;
+          var seen = names.inventory();
+          var safety =
+              noSafety || safetyName != null
+                  ? safetyName
+                  : SnapshotOperations.safetyName(seen, volume, seen.takenAt());
+          var summary =
+              safety == null
+                  ? "'%s' is as it was at '%s'".formatted(volume.name(), snapshot.name())
+                  : "'%s' is as it was at '%s'; what it held is kept in the snapshot '%s'"
+                      .formatted(volume.name(), snapshot.name(), safety);
           return Request.of(new Change.RollBack(volume.uuid(), snapshot.uuid(), keep, safety))
-              .saying("'%s' is as it was at '%s'".formatted(volume.name(), snapshot.name()));
-        });
+              .saying(summary);
+        };
+    try {
+      return session.request(options, address, rollback);
+    } catch (StorageFailure.OutOfSpace full) {
+      if (noSafety) {
+        throw full;
+      }
+      throw new StorageFailure.OutOfSpace(
+          "%s; or roll back with --no-safety, which loses what the volume holds now"
+              .formatted(full.getMessage()),
+          full.missingBytes());
+    }
   }
 
   @Command(

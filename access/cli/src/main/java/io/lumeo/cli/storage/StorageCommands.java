@@ -1,14 +1,20 @@
 package io.lumeo.cli.storage;
 
 import io.lumeo.cli.Entry;
+import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.SnapshotSelector;
 import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
+import java.time.ZoneId;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// The commands that every kind of storage shares.
 
@@ -70,6 +76,17 @@ public final class StorageCommands {
                 pools.stream()
                     .map(pool -> names.address(pool).quoted())
                     .collect(Collectors.joining(", "))));
+  }
+
+  /// A snapshot to read, by its name or by a time such as `@latest`.
+  static Volume select(NameResolver names, Address address) throws StorageFailure {
+    var now = names.inventory().takenAt().atZone(ZoneId.systemDefault());
+    return new SnapshotSelector(names, now).select(address.path());
+  }
+
+  /// How full something is, as a table shows it: `81.3`.
+  static @Nullable String percent(@Nullable Usage usage) {
+    return usage == null ? null : String.format(Locale.ROOT, "%.1f", 100 * usage.ratio());
   }
 
   /// The renaming of a volume or snapshot.

@@ -43,8 +43,7 @@ final class TrashCommands {
               description = "Only this SYSTEM: or pool.")
           @Nullable Address address)
       throws StorageFailure, IOException {
-    var listing = new VolumeListing(session, options);
-    listing.printTrash(listing.rows(address, options.exact, NameResolver::isTrashed));
+    new VolumeListing(session, options).printTrash(address, options.exact);
   }
 
   @Command(

@@ -1,14 +1,15 @@
 package io.lumeo.cli.storage;
 
+import static io.lumeo.cli.storage.StorageCommands.percent;
+
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
 import io.lumeo.storage.Health;
-import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
 import java.util.List;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /// How full one thing is, with its name.
@@ -25,14 +26,11 @@ public record UsageLine(
           Column.text("HEALTH", line -> Records.word(line.health().state())),
           Column.text("UUID", UsageLine::uuid).ifWide());
 
-  static UsageLine of(NameResolver found, UsageSample sample) {
-    var pool = found.inventory().pool(sample.uuid()).map(found.inventory()::nameOf);
+  static UsageLine of(Inventory seen, UsageSample sample) {
     var name =
-        pool.or(() ->
-                found.inventory().volumes().stream()
-                    .filter(volume -> volume.uuid().equals(sample.uuid()))
-                    .map(found.inventory()::nameOf)
-                    .findFirst())
+        seen.pool(sample.uuid())
+            .map(seen::nameOf)
+            .or(() -> seen.volume(sample.uuid()).map(seen::nameOf))
             .orElse(sample.uuid());
     return new UsageLine(name, sample.uuid(), sample.data(), sample.metadata(), sample.health());
   }
@@ -43,9 +41,5 @@ public record UsageLine(
 
   private static @Nullable String used(@Nullable Usage usage) {
     return usage == null ? null : Size.human(usage.usedBytes());
-  }
-
-  private static @Nullable String percent(@Nullable Usage usage) {
-    return usage == null ? null : String.format(Locale.ROOT, "%.1f", 100 * usage.ratio());
   }
 }

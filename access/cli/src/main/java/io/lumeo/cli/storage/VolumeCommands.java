@@ -116,12 +116,8 @@ final class VolumeCommands {
               description = "List the snapshots too.")
           boolean all)
       throws StorageFailure, IOException {
-    var listing = new VolumeListing(session, options);
-    listing.print(
-        listing.rows(
-            address,
-            options.exact,
-            volume -> !NameResolver.isTrashed(volume) && (all || !volume.isSnapshot())));
+    new VolumeListing(session, options)
+        .print(address, options.exact, volume -> all || !volume.isSnapshot());
   }
 
   @Command(
@@ -131,7 +127,13 @@ final class VolumeCommands {
       @Mixin ReadOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
       throws StorageFailure, IOException {
-    new VolumeListing(session, options).show(address, names -> volume(names, address));
+    new VolumeListing(session, options)
+        .show(
+            address,
+            names ->
+                address.path().contains("@")
+                    ? StorageCommands.select(names, address)
+                    : names.volume(address.path()));
   }
 
   /// A snapshot is accepted only where the address says that one is meant.
@@ -230,7 +232,7 @@ final class VolumeCommands {
     var after = new TreeSet<>(volume.tags());
     after.removeAll(tagging.remove());
     after.addAll(tagging.add());
-    var shown = OwnTags.forPeople(after);
+
     long limit =
         quota == null
             ? Objects.requireNonNullElse(volume.attributes().quotaBytes(), 0L)
@@ -240,7 +242,7 @@ final class VolumeCommands {
             "volume '%s' has %s and %s"
                 .formatted(
                     volume.name(),
-                    shown.isEmpty() ? "no tags" : "the tags " + String.join(", ", shown),
+                    OwnTags.inWords(after),
                     limit == 0 ? "no quota" : "a quota of " + Size.human(limit)));
   }
 

@@ -35,43 +35,61 @@ final class VolumeListing {
   /// When the last system was read; ages are counted up to it.
   private Instant now = Instant.EPOCH;
 
+  /// How many snapshots outside the trash the addressed systems, pools or volumes have.
+  private long snapshotCount;
+
   VolumeListing(StorageSession session, ReadOptions options) {
     this.session = session;
     this.options = options;
   }
 
+  /// Prints the volumes or snapshots that `filter` accepts.
+  void print(@Nullable Address address, boolean exact, Predicate<Volume> filter)
+      throws StorageFailure, IOException {
+    var rows = rows(address, exact, filter.and(volume -> !NameResolver.isTrashed(volume)));
+    var printer = session.printer(options);
+    if (rows.isEmpty() && snapshotCount > 0 && options.output.isForPeople()) {
+      var words = new ArrayList<>(List.of("lumeo", "snapshot", "list"));
+      if (address != null) {
+        words.add(address.toString());
+      }
+      words.addAll(options.system.words());
+      var line =
+          "there are no volumes, only snapshots or copies (%d); list them with: %s"
+              .formatted(snapshotCount, PlanText.command(words));
+      printer.document(rows, () -> printer.line(line));
+    } else {
+      printer.list(
+          rows,
+          columns(
+              Column.text("CREATED", row -> seconds(row.createdAt())),
+              Column.text("TAGS", row -> String.join(",", shown(row.tags())))));
+    }
+  }
+
+  void printTrash(@Nullable Address address, boolean exact) throws StorageFailure, IOException {
+    var columns =
+        columns(
+            Column.text("UNTIL", VolumeRow::until),
+            Column.text("IN THE TRASH AS", VolumeRow::name).ifWide());
+    session.printer(options).list(rows(address, exact, NameResolver::isTrashed), columns);
+  }
+
   /// The volumes that `filter` accepts: of the system, pool or volume of an address, or of all
   /// systems. The snapshots of a volume count as part of it.
-  List<VolumeRow> rows(@Nullable Address address, boolean exact, Predicate<Volume> filter)
+  private List<VolumeRow> rows(@Nullable Address address, boolean exact, Predicate<Volume> filter)
       throws StorageFailure, IOException {
     return session.list(
         options,
         address,
         (target, names) -> {
-          var wanted = filter.and(within(names, address == null ? "" : address.path()));
-          var volumes = names.inventory().volumes().stream().filter(wanted).toList();
+          var scope = within(names, address == null ? "" : address.path());
+          var all = names.inventory().volumes().stream().filter(scope).toList();
+          snapshotCount +=
+              all.stream().filter(one -> one.isSnapshot() && !NameResolver.isTrashed(one)).count();
+          var volumes = all.stream().filter(filter).toList();
           return rows(names, volumes, counts(target, names.inventory(), volumes, exact));
         });
-  }
-
-  void print(List<VolumeRow> rows) {
-    session
-        .printer(options)
-        .list(
-            rows,
-            columns(
-                Column.text("CREATED", row -> seconds(row.createdAt())),
-                Column.text("TAGS", row -> String.join(",", shown(row.tags())))));
-  }
-
-  void printTrash(List<VolumeRow> rows) {
-    session
-        .printer(options)
-        .list(
-            rows,
-            columns(
-                Column.text("UNTIL", VolumeRow::until),
-                Column.text("IN THE TRASH AS", VolumeRow::name).ifWide()));
   }
 
   /// Prints all of one volume, counted now.

@@ -71,9 +71,10 @@ class LvmCommandsTest {
           pool set vg/pool --auto-extend-at 70            | tee /etc/lvm/profile/lumeo-70-20.profile;lvchange --metadataprofile lumeo-70-20 vg/pool;lvchange --monitor y vg/pool
           pool set vg/pool --auto-extend-at 0                     | tee /etc/lvm/profile/lumeo-never.profile
           lvm group extend vg /dev/sdc                          | vgextend vg /dev/sdc
+          snapshot rollback vg/home-snap | lvcreate -s -ky -n home-before-restore-
           snapshot rollback vg/home-snap --safety before | lvcreate -s -ky -n before
-          snapshot rollback vg/home --to home-snap | lvrename vg home-snap lumeo-merge-BRIEF
-          snapshot rollback vg/home@home-snap --consume           | lvconvert --merge -i 1 vg/home-snap
+          snapshot rollback vg/home --to home-snap --no-safety | lvrename vg home-snap lumeo-merge-BRIEF
+          snapshot rollback vg/home@home-snap --consume --no-safety | lvconvert --merge -i 1 vg/home-snap
           """)
   void aDryRunPrintsExactlyWhatWouldBeRun(String line, String commands) throws IOException {
     var before = host.shape();
@@ -121,6 +122,13 @@ class LvmCommandsTest {
         .containsEntry("result", "done")
         .containsEntry("pending", List.of());
     assertThat(lumeo.ok("lvm volume deactivate vg/house --output yaml")).contains("result: done");
+  }
+
+  @Test
+  void aPoolTooFullForASafetySnapshotNamesTheWayWithout() {
+    host.fill("pool", "100.00");
+    lumeo.fails(12, "or roll back with --no-safety", "snapshot rollback vg/home-snap --yes");
+    lumeo.ok("snapshot rollback vg/home-snap --yes --no-safety --consume");
   }
 
   @Test

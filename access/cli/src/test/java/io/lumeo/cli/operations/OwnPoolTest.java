@@ -254,7 +254,7 @@ class OwnPoolTest {
     var first = snapshots().getFirst();
     assertThat(first).startsWith("web-nightly-");
     assertThat(lumeo.ok("host show --host images"))
-        .containsPattern(first + " +thin-snapshot .*lumeo.policy=nightly");
+        .containsPattern(first + " +thin-snapshot .*policy nightly");
     lumeo.now = lumeo.now.plusSeconds(60);
     assertThat(lumeo.ok("retention explain nightly"))
         .containsPattern("images +pool/web +" + first + " +\\S+ +.*keep");

@@ -3,7 +3,6 @@ package io.lumeo.rest.client;
 import static io.lumeo.rest.client.ServerClient.SYSTEM;
 import static io.lumeo.rest.client.ServerClient.encode;
 
-import io.lumeo.pools.ChangedExtent;
 import io.lumeo.pools.PoolFailures;
 import io.lumeo.pools.PoolInspections;
 import io.lumeo.pools.PoolParts;
@@ -12,6 +11,7 @@ import io.lumeo.rest.client.DriverBodies.UnfinishedPlans;
 import io.lumeo.rest.client.DriverBodies.UsageRequest;
 import io.lumeo.rest.client.DriverBodies.UsageView;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.ChangedExtent;
 import io.lumeo.storage.Delta;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.Inspection;

@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /// The systems under `/api/v1/systems`: those of the agent, if the server has one, and the pool
@@ -40,11 +41,18 @@ public final class ServedSystems {
   private final ChangeService changes;
 
   private final Path state;
+  private final Function<Path, AdmissionCheck> folderGuard;
 
   /// @param pool the served pool, used where the configuration has no host with its folder
   /// @param state the state folder of that pool
-  public ServedSystems(Optional<ManagedSystems> managed, Optional<HostSetup> pool, Path state) {
+  /// @param folderGuard the guard of the pool in a folder, which refuses by throwing
+  public ServedSystems(
+      Optional<ManagedSystems> managed,
+      Optional<HostSetup> pool,
+      Path state,
+      Function<Path, AdmissionCheck> folderGuard) {
     this.state = state;
+    this.folderGuard = folderGuard;
     this.managed = managed;
     this.pool = pool;
     this.changes =
@@ -117,8 +125,14 @@ public final class ServedSystems {
     return changes;
   }
 
-  /// The owner's rules for a change.
+  /// The guard of the system's folder, then the owner's rules.
   AdmissionCheck.Verdict judge(StorageSystem system, Change change) throws StorageFailure {
+    for (var member : members()) {
+      var folder = folder(member.settings());
+      if (member.name().equals(system.name()) && folder.isPresent()) {
+        folderGuard.apply(folder.get()).judge(system, change);
+      }
+    }
     if (managed.isEmpty() || !OverProvisioningGuard.concern(change)) {
       return new AdmissionCheck.Open();
     }

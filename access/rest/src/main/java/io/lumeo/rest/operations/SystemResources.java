@@ -1,7 +1,6 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.pools.ChangedExtent;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
 import io.lumeo.rest.Page;
@@ -11,6 +10,7 @@ import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
 import io.lumeo.rest.client.DriverBodies.UsageRequest;
 import io.lumeo.rest.client.DriverBodies.UsageView;
+import io.lumeo.storage.ChangedExtent;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;

@@ -10,6 +10,7 @@ import io.lumeo.storage.Purpose;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UnfinishedPlan;
+import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -286,6 +287,13 @@ public final class ChangeService {
         var change = wish == null ? Objects.requireNonNull(request.change) : wish.of(seen.get());
         var intent = ofRun != null ? ofRun : derivedIntent(change);
         var plan = plan(change, intent, seen.isPresent() || attempt == 1);
+        if (isResizeStale(plan)) {
+          if (attempt < ATTEMPTS) {
+            continue;
+          }
+          throw new StorageFailure.Moved(
+              "others keep changing the size of the volume; look at it and resize again");
+        }
         var planned = new ChangeResult(plan, seen, Optional.empty());
         if (isDry) {
           return planned;
@@ -300,6 +308,27 @@ public final class ChangeService {
           }
         }
       }
+    }
+
+    /// Whether a volume was resized between the wish and its plan. The wish may have added to the
+    /// size that it saw, and then the other's addition would be lost.
+    private boolean isResizeStale(Plan plan) throws StorageFailure {
+      var uuid =
+          switch (plan.change()) {
+            case Change.ExtendVolume extend -> extend.volume();
+            case Change.ShrinkVolume shrink -> shrink.volume();
+            default -> null;
+          };
+      if (uuid == null
+          || seen.isEmpty()
+          || seen.get()
+              .pool(plan.pool())
+              .filter(pool -> pool.sequence() == plan.sequence())
+              .isPresent()) {
+        return false;
+      }
+      var before = seen.get().volume(uuid).map(Volume::sizeBytes);
+      return !before.equals(system.outline().volume(uuid).map(Volume::sizeBytes));
     }
 
     private Intent derivedIntent(Change change) {

@@ -158,6 +158,25 @@ class ChangeServiceTest {
   }
 
   @Test
+  void ofTwoWhoAddToAVolumeAtOnceEachAdds() throws Exception {
+    var others =
+        new ArrayList<>(
+            List.of(new Change.ExtendVolume(home, 11 * GIB, Change.WithFileSystem.LEAVE)));
+    ChangeRequest.Wish oneMore =
+        seen -> {
+          if (!others.isEmpty()) {
+            place.changes().change(system, ANNA, others.removeFirst());
+          }
+          long bytes = seen.volume(home).orElseThrow().sizeBytes() + GIB;
+          return new Change.ExtendVolume(home, bytes, Change.WithFileSystem.LEAVE);
+        };
+
+    place.changes().change(new ChangeRequest(system, ANNA, oneMore));
+
+    assertThat(system.inventory().volume(home).orElseThrow().sizeBytes()).isEqualTo(12 * GIB);
+  }
+
+  @Test
   void deletingAndExtendingMayUseTheReserveOfAFullDisk() {
     Predicate<Change> mayUseReserve =
         change ->

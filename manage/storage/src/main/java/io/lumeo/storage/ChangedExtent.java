@@ -1,7 +1,5 @@
-package io.lumeo.pools;
+package io.lumeo.storage;
 
-import io.lumeo.storage.Delta;
-import io.lumeo.storage.Extent;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
