@@ -9,7 +9,6 @@ import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionExplanation;
 import io.lumeo.agent.runs.RunNow;
 import io.lumeo.block.StorageException;
-import io.lumeo.configuration.RetentionSettings;
 import io.lumeo.configuration.Selector;
 import io.lumeo.policies.Bucket;
 import io.lumeo.policies.CronSchedule;
@@ -122,14 +121,14 @@ final class PolicyResources implements ResourceGroup {
         settings.timetable().zone().getId(),
         settings.timetable().jitter().toSeconds(),
         new RetentionView(
-            rules.hourly(),
-            rules.daily(),
-            rules.weekly(),
-            rules.monthly(),
-            rules.quarterly(),
-            rules.yearly(),
+            rules.count(Bucket.HOUR),
+            rules.count(Bucket.DAY),
+            rules.count(Bucket.WEEK),
+            rules.count(Bucket.MONTH),
+            rules.count(Bucket.QUARTER),
+            rules.count(Bucket.YEAR),
             rules.last(),
-            rules.minKeep()),
+            rules.minimum()),
         settings.volumes().stream().map(Selector::toString).toList(),
         selected(terms),
         PolicyStatus.of(managed.state().runs(), managed.configuration(), settings).lastRun(),
@@ -244,10 +243,10 @@ final class PolicyResources implements ResourceGroup {
   }
 
   private static int count(String key, int count) {
-    if (count > RetentionSettings.MAX_KEPT) {
+    if (count > RetentionPolicy.MAX_KEPT) {
       throw new IllegalArgumentException(
           "'%s' is %d, more than a policy can keep; give at most %d"
-              .formatted(key, count, RetentionSettings.MAX_KEPT));
+              .formatted(key, count, RetentionPolicy.MAX_KEPT));
     }
     return count;
   }

@@ -9,6 +9,7 @@ import io.lumeo.configuration.Secrets;
 import io.lumeo.configuration.SourceText;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateLocation;
+import io.lumeo.storage.Sha256;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,8 +21,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.DigestOutputStream;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -130,18 +129,10 @@ public final class StateArchive {
       ZipOutputStream archive, Map<String, String> sums, String name, Content content)
       throws IOException {
     archive.putNextEntry(new ZipEntry(name));
-    var digest = sha256();
+    var digest = Sha256.newDigest();
     content.writeTo(new DigestOutputStream(archive, digest));
     archive.closeEntry();
     sums.put(name, HexFormat.of().formatHex(digest.digest()));
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-256", e);
-    }
   }
 
   // --- restore
@@ -172,7 +163,7 @@ public final class StateArchive {
       var sources = new ArrayList<SourceText>();
       for (var sum : sums.entrySet()) {
         var name = sum.getKey();
-        var digest = sha256();
+        var digest = Sha256.newDigest();
         try (var content = open(archive, zip, name)) {
           var out = new DigestOutputStream(OutputStream.nullOutputStream(), digest);
           if (name.startsWith(CONFIGURATION)) {

@@ -1,12 +1,9 @@
 package io.lumeo.alerts;
 
 import io.lumeo.storage.Advice;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import io.lumeo.storage.Sha256;
 import java.time.Instant;
 import java.util.Collections;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -129,14 +126,7 @@ public record Alert(
     var text = new StringBuilder(rule);
     new TreeMap<>(labels)
         .forEach((name, value) -> text.append('\0').append(name).append('\0').append(value));
-    try {
-      var digest =
-          MessageDigest.getInstance("SHA-256")
-              .digest(text.toString().getBytes(StandardCharsets.UTF_8));
-      return HexFormat.of().formatHex(digest, 0, 8);
-    } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every JDK has SHA-256", e);
-    }
+    return Sha256.hex(text.toString()).substring(0, 16);
   }
 
   /// The same with what was seen of it now.

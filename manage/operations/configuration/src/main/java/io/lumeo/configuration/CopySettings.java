@@ -1,6 +1,8 @@
 package io.lumeo.configuration;
 
+import io.lumeo.policies.RetentionPolicy;
 import java.time.Duration;
+import java.time.ZoneId;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -17,7 +19,7 @@ public record CopySettings(
     String id,
     String to,
     Optional<String> pool,
-    RetentionSettings retention,
+    RetentionPolicy retention,
     Optional<VerificationSettings> verification,
     Duration maximumAge) {
   private static final String ON = ".on.";
@@ -40,8 +42,8 @@ public record CopySettings(
               "the thin pool there that holds them; needed only if the host has several")
           .section(
               "retention",
-              RetentionSettings.SECTION,
-              RetentionSettings.DEFAULTS,
+              RetentionKeys.SECTION,
+              RetentionKeys.DEFAULTS,
               "which snapshots are kept")
           .optional(
               "verification",
@@ -64,18 +66,18 @@ public record CopySettings(
 
   /// The copies of a valid policy.
   static List<CopySettings> of(Values policy) {
-    return policy.list("copies", Values.class).stream()
-        .map(copies -> of(policy.get("id", String.class), copies))
-        .toList();
+    return policy.list("copies", Values.class).stream().map(copies -> of(policy, copies)).toList();
   }
 
-  private static CopySettings of(String policy, Values copies) {
+  private static CopySettings of(Values policy, Values copies) {
     var to = copies.get("to", String.class);
+    var id = id(policy.get("id", String.class), to);
     return new CopySettings(
-        id(policy, to),
+        id,
         to,
         copies.find("pool", String.class),
-        copies.get("retention", RetentionSettings.class),
+        RetentionKeys.of(
+            copies.get("retention", Values.class), id, policy.get("zone", ZoneId.class)),
         copies.find("verification", VerificationSettings.class),
         copies.get("maximumAge", Duration.class));
   }

@@ -1,5 +1,6 @@
 package io.lumeo.configuration;
 
+import io.lumeo.policies.GrowthRule;
 import io.lumeo.storage.Records;
 import java.util.List;
 
@@ -7,11 +8,11 @@ import java.util.List;
 /// but not with different modes.
 ///
 /// @param key `pool`, `volume` or `store`
-record GrowthClaim(Values rule, String key, Glob host, Glob object, GrowthSettings.Mode mode) {
+record GrowthClaim(Values rule, String key, Glob host, Glob object, GrowthRule.Mode mode) {
   /// Compares the targets of a rule with those of the rules before it.
   static void check(Values rule) {
     var host = rule.find("host", Glob.class).orElse(Glob.ANY);
-    var mode = rule.find("mode", GrowthSettings.Mode.class).orElse(GrowthSettings.Mode.MANAGED);
+    var mode = rule.find("mode", GrowthRule.Mode.class).orElse(GrowthRule.Mode.MANAGED);
     for (var key : List.of("pool", "volume", "store")) {
       rule.find(key, Glob.class)
           .ifPresent(object -> new GrowthClaim(rule, key, host, object, mode).register());

@@ -1,6 +1,7 @@
 package io.lumeo.configuration;
 
 import io.lumeo.policies.Amount;
+import io.lumeo.policies.GrowthRule.Mode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -122,14 +123,6 @@ public record GrowthSettings(
   public enum FileSystem {
     GROW,
     LEAVE
-  }
-
-  /// Who does it; never both.
-  public enum Mode {
-    /// Lumeo.
-    MANAGED,
-    /// LVM, by its own rules; Lumeo only checks that it does.
-    DELEGATE
   }
 
   /// How the metadata of a pool grows.

@@ -1,7 +1,9 @@
 package io.lumeo.configuration;
 
+import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -96,7 +98,8 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
         wanted.keep() == null && wanted.retention().isEmpty()
             ? USUALLY_KEPT.get(schedule)
             : wanted.keep();
-    var retention = retention(keep, wanted, RetentionSettings.SECTION.defaults());
+    var defaults = RetentionKeys.of(RetentionKeys.SECTION.defaults(), "new", ZoneId.of("UTC"));
+    var retention = retention(keep, wanted, defaults);
     if (!retention.isEmpty()) {
       policy.put("retention", retention);
     }
@@ -159,25 +162,12 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
 
   /// The keys under `retention:` that have to be written.
   private static Map<String, Object> retention(
-      @Nullable Integer keep, PolicyChange wanted, RetentionSettings now) {
+      @Nullable Integer keep, PolicyChange wanted, RetentionPolicy now) {
     var keys = new LinkedHashMap<String, Object>();
     if (keep != null) {
       keys.put("last", keep);
-      var periods = List.of("hourly", "daily", "weekly", "monthly", "quarterly", "yearly");
-      var counts =
-          List.of(
-              now.hourly(),
-              now.daily(),
-              now.weekly(),
-              now.monthly(),
-              now.quarterly(),
-              now.yearly());
-      for (int i = 0; i < periods.size(); i++) {
-        if (counts.get(i) > 0) {
-          keys.put(periods.get(i), 0);
-        }
-      }
-      if (keep > 0 && keep < now.minKeep()) {
+      now.buckets().keySet().forEach(bucket -> keys.put(bucket.adverb(), 0));
+      if (keep > 0 && keep < now.minimum()) {
         keys.put("minKeep", keep);
       }
     }

@@ -2,6 +2,8 @@ package io.lumeo.configuration;
 
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.MinimumFree;
+import io.lumeo.policies.RetentionPolicy;
+import java.time.ZoneId;
 import java.util.List;
 import java.util.Optional;
 
@@ -19,7 +21,7 @@ public record PolicySettings(
     List<Selector> except,
     boolean together,
     TimetableSettings timetable,
-    RetentionSettings retention,
+    RetentionPolicy retention,
     SnapshotSettings snapshot,
     Optional<MinimumFree> minimumFree,
     OverProvisioningSettings overProvisioning,
@@ -59,8 +61,8 @@ public record PolicySettings(
           .inline("timetable", TimetableSettings.SECTION)
           .section(
               "retention",
-              RetentionSettings.SECTION,
-              RetentionSettings.DEFAULTS,
+              RetentionKeys.SECTION,
+              RetentionKeys.DEFAULTS,
               "which snapshots are kept")
           .section(
               "snapshot", SnapshotSettings.SECTION, "auto, read-only", "how snapshots are made")
@@ -81,6 +83,7 @@ public record PolicySettings(
               "an address that is told of each run, so that silence is noticed",
               "a file with that address")
           .computed("overProvisioning", _ -> OverProvisioningSettings.standard())
+          .computed("retention", PolicySettings::retentionOf)
           .computed("copies", CopySettings::of)
           .checked(CopySettings::check);
 
@@ -104,5 +107,11 @@ public record PolicySettings(
         elsewhere.verification(),
         List.of(),
         Optional.empty());
+  }
+
+  private static RetentionPolicy retentionOf(Values values) {
+    var id = values.get("id", String.class);
+    return RetentionKeys.of(
+        values.get("retention", Values.class), id, values.get("zone", ZoneId.class));
   }
 }

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.Rules;
 import io.lumeo.policies.Amount;
+import io.lumeo.policies.Bucket;
+import io.lumeo.policies.GrowthRule;
 import io.lumeo.policies.MinimumFree;
+import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.state.StateLocation.PostgresDatabase;
 import io.lumeo.state.StateLocation.SqliteFile;
 import io.lumeo.storage.Trouble;
@@ -104,7 +107,7 @@ class ConfigurationReaderTest {
                 ZoneId.of("Europe/Berlin"),
                 Duration.ofMinutes(2),
                 Optional.of(Duration.ofMinutes(30))));
-    assertThat(databases.retention().hourly()).isEqualTo(24);
+    assertThat(databases.retention().count(Bucket.HOUR)).isEqualTo(24);
     assertThat(databases.retention().ceiling()).isEqualTo(200);
     assertThat(databases.snapshot().kind()).isEqualTo(SnapshotSettings.Kind.THIN);
     assertThat(databases.minimumFree())
@@ -117,7 +120,7 @@ class ConfigurationReaderTest {
     var copies = databases.copies().getFirst();
     assertThat(copies.id()).isEqualTo("databases.on.backup");
     assertThat(copies.pool()).contains("vg1/copies");
-    assertThat(copies.retention().daily()).isEqualTo(30);
+    assertThat(copies.retention().count(Bucket.DAY)).isEqualTo(30);
     assertThat(copies.maximumAge()).isEqualTo(Duration.ofDays(2));
     assertThat(read.policyIds()).contains("databases", "databases.on.backup");
     assertThat(read.policiesOn("backup")).hasSize(read.policies().size() + 1);
@@ -139,7 +142,7 @@ class ConfigurationReaderTest {
                 true));
     assertThat(read.trash()).isEqualTo(TrashSettings.standard());
     assertThat(root.retention().last()).isOne();
-    assertThat(root.retention().minKeep()).isOne();
+    assertThat(root.retention().minimum()).isOne();
 
     var growth = read.growth();
     assertThat(growth.getFirst().target())
@@ -153,7 +156,7 @@ class ConfigurationReaderTest {
                 new Glob("vg0/home"),
                 GrowthSettings.FileSystem.GROW,
                 Optional.of(Path.of("/home"))));
-    assertThat(growth.get(2).mode()).isEqualTo(GrowthSettings.Mode.DELEGATE);
+    assertThat(growth.get(2).mode()).isEqualTo(GrowthRule.Mode.DELEGATE);
 
     assertThat(read.trim().getFirst().timetable().jitter()).isEqualTo(Duration.ofMinutes(30));
     assertThat(read.monitors().limits().getFirst().latency()).contains(Duration.ofMillis(20));
@@ -212,20 +215,7 @@ class ConfigurationReaderTest {
             .policies()
             .getFirst();
     assertThat(policy.retention())
-        .isEqualTo(
-            new RetentionSettings(
-                0,
-                7,
-                4,
-                12,
-                0,
-                0,
-                0,
-                Optional.empty(),
-                2,
-                1000,
-                Duration.ofHours(6),
-                RetentionSettings.Keep.NEWEST));
+        .isEqualTo(RetentionPolicy.standard(policy.id()).in(ZoneId.of("UTC")));
     assertThat(policy.timetable().zone()).isEqualTo(ZoneId.of("UTC"));
   }
 
@@ -760,6 +750,10 @@ class ConfigurationReaderTest {
         .containsExactly(
             "5:16: policies[p].retention.ceiling: the rules keep up to 1216 together, but no more"
                 + " than the ceiling of 1000 are made; raise the ceiling above 1216");
+    assertThat(Sample.mistakes(policy.formatted("within: 0s")))
+        .singleElement()
+        .asString()
+        .endsWith("within: '0s' is nothing; it must be more than 0");
     assertThat(Sample.mistakes(policy.formatted("daily: 7, weekly: 4, monthly: 12, ceiling: 24")))
         .isEmpty();
   }

@@ -24,10 +24,10 @@ public record GrowthRule(
 
   /// Who extends it. Never both, or the pool is extended twice.
   public enum Mode {
-    /// Its system, by its own rules; Lumeo checks that it would, and warns.
-    DELEGATE,
     /// Lumeo does.
-    MANAGED
+    MANAGED,
+    /// Its system, by its own rules; Lumeo checks that it would, and warns.
+    DELEGATE
   }
 
   public GrowthRule {

@@ -31,6 +31,9 @@ public record RetentionPolicy(
     Duration clockLimit,
     int ceiling) {
 
+  /// The most that any of the counts can be set to.
+  public static final int MAX_KEPT = 100_000;
+
   /// Which snapshot stands for a bucket.
   public enum Pick {
     NEWEST,
@@ -67,6 +70,11 @@ public record RetentionPolicy(
     var sorted = new EnumMap<Bucket, Integer>(Bucket.class);
     sorted.putAll(buckets);
     return Collections.unmodifiableMap(sorted);
+  }
+
+  /// How many buckets of a kind keep a snapshot; 0 for none.
+  public int count(Bucket bucket) {
+    return buckets.getOrDefault(bucket, 0);
   }
 
   /// The newest of 7 days, 4 weeks and 12 months in UTC, and never fewer than 2.

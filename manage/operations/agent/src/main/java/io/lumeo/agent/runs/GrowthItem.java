@@ -139,7 +139,7 @@ public record GrowthItem(
 
   private static GrowthRule rule(GrowthSettings settings, long groupBytes) {
     return new GrowthRule(
-        mode(settings),
+        settings.mode(),
         settings.thresholdPercent(),
         settings.step(),
         settings.maximumBytes().orElse(null),
@@ -153,20 +153,13 @@ public record GrowthItem(
     var own = settings.metadata();
     var step = settings.step() instanceof Amount.Percent percent ? percent : METADATA_STEP;
     return new GrowthRule(
-        mode(settings),
+        settings.mode(),
         own.map(GrowthSettings.Metadata::thresholdPercent).orElse(METADATA_THRESHOLD_PERCENT),
         own.map(GrowthSettings.Metadata::step).orElse(step),
         own.flatMap(GrowthSettings.Metadata::maximumBytes).orElse(null),
         settings.coolDown(),
         new Amount.Bytes(0),
         settings.leadTime());
-  }
-
-  private static GrowthRule.Mode mode(GrowthSettings settings) {
-    return switch (settings.mode()) {
-      case MANAGED -> GrowthRule.Mode.MANAGED;
-      case DELEGATE -> GrowthRule.Mode.DELEGATE;
-    };
   }
 
   private static GrowthFacts.Room room(

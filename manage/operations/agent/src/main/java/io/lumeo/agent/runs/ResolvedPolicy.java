@@ -1,59 +1,28 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.configuration.PolicySettings;
-import io.lumeo.configuration.RetentionSettings;
-import io.lumeo.policies.Bucket;
 import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.policies.Timetable;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/// A configured policy, converted to the types of the decision functions.
+/// A configured policy, with its schedule parsed.
 ///
 /// @param timetable of its snapshots
-public record ResolvedPolicy(
-    PolicySettings settings, Timetable timetable, RetentionPolicy retention) {
+public record ResolvedPolicy(PolicySettings settings, Timetable timetable) {
 
   public static ResolvedPolicy of(PolicySettings settings) {
-    return new ResolvedPolicy(
-        settings, settings.timetable().of(settings.id()), retention(settings));
+    return new ResolvedPolicy(settings, settings.timetable().of(settings.id()));
   }
 
-  private static RetentionPolicy retention(PolicySettings settings) {
-    var rules = settings.retention();
-    return new RetentionPolicy(
-        settings.id(),
-        settings.timetable().zone(),
-        buckets(rules),
-        switch (rules.keep()) {
-          case NEWEST -> RetentionPolicy.Pick.NEWEST;
-          case OLDEST -> RetentionPolicy.Pick.OLDEST;
-        },
-        rules.last(),
-        rules.within().orElse(null),
-        rules.minKeep(),
-        rules.clockLimit(),
-        rules.ceiling());
-  }
-
-  private static Map<Bucket, Integer> buckets(RetentionSettings rules) {
-    var buckets = new EnumMap<Bucket, Integer>(Bucket.class);
-    buckets.put(Bucket.HOUR, rules.hourly());
-    buckets.put(Bucket.DAY, rules.daily());
-    buckets.put(Bucket.WEEK, rules.weekly());
-    buckets.put(Bucket.MONTH, rules.monthly());
-    buckets.put(Bucket.QUARTER, rules.quarterly());
-    buckets.put(Bucket.YEAR, rules.yearly());
-    buckets.values().removeIf(count -> count == 0);
-    return buckets;
+  public RetentionPolicy retention() {
+    return settings.retention();
   }
 
   public String id() {

@@ -7,6 +7,7 @@ import io.lumeo.alerts.Observations;
 import io.lumeo.configuration.GrowthSettings;
 import io.lumeo.forecasts.ExtensionRoom;
 import io.lumeo.policies.GrowthDecision;
+import io.lumeo.policies.GrowthRule;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import java.time.Instant;
@@ -41,7 +42,7 @@ record GrowthTerms(List<GrowthSettings> growth) {
   }
 
   private static boolean isManaged(Optional<GrowthSettings> rule) {
-    return rule.filter(any -> any.mode() == GrowthSettings.Mode.MANAGED).isPresent();
+    return rule.filter(any -> any.mode() == GrowthRule.Mode.MANAGED).isPresent();
   }
 
   /// The size a pool can reach by automatic extension; its current size without one.

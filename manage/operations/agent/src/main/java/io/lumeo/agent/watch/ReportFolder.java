@@ -2,14 +2,11 @@ package io.lumeo.agent.watch;
 
 import io.lumeo.configuration.ReportSettings;
 import io.lumeo.policies.RunKey;
+import io.lumeo.storage.DurableFiles;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 
 /// The folder of generated reports: `reports` in the state folder, readable by owner and group.
@@ -28,14 +25,8 @@ record ReportFolder(Path folder) {
             ".new",
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-r-----")));
     try {
-      try (var channel = FileChannel.open(next, StandardOpenOption.WRITE)) {
-        var bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
-        while (bytes.hasRemaining()) {
-          channel.write(bytes);
-        }
-        channel.force(true);
-      }
-      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      DurableFiles.write(next, text.getBytes(StandardCharsets.UTF_8));
+      DurableFiles.rename(next, file);
     } finally {
       Files.deleteIfExists(next);
     }

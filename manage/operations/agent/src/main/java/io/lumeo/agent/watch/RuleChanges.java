@@ -5,11 +5,11 @@ import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.PolicySettings;
 import io.lumeo.configuration.ReadResult;
-import io.lumeo.configuration.RetentionSettings;
 import io.lumeo.configuration.Selector;
 import io.lumeo.configuration.SnapshotSettings;
 import io.lumeo.configuration.TimetableSettings;
 import io.lumeo.forecasts.Event;
+import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.state.Database;
 import io.lumeo.storage.Inventory;
@@ -38,7 +38,7 @@ final class RuleChanges {
       List<Selector> volumes,
       List<Selector> except,
       TimetableSettings timetable,
-      RetentionSettings retention,
+      RetentionPolicy retention,
       SnapshotSettings snapshot) {
     static Rules of(PolicySettings policy) {
       return new Rules(

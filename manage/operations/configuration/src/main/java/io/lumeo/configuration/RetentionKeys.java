@@ -1,40 +1,27 @@
 package io.lumeo.configuration;
 
+import io.lumeo.policies.Bucket;
+import io.lumeo.policies.RetentionPolicy;
 import java.time.Duration;
+import java.time.ZoneId;
+import java.util.EnumMap;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
-/// The retention settings; a snapshot is kept if any rule keeps it. Each count is a number of
-/// buckets that have a snapshot; 0 turns the rule off.
-public record RetentionSettings(
-    int hourly,
-    int daily,
-    int weekly,
-    int monthly,
-    int quarterly,
-    int yearly,
-    int last,
-    Optional<Duration> within,
-    int minKeep,
-    int ceiling,
-    Duration clockLimit,
-    Keep keep) {
-
-  /// The most that any of the counts can be.
-  public static final int MAX_KEPT = 100_000;
-
-  private static final Scalar<Integer> COUNT = Scalars.whole(0, MAX_KEPT);
+/// The keys of `retention:`, which make a [RetentionPolicy].
+final class RetentionKeys {
+  private static final Scalar<Integer> COUNT = Scalars.whole(0, RetentionPolicy.MAX_KEPT);
   private static final String PERIODS = "one of each of the last so many %s that have any";
   private static final List<String> RULES =
       List.of("last", "hourly", "daily", "weekly", "monthly", "quarterly", "yearly");
 
-  static final Section<RetentionSettings> SECTION =
-      Section.of(
-              RetentionSettings.class,
+  /// Yields the unbound values, because the id and the zone are those of the policy.
+  static final Section<Values> SECTION =
+      new Section<>(
               "retention",
-              "Which snapshots are kept: what any of the rules keeps")
+              "Which snapshots are kept: what any of the rules keeps",
+              values -> values)
           .defaulting("hourly", COUNT, "0", PERIODS.formatted("hours"))
           .defaulting("daily", COUNT, "7", PERIODS.formatted("days"))
           .defaulting("weekly", COUNT, "4", PERIODS.formatted("ISO weeks"))
@@ -42,11 +29,20 @@ public record RetentionSettings(
           .defaulting("quarterly", COUNT, "0", PERIODS.formatted("quarters"))
           .defaulting("yearly", COUNT, "0", PERIODS.formatted("years"))
           .defaulting("last", COUNT, "0", "so many of the latest, whatever their age")
-          .optional("within", Scalars.DURATION, "everything that is younger")
+          .optional(
+              "within",
+              Scalars.DURATION.where(Duration::isPositive, "is nothing; it must be more than 0"),
+              "everything that is younger")
           .defaulting(
-              "minKeep", Scalars.whole(1, MAX_KEPT), "2", "never fewer than this, however old")
+              "minKeep",
+              Scalars.whole(1, RetentionPolicy.MAX_KEPT),
+              "2",
+              "never fewer than this, however old")
           .defaulting(
-              "ceiling", Scalars.whole(1, MAX_KEPT), "1000", "with so many no more are made")
+              "ceiling",
+              Scalars.whole(1, RetentionPolicy.MAX_KEPT),
+              "1000",
+              "with so many no more are made")
           .defaulting(
               "clockLimit",
               Scalars.duration("1m", "365d"),
@@ -54,18 +50,33 @@ public record RetentionSettings(
               "when the clock has jumped by more, nothing is deleted")
           .defaulting(
               "keep",
-              Scalars.oneOf(Keep.class),
+              Scalars.oneOf(RetentionPolicy.Pick.class),
               "newest",
               "which snapshot of an hour, day, week … is kept")
-          .checked(RetentionSettings::check);
+          .checked(RetentionKeys::check);
 
   /// Its defaults in words.
   static final String DEFAULTS = "7 daily, 4 weekly, 12 monthly, at least 2";
 
-  /// Which snapshot of a bucket is kept.
-  public enum Keep {
-    NEWEST,
-    OLDEST
+  private RetentionKeys() {}
+
+  /// The rules that valid values of the section give.
+  static RetentionPolicy of(Values values, String id, ZoneId zone) {
+    var buckets = new EnumMap<Bucket, Integer>(Bucket.class);
+    for (var bucket : Bucket.values()) {
+      buckets.put(bucket, values.get(bucket.adverb(), Integer.class));
+    }
+    buckets.values().removeIf(count -> count == 0);
+    return new RetentionPolicy(
+        id,
+        zone,
+        buckets,
+        values.get("keep", RetentionPolicy.Pick.class),
+        values.get("last", Integer.class),
+        values.find("within", Duration.class).orElse(null),
+        values.get("minKeep", Integer.class),
+        values.get("clockLimit", Duration.class),
+        values.get("ceiling", Integer.class));
   }
 
   private static void check(Values values) {
