@@ -3,6 +3,7 @@ package io.lumeo.rest;
 import io.lumeo.accounts.Caller;
 import io.lumeo.accounts.Role;
 import io.lumeo.block.StorageException;
+import io.lumeo.storage.Sha256;
 import io.lumeo.thin.Progress;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -95,7 +96,7 @@ final class ChangeRequests {
             .formatted(request.method(), request.rawPath(), new TreeMap<>(request.query()))
             .getBytes(StandardCharsets.UTF_8));
     text.writeBytes(request.body().raw());
-    return EntityTag.hash(text.toByteArray());
+    return Sha256.hex(text.toByteArray());
   }
 
   /// As a task, if the caller would rather not wait.

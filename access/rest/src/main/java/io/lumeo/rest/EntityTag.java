@@ -2,11 +2,9 @@ package io.lumeo.rest;
 
 import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Json;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import io.lumeo.storage.Sha256;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +32,7 @@ final class EntityTag {
     for (var field : route.versionedBy()) {
       values.add(object.get(field));
     }
-    return Optional.of("\"" + hash(Json.write(values)).substring(0, 24) + "\"");
+    return Optional.of("\"" + Sha256.hex(Json.write(values)).substring(0, 24) + "\"");
   }
 
   /// Whether an `If-Match` header names this version.
@@ -42,13 +40,5 @@ final class EntityTag {
     return Arrays.stream(header.split(",", -1))
         .map(String::strip)
         .anyMatch(wanted -> wanted.equals("*") || wanted.equals(tag));
-  }
-
-  static String hash(byte[] bytes) {
-    try {
-      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
-    } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every Java has SHA-256", e);
-    }
   }
 }

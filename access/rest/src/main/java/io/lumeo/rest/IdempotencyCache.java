@@ -4,6 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.Json;
+import io.lumeo.storage.Sha256;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -70,7 +71,7 @@ final class IdempotencyCache {
       throw new StorageException.InvalidArgument(
           "an Idempotency-Key has 1 to %d characters".formatted(LONGEST_KEY));
     }
-    var id = EntityTag.hash((owner + "\n" + key).getBytes(StandardCharsets.UTF_8));
+    var id = Sha256.hex(owner + "\n" + key);
     var known = begin(id, request);
     if (known.isPresent()) {
       return known.get().answer(request, run);

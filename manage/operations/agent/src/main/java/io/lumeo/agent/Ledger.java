@@ -12,13 +12,10 @@ import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.Difference;
 import io.lumeo.storage.Plan;
+import io.lumeo.storage.Sha256;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -407,12 +404,6 @@ public final class Ledger {
 
   /// SHA-256 of the whole plan: equal only for plans that do the same.
   static String hash(Plan plan) {
-    try {
-      var digest = MessageDigest.getInstance("SHA-256");
-      return HexFormat.of()
-          .formatHex(digest.digest(plan.toString().getBytes(StandardCharsets.UTF_8)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every JDK has SHA-256", e);
-    }
+    return Sha256.hex(plan.toString());
   }
 }
