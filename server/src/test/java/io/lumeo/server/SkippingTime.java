@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class SkippingTime implements TimeSource {
   private final Instant start;
   private final AtomicLong offsetNanos = new AtomicLong(-System.nanoTime());
-  private final List<Bell> bells = new CopyOnWriteArrayList<>();
+  private final List<Wakeup> wakeups = new CopyOnWriteArrayList<>();
 
   SkippingTime(Instant start) {
     this.start = start;
@@ -20,7 +20,7 @@ final class SkippingTime implements TimeSource {
   /// Moves the clock forward and wakes all who wait.
   void skip(Duration time) {
     offsetNanos.addAndGet(time.toNanos());
-    bells.forEach(Bell::ring);
+    wakeups.forEach(Wakeup::wake);
   }
 
   @Override
@@ -34,9 +34,9 @@ final class SkippingTime implements TimeSource {
   }
 
   @Override
-  public Bell newBell() {
-    var bell = TimeSource.system().newBell();
-    bells.add(bell);
-    return bell;
+  public Wakeup newWakeup() {
+    var wakeup = TimeSource.system().newWakeup();
+    wakeups.add(wakeup);
+    return wakeup;
   }
 }

@@ -9,6 +9,10 @@ public final class LvmTraits {
   /// The most that LVM gives a thin pool's metadata.
   private static final long METADATA_LIMIT_BYTES = (long) (15.81 * (1L << 30));
 
+  /// From `pool_metadata_min_threshold` in lvm2.
+  private static final PoolTraits.SnapshotLimits SNAPSHOT_LIMITS =
+      new PoolTraits.SnapshotLimits("LVM", 4L << 20, 25);
+
   private static final PoolRemedies REMEDIES =
       new PoolRemedies(
           Map.of(
@@ -26,7 +30,14 @@ public final class LvmTraits {
   /// Of the volume group of that name.
   public static PoolTraits volumeGroup(String group) {
     return new PoolTraits(
-        "volume group", false, true, null, false, LvmNameRules.snapshotNames(group), REMEDIES);
+        "volume group",
+        false,
+        true,
+        null,
+        false,
+        null,
+        LvmNameRules.snapshotNames(group),
+        REMEDIES);
   }
 
   /// Of a thin pool in the volume group of that name. The kernel keeps some metadata blocks back,
@@ -38,6 +49,7 @@ public final class LvmTraits {
         true,
         METADATA_LIMIT_BYTES,
         true,
+        SNAPSHOT_LIMITS,
         LvmNameRules.snapshotNames(group),
         REMEDIES);
   }

@@ -33,6 +33,7 @@ final class PoolInventory {
           false,
           null,
           false,
+          null,
           SnapshotNames.PLAIN,
           new PoolRemedies(
               Map.of("activate", "lumeo up"),

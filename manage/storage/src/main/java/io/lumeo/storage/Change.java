@@ -254,8 +254,8 @@ public sealed interface Change {
   /// Removes for good what is in the trash and past its time.
   record Purge(String volume) implements Change {}
 
-  /// Removes a volume for good and at once, in the trash or not. It has the guards of [Trash]. Only
-  /// people ask for this; policies use [Trash] and [Purge].
+  /// Removes a volume for good and at once, in the trash or not. It has the guards of [Trash].
+  /// Policies use it only to make room, and for snapshots of an incomplete group.
   ///
   /// @param onlyFromTrash whether it is refused once the volume has been restored: advice may be
   ///   minutes old when it is followed

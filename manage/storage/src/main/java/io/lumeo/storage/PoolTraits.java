@@ -12,14 +12,22 @@ import org.jspecify.annotations.Nullable;
 /// @param foreignVolumes whether other tools create volumes here too
 /// @param metadataLimitBytes the largest size of its metadata, or null if there is no known limit
 /// @param hiddenMetadataReserve whether its metadata can run out while some still shows as free
+/// @param snapshotLimits null if the system takes snapshots however full the pool is
 public record PoolTraits(
     String term,
     boolean thin,
     boolean foreignVolumes,
     @Nullable Long metadataLimitBytes,
     boolean hiddenMetadataReserve,
+    @Nullable SnapshotLimits snapshotLimits,
     SnapshotNames snapshotNames,
     PoolRemedies remedies) {
+
+  /// The system refuses snapshots while the pool's data or metadata are over its self-extension
+  /// threshold, or while too little metadata is free: the smaller of two amounts.
+  ///
+  /// @param enforcer who refuses, for messages: `LVM`
+  public record SnapshotLimits(String enforcer, long metadataFreeBytes, int metadataFreePercent) {}
 
   /// The term as one word, for JSON and tables: `volume-group`. For display only.
   public String label() {

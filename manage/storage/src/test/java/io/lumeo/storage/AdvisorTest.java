@@ -223,7 +223,7 @@ class AdvisorTest {
             "Check {name}.",
             null,
             "Add a disk to {name}.");
-    return new PoolTraits("pool", thin, true, null, thin, SnapshotNames.PLAIN, remedies);
+    return new PoolTraits("pool", thin, true, null, thin, null, SnapshotNames.PLAIN, remedies);
   }
 
   private static PoolTraits ownTraits() {
@@ -233,6 +233,7 @@ class AdvisorTest {
         false,
         null,
         false,
+        null,
         SnapshotNames.PLAIN,
         new PoolRemedies(
             Map.of(),

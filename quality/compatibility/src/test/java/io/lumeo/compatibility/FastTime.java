@@ -26,17 +26,17 @@ final class FastTime implements TimeSource {
   }
 
   @Override
-  public Bell newBell() {
-    var bell = TimeSource.system().newBell();
-    return new Bell() {
+  public Wakeup newWakeup() {
+    var wakeup = TimeSource.system().newWakeup();
+    return new Wakeup() {
       @Override
-      public void ring() {
-        bell.ring();
+      public void wake() {
+        wakeup.wake();
       }
 
       @Override
       public void await(Duration atMost) throws InterruptedException {
-        bell.await(atMost.dividedBy(speed));
+        wakeup.await(atMost.dividedBy(speed));
       }
     };
   }

@@ -35,6 +35,7 @@ public final class FakeDriver implements StorageDriver {
           false,
           null,
           false,
+          null,
           new SnapshotNames(40, false, List.of("sys"), List.of(), null),
           new PoolRemedies(
               Map.of(),

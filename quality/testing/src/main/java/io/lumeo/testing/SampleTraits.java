@@ -21,7 +21,7 @@ public final class SampleTraits {
 
   /// Allocates volumes fully, and holds other pools.
   public static final PoolTraits VOLUME_GROUP =
-      new PoolTraits("volume group", false, true, null, false, SnapshotNames.PLAIN, REMEDIES);
+      new PoolTraits("volume group", false, true, null, false, null, SnapshotNames.PLAIN, REMEDIES);
 
   /// Thin, and draws from a group.
   public static final PoolTraits THIN_POOL =
@@ -31,6 +31,7 @@ public final class SampleTraits {
           true,
           (long) (15.81 * (1L << 30)),
           true,
+          new PoolTraits.SnapshotLimits("LVM", 4L << 20, 25),
           SnapshotNames.PLAIN,
           REMEDIES);
 
@@ -42,6 +43,7 @@ public final class SampleTraits {
           false,
           null,
           false,
+          null,
           SnapshotNames.PLAIN,
           new PoolRemedies(
               Map.of(),

@@ -1,5 +1,6 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.agent.Agent;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
@@ -151,7 +152,7 @@ record AuditCommands(OperationsSession session) {
     try (var database = state.orElse(null)) {
       if (database != null && Files.exists(configuration.audit().file())) {
         for (var query : queries) {
-          AuditLog.search(LocalOperations.auditLocation(configuration), database, query)
+          AuditLog.search(Agent.locationOf(configuration), database, query)
               .forEach(item -> found.put(item.sequence(), Line.of(item)));
         }
       }
@@ -193,7 +194,7 @@ record AuditCommands(OperationsSession session) {
   void verify(@Mixin ConfigurationOptions options) throws IOException {
     var configuration = session.configuration(options);
     try (var state = session.environment().stateOf(configuration, "audit").orElse(null)) {
-      var location = LocalOperations.auditLocation(configuration);
+      var location = Agent.locationOf(configuration);
       switch (AuditLog.verify(location, Optional.ofNullable(state))) {
         case Verification.Broken broken ->
             throw new StorageException.Damaged(

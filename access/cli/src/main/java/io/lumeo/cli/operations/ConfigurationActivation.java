@@ -137,7 +137,7 @@ record ConfigurationActivation(ProcessEnvironment environment, ConfigurationFile
         if (version.isPresent()) {
           return version.get();
         }
-        environment.time().newBell().await(BETWEEN_POLLS);
+        environment.time().newWakeup().await(BETWEEN_POLLS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -2,9 +2,9 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.BlockDevices;
-import io.lumeo.agent.CommandRecorder;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Installation;
+import io.lumeo.agent.InstrumentedCommands;
 import io.lumeo.agent.Monitoring;
 import io.lumeo.block.StorageException;
 import io.lumeo.commands.Command;
@@ -190,12 +190,12 @@ public final class ConfiguredHosts {
           new HostSetup(
               settings,
               driver.open(settings.name(), options, folder, environment.time()),
-              new CommandRecorder(environment.connections().local(sudo), environment.time()));
+              new InstrumentedCommands(environment.connections().local(sudo), environment.time()));
     };
   }
 
   private HostSetup pool(HostSettings settings, Path pool, Commands commands, Path state) {
-    var heard = new CommandRecorder(commands, environment.time());
+    var heard = new InstrumentedCommands(commands, environment.time());
     var inspector =
         new OwnerWarning(pool, ServedVolumes.seenBy(heard, commands instanceof HelperCommands));
     var name = settings.name();
@@ -215,7 +215,7 @@ public final class ConfiguredHosts {
   private HostSetup lvm(
       HostSettings settings, Commands commands, Duration deadline, Path state, DriverRules rules) {
     boolean throughHelper = commands instanceof HelperCommands;
-    var instrumented = HostSetup.instrumented(commands, deadline, environment.time());
+    var instrumented = new InstrumentedCommands(commands, deadline, environment.time());
     var system =
         new LvmSystem(
             settings.name(),

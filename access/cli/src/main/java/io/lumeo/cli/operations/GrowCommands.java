@@ -2,6 +2,7 @@ package io.lumeo.cli.operations;
 
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.PollResult;
+import io.lumeo.agent.RunContext;
 import io.lumeo.agent.runs.GrowthExplanation;
 import io.lumeo.agent.runs.GrowthItem;
 import io.lumeo.agent.runs.GrowthRun;
@@ -59,7 +60,7 @@ record GrowCommands(OperationsSession session) {
   int run(@Mixin RunOptions options) throws IOException, InterruptedException {
     var configuration = session.configuration(options);
     try (var place = session.operations(configuration, options)) {
-      var troubles = place.openTroubles();
+      var state = place.state(place.openTroubles());
       return session.forEach(
           options,
           configuration,
@@ -67,8 +68,8 @@ record GrowCommands(OperationsSession session) {
             var inventory = host.system().inventory();
             var now = session.now();
             var forecasts = place.forecasts(host, inventory, now);
-            var growth = new GrowthRun(host, place.changes(), place.record(), troubles, forecasts);
-            return RunLine.of(host.name(), growth.run(configuration.growth(), inventory, now));
+            var growth = new GrowthRun(new RunContext(host, state, forecasts, () -> false));
+            return RunLine.of(host.name(), growth.run(inventory));
           });
     }
   }

@@ -1,19 +1,19 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.agent.Agent;
+import io.lumeo.agent.AgentState;
+import io.lumeo.agent.ChangeRecorder;
 import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.KnownSecrets;
-import io.lumeo.agent.Ledger;
 import io.lumeo.agent.PendingChange;
 import io.lumeo.agent.PollResult;
+import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.Troubles;
 import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.audit.AuditEntry;
-import io.lumeo.audit.AuditIndex;
-import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.Redaction;
 import io.lumeo.configuration.Configuration;
@@ -31,24 +31,27 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /// Runs the agent's operations by hand, with the agent's code and audit record. Beside a running
 /// agent it adds to that agent's state.
-final class LocalOperations implements ChangeService.OpenLedger {
+final class LocalOperations implements ChangeService.OpenRecorder {
   /// What is to be closed, the latest first.
   private final Deque<Closeable> resources = new ArrayDeque<>();
 
+  private final ProcessEnvironment environment;
   private final Configuration configuration;
   private final boolean isBesideAgent;
   private final Database database;
   private final AuditLog audit;
-  private final Ledger ledger;
+  private final ChangeRecorder recorder;
   private final RunHistory runs;
   private final ChangeService changes;
 
   private LocalOperations(
       ProcessEnvironment environment, Optional<Configuration> given, boolean dryRun)
       throws IOException {
+    this.environment = environment;
     try {
       configuration = given.isPresent() ? given.get() : Configuration.standard(scratchFolder());
       var reserve = Agent.reserveOf(configuration);
@@ -62,14 +65,14 @@ final class LocalOperations implements ChangeService.OpenLedger {
       secrets.learn(configuration);
       audit =
           AuditLog.open(
-              auditLocation(configuration),
+              Agent.locationOf(configuration),
               reserve,
               database,
               environment.time(),
               environment.random(),
               Redaction.of(secrets::texts));
       resources.push(audit::close);
-      ledger = Ledger.open(audit, database).askedBy(environment.actor());
+      recorder = ChangeRecorder.open(audit, database).askedBy(environment.actor());
       runs = RunHistory.open(database);
     } catch (IOException | RuntimeException e) {
       close();
@@ -77,7 +80,7 @@ final class LocalOperations implements ChangeService.OpenLedger {
     }
     changes =
         new ChangeService(environment.time())
-            .recordedIn(ledger, StorageSystem::recordsChanges)
+            .recordedIn(recorder, StorageSystem::recordsChanges)
             .dryRun(dryRun);
   }
 
@@ -90,11 +93,11 @@ final class LocalOperations implements ChangeService.OpenLedger {
   }
 
   /// The audit record of a configuration, opened only when there is a line to write.
-  static ChangeService.LedgerSource ledger(
+  static ChangeService.RecorderSource recorder(
       ProcessEnvironment environment, Configuration configuration) {
-    return new ChangeService.LedgerSource() {
+    return new ChangeService.RecorderSource() {
       @Override
-      public ChangeService.OpenLedger open() throws IOException {
+      public ChangeService.OpenRecorder open() throws IOException {
         return new LocalOperations(environment, Optional.of(configuration), false);
       }
 
@@ -110,30 +113,41 @@ final class LocalOperations implements ChangeService.OpenLedger {
     };
   }
 
-  static AuditLocation auditLocation(Configuration configuration) {
-    var settings = configuration.audit();
-    return new AuditLocation(settings.file(), settings.anchor(), settings.rotateAtBytes());
-  }
-
   @Override
-  public Ledger ledger() {
-    return ledger;
+  public ChangeRecorder recorder() {
+    return recorder;
   }
 
   ChangeService changes() {
     return changes;
   }
 
-  RunHistory runs() {
-    return runs;
+  /// The context of a run that needs no forecasts, reports no troubles and is not stopped.
+  RunContext on(HostSetup host) {
+    return on(host, ForecastSource.none(), () -> false);
+  }
+
+  /// The context of a run that reports no troubles.
+  RunContext on(HostSetup host, ForecastSource forecasts, BooleanSupplier stopping) {
+    return new RunContext(host, state(Troubles.view(database)), forecasts, stopping);
+  }
+
+  /// @param troubles from [#openTroubles], if any are to be reported
+  AgentState state(Troubles troubles) {
+    return new AgentState(
+        database,
+        audit,
+        recorder,
+        changes,
+        runs,
+        troubles,
+        environment.secrets(),
+        environment.time(),
+        () -> configuration);
   }
 
   PendingChange begin(AuditEntry change) throws IOException {
     return PendingChange.begin(audit, change);
-  }
-
-  AuditIndex record() {
-    return AuditIndex.view(database);
   }
 
   /// Troubles are the agent's to record, as it also caches them; beside it they are discarded.

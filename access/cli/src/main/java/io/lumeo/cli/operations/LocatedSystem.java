@@ -73,7 +73,7 @@ public record LocatedSystem(
     var changes = new ChangeService(environment.time()).guardedBy(guards(system));
     if (system.configuration().isPresent()) {
       changes =
-          changes.recordedIn(LocalOperations.ledger(environment, system.configuration().get()));
+          changes.recordedIn(LocalOperations.recorder(environment, system.configuration().get()));
     }
     return new StorageSystems.Writable(system.setup().system(), changes, environment.byHand());
   }

@@ -273,22 +273,16 @@ record PolicyCommands(OperationsSession session) {
     var configuration = session.configuration(options);
     var terms = find(configuration, id);
     try (var place = session.operations(configuration, options)) {
-      var time = session.environment().time();
-      var run =
-          new RunNow(
-              place.changes(),
-              place.ledger(),
-              place.runs(),
-              place::forecasts,
-              configuration::trash,
-              time);
+
       var selected = new AtomicInteger();
       var exitCode =
           session.forEach(
               options,
               configuration,
               host -> {
-                var ended = run.run(host, terms);
+                var inventory = host.system().outline();
+                var forecasts = place.forecasts(host, inventory, session.now());
+                var ended = RunNow.run(place.on(host, forecasts, () -> false), terms, inventory);
                 selected.addAndGet(ended.selected());
                 return RunLine.of(host.name(), ended.report());
               });

@@ -85,7 +85,7 @@ final class SnapshotCopy extends SnapshotCommand {
   private List<String> copy(LocalOperations place, Found found, CopyTarget there, String holder)
       throws StorageFailure, IOException {
     var author = session.environment().byHand();
-    var run = new CopyRun(place.changes(), place.ledger(), author);
+    var run = new CopyRun(place.changes(), place.recorder(), author);
     if (dryRun) {
       lines.add(rehearse(run, found, there, holder));
       return List.of();

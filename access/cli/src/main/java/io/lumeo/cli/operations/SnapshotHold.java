@@ -35,7 +35,7 @@ final class SnapshotHold extends SnapshotCommand {
     try (var place = open(found)) {
       var restores =
           new SnapshotOperations(
-              place.changes(), place.ledger(), session.environment().actor(), "local");
+              place.changes(), place.recorder(), session.environment().actor(), "local");
       var result =
           hold
               ? restores.hold(found.host(), found.snapshot(), holder)

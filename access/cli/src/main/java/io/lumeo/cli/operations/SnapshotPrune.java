@@ -12,7 +12,6 @@ import io.lumeo.storage.Address;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -108,18 +107,14 @@ final class SnapshotPrune implements Callable<Integer> {
   private List<RunLine> prune(
       LocalOperations place, HostSetup host, Configuration configuration, Set<String> known)
       throws StorageFailure, IOException {
-    var retention = new RetentionRun(place.changes(), configuration::trash);
+    var retention = new RetentionRun(place.on(host));
     if (policy != null && !known.contains(policy)) {
       return RunLine.of(host.name(), leftBehind(retention, host, policy, known));
     }
-    var now = session.now();
     var lines = new ArrayList<RunLine>();
     for (var settings : configuration.policiesOn(host.name())) {
       if (policy == null ? settings.enabled() : settings.id().equals(policy)) {
-        lines.addAll(
-            RunLine.of(
-                host.name(),
-                retention.run(host, ResolvedPolicy.of(settings), Set.of(), now, Duration.ZERO)));
+        lines.addAll(RunLine.of(host.name(), retention.run(ResolvedPolicy.of(settings))));
       }
     }
     return lines;
@@ -131,6 +126,6 @@ final class SnapshotPrune implements Callable<Integer> {
     var inventory = host.system().outline();
     var left = RetentionRun.leftBehind(inventory, known).getOrDefault(gone, List.of());
     found |= !left.isEmpty();
-    return retention.runLeftBehind(host, inventory, left);
+    return retention.runLeftBehind(inventory, left);
   }
 }

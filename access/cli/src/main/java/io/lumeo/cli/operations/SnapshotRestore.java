@@ -77,7 +77,7 @@ final class SnapshotRestore extends SnapshotCommand {
     try (var place = open(found)) {
       var changes = place.changes().guardedBy(found.guards());
       var restores =
-          new SnapshotOperations(changes, place.ledger(), session.environment().actor(), "local");
+          new SnapshotOperations(changes, place.recorder(), session.environment().actor(), "local");
       return print(
           found, files.isEmpty() ? found.line(volume(restores, found)) : files(restores, found));
     }

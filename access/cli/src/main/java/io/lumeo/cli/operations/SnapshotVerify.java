@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -52,14 +51,12 @@ final class SnapshotVerify extends SnapshotCommand {
 
   private ActionResult verify(LocalOperations place, Found found)
       throws IOException, InterruptedException {
-    return new VerificationRun(place.ledger(), ConcurrentHashMap.newKeySet())
+    return new VerificationRun(place.on(found.host()), Progress.none())
         .verify(
-            found.host(),
             session.environment().actor(),
             found.snapshot().uuid(),
             found.name(),
             sentinels == null ? List.of() : sentinels,
-            Optional.ofNullable(manifest),
-            Progress.none());
+            Optional.ofNullable(manifest));
   }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.runs.TrimRun;
 import io.lumeo.block.StorageException;
@@ -60,12 +61,12 @@ final class TrimCommand implements Callable<Integer> {
 
   private List<RunLine> trim(LocalOperations place, HostSetup host, List<TrimSettings> trims)
       throws StorageFailure, IOException {
-    var run = new TrimRun(place.changes(), session.environment().time(), session.stop()::isAsked);
+    var context = place.on(host, ForecastSource.none(), session.stop()::isAsked);
     var lines = new ArrayList<RunLine>();
     for (var settings : trims) {
       var volumes = TrimRun.volumes(settings, host.name(), host.system().inventory());
       if (!volumes.isEmpty()) {
-        var gain = run.run(host, settings, volumes.stream().map(Volume::uuid).toList());
+        var gain = TrimRun.run(context, settings, volumes.stream().map(Volume::uuid).toList());
         lines.addAll(RunLine.of(host.name(), gain.report()));
         if (gain.reclaimedBytes().isPresent() && !options.dryRun) {
           lines.add(

@@ -98,10 +98,10 @@ public final class HostFixture {
       }
 
       @Override
-      public Bell newBell() {
-        return new Bell() {
+      public Wakeup newWakeup() {
+        return new Wakeup() {
           @Override
-          public void ring() {}
+          public void wake() {}
 
           @Override
           public void await(Duration atMost) {

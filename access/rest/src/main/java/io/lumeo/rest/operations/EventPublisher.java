@@ -5,12 +5,12 @@ import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Monitoring;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.Prefetch;
 import io.lumeo.agent.watch.Watch;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
+import io.lumeo.commands.Command;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.policies.GrowthTarget;
 import io.lumeo.pools.OpenPool;
@@ -112,7 +112,7 @@ public final class EventPublisher implements Monitoring {
   }
 
   @Override
-  public Prefetch prefetch(HostSetup host, boolean anew) {
+  public List<Command> prefetch(HostSetup host, boolean anew) {
     return watch.prefetch(host, anew);
   }
 
@@ -209,14 +209,14 @@ public final class EventPublisher implements Monitoring {
     private Optional<Tasks.Ending> ending(String plan) {
       var isOpen =
           state.configuration().get().hosts().stream()
-              .flatMap(host -> state.ledger().open(host.name()).stream())
+              .flatMap(host -> state.recorder().open(host.name()).stream())
               .anyMatch(open -> open.plan().equals(plan));
       if (isOpen) {
         return Optional.empty();
       }
       return Optional.of(
           state
-              .ledger()
+              .recorder()
               .endOf(plan)
               .map(line ->
                   new Tasks.Ending(

@@ -1,5 +1,7 @@
 package io.lumeo.rest.operations;
 
+import io.lumeo.agent.AgentState;
+import io.lumeo.agent.RunContext;
 import io.lumeo.agent.runs.CopyStatus;
 import io.lumeo.agent.runs.GrowthExplanation;
 import io.lumeo.agent.runs.GrowthItem;
@@ -260,31 +262,21 @@ final class PolicyResources implements ResourceGroup {
   /// Runs a policy on these systems in the caller's name, or says what that would do.
   List<RunView> run(Call call, String policy, List<Member> members) throws IOException {
     var terms = find(policy);
-    var isDry = call.flag("dryRun");
-    var state = managed.state();
-    var ledger = state.ledger().askedBy(ManagedSystems.actor(call.caller()));
-    var changes = state.changes().recordedIn(ledger).dryRun(isDry);
-    var now =
-        new RunNow(
-            changes,
-            ledger,
-            state.runs(),
-            (_, _, _) -> managed.watch(),
-            () -> managed.configuration().trash(),
-            state.time());
+    var state = managed.state().askedBy(ManagedSystems.actor(call.caller()), call.flag("dryRun"));
     var lines = new ArrayList<RunView>();
     for (var member : members) {
-      lines.addAll(run(member, terms, now));
+      lines.addAll(run(member, terms, state));
       managed.refresh(member.name(), call);
     }
     return lines;
   }
 
   /// An unreachable system does not stop the others.
-  private static List<RunView> run(Member member, ResolvedPolicy terms, RunNow now)
+  private List<RunView> run(Member member, ResolvedPolicy terms, AgentState state)
       throws IOException {
     try {
-      var ended = now.run(member.setup(), terms);
+      var context = new RunContext(member.setup(), state, managed.watch(), () -> false);
+      var ended = RunNow.run(context, terms, context.system().outline());
       var lines = new ArrayList<>(RunView.of(member.name(), "snapshot.create", ended.made()));
       lines.addAll(RunView.of(member.name(), "snapshot.delete", ended.deleted()));
       return lines;

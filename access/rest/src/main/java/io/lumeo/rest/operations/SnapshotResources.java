@@ -6,6 +6,7 @@ import io.lumeo.accounts.Caller;
 import io.lumeo.accounts.Role;
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.RunContext;
 import io.lumeo.agent.runs.CopyRun;
 import io.lumeo.agent.runs.CopyTarget;
 import io.lumeo.agent.runs.SnapshotOperations;
@@ -130,9 +131,9 @@ final class SnapshotResources implements ResourceGroup {
   }
 
   private SnapshotOperations restores(Caller caller) {
-    var ledger = managed.state().ledger();
+    var recorder = managed.state().recorder();
     return new SnapshotOperations(
-        managed.state().changes(), ledger, ManagedSystems.actor(caller), caller.from());
+        managed.state().changes(), recorder, ManagedSystems.actor(caller), caller.from());
   }
 
   private Answer verify(Call call) throws IOException {
@@ -141,16 +142,15 @@ final class SnapshotResources implements ResourceGroup {
         call,
         "snapshot.verify",
         found -> {
+          var context = new RunContext(found.host(), managed.state(), managed.watch(), () -> false);
           var result =
-              new VerificationRun(managed.state().ledger(), ConcurrentHashMap.newKeySet())
+              new VerificationRun(context, progress)
                   .verify(
-                      found.host(),
                       ManagedSystems.actor(call.caller()),
                       found.snapshot().uuid(),
                       found.name(),
                       List.of(),
-                      Optional.empty(),
-                      progress);
+                      Optional.empty());
           if (!result.isGood() && progress.isCancelled()) {
             throw new InterruptedIOException(result.words());
           }
@@ -190,7 +190,7 @@ final class SnapshotResources implements ResourceGroup {
 
   private RunView copy(Call call, CopyRun.Job job, String key) throws StorageFailure, IOException {
     var state = managed.state();
-    var run = new CopyRun(state.changes(), state.ledger(), ManagedSystems.author(call.caller()));
+    var run = new CopyRun(state.changes(), state.recorder(), ManagedSystems.author(call.caller()));
     var from = job.from().name();
     if (call.flag(Route.DRY_RUN)) {
       var words = CopyRun.words(run.rehearse(job));

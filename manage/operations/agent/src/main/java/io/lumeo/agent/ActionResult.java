@@ -23,9 +23,8 @@ public sealed interface ActionResult {
     }
 
     /// The result of an action that needed no plan.
-    static Done unchanged(String reason) {
-      return new Done(
-          new Outcome("", Outcome.Result.UNCHANGED, List.of(), List.of(reason), List.of()));
+    public Done(Outcome.Result result, String words) {
+      this(new Outcome("", result, List.of(), List.of(words), List.of()));
     }
 
     @Override
@@ -54,30 +53,15 @@ public sealed interface ActionResult {
   }
 
   /// Not done: a Lumeo rule or a guard of the system forbids it.
-  record Refused(String reason) implements ActionResult {
-    @Override
-    public String words() {
-      return reason;
-    }
-  }
+  record Refused(String words) implements ActionResult {}
 
   /// Not done because the object does not support it; not an error.
-  record Unsupported(String reason) implements ActionResult {
-    @Override
-    public String words() {
-      return reason;
-    }
-  }
+  record Unsupported(String words) implements ActionResult {}
 
   /// It could not be done.
   ///
   /// @param uncertain whether some of it may have been done all the same
-  record Failed(String reason, boolean uncertain) implements ActionResult {
-    @Override
-    public String words() {
-      return reason;
-    }
-  }
+  record Failed(String words, boolean uncertain) implements ActionResult {}
 
   /// Whether it succeeded, or would in a dry run.
   default boolean isGood() {
@@ -128,10 +112,5 @@ public sealed interface ActionResult {
           StorageFailure.Cancelled _ ->
           new Failed(reason, true);
     };
-  }
-
-  /// The result of a bug in a driver: the next poll shows what it did.
-  static ActionResult unexpected(String system, RuntimeException bug) {
-    return new Failed("%s ended unexpectedly: %s".formatted(system, bug), true);
   }
 }

@@ -6,7 +6,6 @@ import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.Redaction;
 import io.lumeo.audit.Reserve;
-import io.lumeo.configuration.AuditSettings;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationFolder;
 import io.lumeo.configuration.ConfigurationHistory;
@@ -37,6 +36,7 @@ import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The agent: a daemon that manages all hosts of a configuration until it is stopped.
 ///
@@ -75,7 +75,7 @@ public final class Agent implements AutoCloseable {
   private final Monitoring monitoring;
   private final ClockWatch clock;
   private final Installation installation;
-  private final TimeSource.Bell bell;
+  private final TimeSource.Wakeup wakeup;
   private final AtomicBoolean reloading = new AtomicBoolean();
   private final AtomicBoolean stopping = new AtomicBoolean();
   private final Queue<ReloadRequest> reloadRequests = new ConcurrentLinkedQueue<>();
@@ -122,19 +122,19 @@ public final class Agent implements AutoCloseable {
     this.known = known;
     this.audit =
         AuditLog.open(
-            place(first.audit()),
+            locationOf(first),
             reserveOf(first),
             database,
             parts.time(),
             parts.random(),
             Redaction.of(known::texts));
-    var ledger = Ledger.open(audit, database);
+    var recorder = ChangeRecorder.open(audit, database);
     this.state =
         new AgentState(
             database,
             audit,
-            ledger,
-            new ChangeService(parts.time()).recordedIn(ledger),
+            recorder,
+            new ChangeService(parts.time()).recordedIn(recorder),
             RunHistory.open(database),
             Troubles.open(database),
             known.secrets(),
@@ -143,7 +143,7 @@ public final class Agent implements AutoCloseable {
     this.monitoring = parts.monitoring().create(state);
     this.clock = ClockWatch.open(parts.time(), database);
     this.installation = Installation.open(database, parts.random());
-    this.bell = parts.time().newBell();
+    this.wakeup = parts.time().newWakeup();
     state
         .changes()
         .subscribe(
@@ -193,7 +193,9 @@ public final class Agent implements AutoCloseable {
     return mistakes.stream().map(Mistake::toString).collect(Collectors.joining("\n"));
   }
 
-  private static AuditLocation place(AuditSettings settings) {
+  /// Where a configuration's audit log is.
+  public static AuditLocation locationOf(Configuration configuration) {
+    var settings = configuration.audit();
     return new AuditLocation(settings.file(), settings.anchor(), settings.rotateAtBytes());
   }
 
@@ -218,7 +220,11 @@ public final class Agent implements AutoCloseable {
   /// while this thread runs, the state file is not blocked, and no loop hangs.
   void run(Supervisor supervisor) throws IOException, InterruptedException {
     note("agent.start", AuditResult.DONE, "%d hosts".formatted(configuration().hosts().size()));
-    var jobs = new LoopGroup(monitoring.duties().stream().map(this::loop).toList());
+    var jobs = new LoopGroup();
+    // One loop per job, so that alerts wait neither for a broken forecast nor for an audit check.
+    for (var job : monitoring.duties()) {
+      jobs.add(job.name(), RECORD, HEARTBEAT_TIMEOUT, () -> job.perform(parts.time().instant()));
+    }
     try {
       openHosts(configuration());
       jobs.start("duties");
@@ -226,18 +232,12 @@ public final class Agent implements AutoCloseable {
       while (!stopping.get()) {
         housekeep();
         feedWatchdog(supervisor, jobs);
-        bell.await(supervisor.within(HOUSEKEEPING_EVERY));
+        wakeup.await(supervisor.within(HOUSEKEEPING_EVERY));
         if (reloading.getAndSet(false) && !stopping.get()) {
           reloadNow("agent", "it was told to reload", supervisor, jobs);
-          jobs.ring();
         }
-        for (var request = reloadRequests.poll();
-            request != null;
-            request = reloadRequests.poll()) {
-          request
-              .answer()
-              .complete(reloadNow(request.author(), request.reason(), supervisor, jobs));
-          jobs.ring();
+        for (ReloadRequest request; (request = reloadRequests.poll()) != null; ) {
+          request.answer.complete(reloadNow(request.author, request.reason, supervisor, jobs));
         }
       }
       supervisor.stopping();
@@ -298,20 +298,32 @@ public final class Agent implements AutoCloseable {
   // --- hosts
 
   /// The loops of one host, or the periodic jobs of all.
-  private static final class LoopGroup {
-    private final List<WorkLoop> loops;
+  private final class LoopGroup {
+    private final List<WorkLoop> loops = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
-    private final AtomicBoolean stopRequested;
-    private final Optional<HostWork> work;
+    private final AtomicBoolean stopRequested = new AtomicBoolean();
+    private volatile @Nullable HostWork work;
 
-    LoopGroup(List<WorkLoop> loops) {
-      this(loops, new AtomicBoolean(), Optional.empty());
+    boolean isStopping() {
+      return stopRequested.get() || stopping.get();
     }
 
-    LoopGroup(List<WorkLoop> loops, AtomicBoolean stopRequested, Optional<HostWork> work) {
-      this.loops = loops;
-      this.stopRequested = stopRequested;
-      this.work = work;
+    /// @param record the object name of its audit log trouble; it must not clear another loop's
+    WorkLoop add(String name, String record, Duration heartbeatTimeout, WorkLoop.Round round) {
+      var listener =
+          new WorkLoop.Listener() {
+            @Override
+            public void failed(Throwable problem) {
+              reportFailure(name, record, problem);
+            }
+
+            @Override
+            public void succeeded() {
+              state.troubles().clear(name, Trouble.Kind.RECORD_FAILED, record);
+            }
+          };
+      loops.add(new WorkLoop(parts.time(), round, this::isStopping, listener, heartbeatTimeout));
+      return loops.getLast();
     }
 
     void start(String name) {
@@ -320,8 +332,8 @@ public final class Agent implements AutoCloseable {
       }
     }
 
-    void ring() {
-      loops.forEach(WorkLoop::ring);
+    void wake() {
+      loops.forEach(WorkLoop::wake);
     }
 
     /// Loops of one host may wait for each other: while one runs a long command, the others may
@@ -333,7 +345,7 @@ public final class Agent implements AutoCloseable {
 
     void requestStop() {
       stopRequested.set(true);
-      ring();
+      wake();
     }
   }
 
@@ -383,16 +395,11 @@ public final class Agent implements AutoCloseable {
   }
 
   private LoopGroup group(HostSetup host) {
-    var stopRequested = new AtomicBoolean();
-    var work =
-        new HostWork(
-            host,
-            state,
-            monitoring,
-            clock,
-            this::host,
-            () -> stopRequested.get() || stopping.get());
-    var poll = loop(host.name(), RECORD, stopRequested, work::watch, HEARTBEAT_TIMEOUT);
+    var group = new LoopGroup();
+    var work = new HostWork(host, state, monitoring, clock, this::host, group::isStopping);
+    group.work = work;
+    var name = host.name();
+    var poll = group.add(name, RECORD, HEARTBEAT_TIMEOUT, work::watch);
     // After a round, not after each change: one round may make a thousand snapshots.
     UnaryOperator<WorkLoop.Round> thenPoll =
         round ->
@@ -400,33 +407,14 @@ public final class Agent implements AutoCloseable {
               var before = work.changeCount();
               var next = round.perform();
               if (work.changeCount() != before) {
-                poll.ring();
+                poll.wake();
               }
               return next;
             };
-    return new LoopGroup(
-        List.of(
-            poll,
-            loop(
-                host.name(),
-                RECORD + " of snapshots",
-                stopRequested,
-                thenPoll.apply(work::snapshot),
-                HEARTBEAT_TIMEOUT),
-            loop(
-                host.name(),
-                RECORD + " of upkeep",
-                stopRequested,
-                thenPoll.apply(work::maintain),
-                LONG_HEARTBEAT_TIMEOUT),
-            loop(
-                host.name(),
-                RECORD + " of copies",
-                stopRequested,
-                thenPoll.apply(work::copy),
-                LONG_HEARTBEAT_TIMEOUT)),
-        stopRequested,
-        Optional.of(work));
+    group.add(name, RECORD + " of snapshots", HEARTBEAT_TIMEOUT, thenPoll.apply(work::snapshot));
+    group.add(name, RECORD + " of upkeep", LONG_HEARTBEAT_TIMEOUT, thenPoll.apply(work::maintain));
+    group.add(name, RECORD + " of copies", LONG_HEARTBEAT_TIMEOUT, thenPoll.apply(work::copy));
+    return group;
   }
 
   /// A currently managed host, by name.
@@ -435,42 +423,7 @@ public final class Agent implements AutoCloseable {
   }
 
   private Optional<HostWork> work(String host) {
-    return Optional.ofNullable(groups.get(host)).flatMap(group -> group.work);
-  }
-
-  /// One loop per job, so that alerts wait neither for a broken forecast nor for an audit check.
-  private WorkLoop loop(PeriodicJob job) {
-    return loop(
-        job.name(),
-        RECORD,
-        new AtomicBoolean(),
-        () -> job.perform(parts.time().instant()),
-        HEARTBEAT_TIMEOUT);
-  }
-
-  /// @param record the object name of its audit log trouble; it must not clear another loop's
-  private WorkLoop loop(
-      String name,
-      String record,
-      AtomicBoolean stopRequested,
-      WorkLoop.Round round,
-      Duration heartbeatTimeout) {
-    return new WorkLoop(
-        parts.time(),
-        round,
-        () -> stopRequested.get() || stopping.get(),
-        new WorkLoop.Listener() {
-          @Override
-          public void failed(Throwable problem) {
-            reportFailure(name, record, problem);
-          }
-
-          @Override
-          public void succeeded() {
-            state.troubles().clear(name, Trouble.Kind.RECORD_FAILED, record);
-          }
-        },
-        heartbeatTimeout);
+    return Optional.ofNullable(groups.get(host)).map(group -> group.work);
   }
 
   /// Reports a failed round: always to the log, and to the state if that is writable.
@@ -498,7 +451,7 @@ public final class Agent implements AutoCloseable {
   /// Requests a reload, as on SIGHUP. A bad file is refused and the old configuration stays.
   public void reload() {
     reloading.set(true);
-    bell.ring();
+    wakeup.wake();
   }
 
   /// The same for a caller who made the change and waits for the result.
@@ -508,7 +461,7 @@ public final class Agent implements AutoCloseable {
   public CompletableFuture<ConfigurationSource.Change> reload(String author, String reason) {
     var request = new ReloadRequest(author, reason, new CompletableFuture<>());
     reloadRequests.add(request);
-    bell.ring();
+    wakeup.wake();
     return request.answer();
   }
 
@@ -516,8 +469,8 @@ public final class Agent implements AutoCloseable {
   /// made the change sees it in the next list.
   public void refresh(String host) {
     var group = groups.get(host);
-    if (group != null && group.work.filter(HostWork::refresh).isPresent()) {
-      group.ring();
+    if (group != null && group.work != null && group.work.refresh()) {
+      group.wake();
     }
   }
 
@@ -538,9 +491,10 @@ public final class Agent implements AutoCloseable {
         closeHosts(configuration);
         feedWatchdog(supervisor, jobs); // that may take its time
         openHosts(configuration);
-        groups.values().forEach(LoopGroup::ring);
+        groups.values().forEach(LoopGroup::wake);
       }
     }
+    jobs.wake();
     return change;
   }
 
@@ -563,11 +517,9 @@ public final class Agent implements AutoCloseable {
 
   private void closeHosts(Configuration configuration) {
     var gone = new LinkedHashMap<>(groups);
-    gone.values()
-        .removeIf(group ->
-            configuration.hosts().stream()
-                .anyMatch(settings ->
-                    Optional.of(settings).equals(group.work.map(work -> work.host().settings()))));
+    gone.keySet()
+        .removeIf(name ->
+            host(name).filter(host -> configuration.hosts().contains(host.settings())).isPresent());
     stop(gone.values());
     groups.keySet().removeAll(gone.keySet());
     opened.keySet().retainAll(configuration.hosts());
@@ -576,7 +528,7 @@ public final class Agent implements AutoCloseable {
   /// Requests shutdown, as on SIGTERM; running work finishes first.
   public void stop() {
     stopping.set(true);
-    bell.ring();
+    wakeup.wake();
   }
 
   @Override

@@ -1,11 +1,10 @@
 package io.lumeo.agent;
 
-import io.lumeo.commands.LocalCommands;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.BiConsumer;
 
 /// Runs an agent as its own process: SIGHUP reloads, SIGTERM and SIGINT stop.
 public final class AgentProcess {
@@ -14,29 +13,22 @@ public final class AgentProcess {
 
   private AgentProcess() {}
 
-  /// Registers signal handlers.
-  @FunctionalInterface
-  interface SignalSource {
-    void on(String signal, Runnable action);
-  }
-
   /// Runs an agent until it is stopped. Process shutdown waits for running work to finish.
   ///
   /// @param file the configuration's main file
   /// @throws IOException if it does not start, with the reason
   public static void run(Path file, Agent.Parts parts) throws IOException, InterruptedException {
-    var supervisor =
-        Supervisor.of(name -> Optional.ofNullable(System.getenv(name)), LocalCommands.direct());
-    run(file, parts, Signals::on, supervisor);
+    run(file, parts, Signals::on, Supervisor.ofProcess());
   }
 
-  static void run(Path file, Agent.Parts parts, SignalSource signals, Supervisor supervisor)
+  static void run(
+      Path file, Agent.Parts parts, BiConsumer<String, Runnable> signals, Supervisor supervisor)
       throws IOException, InterruptedException {
     var ended = new CountDownLatch(1);
     // Before the state shows our pid, which others send signals to: an unhandled signal would kill
     // the process.
     var reloads = new PendingReload();
-    signals.on("HUP", reloads::ask);
+    signals.accept("HUP", reloads::ask);
     try (var agent = Agent.open(file, parts);
         var _ = HeapWatch.begin(HEAP_WATCHED_EVERY)) {
       reloads.to(agent::reload);

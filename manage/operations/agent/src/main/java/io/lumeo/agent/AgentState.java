@@ -9,15 +9,26 @@ import java.util.function.Supplier;
 /// The state shared by an agent's parts. All of it is safe for use by several threads.
 ///
 /// @param database the state file, open for writing
-/// @param changes records in `ledger` and notifies the agent of each applied change
+/// @param changes records in `recorder` and notifies the agent of each applied change
 /// @param configuration the current one
 public record AgentState(
     Database database,
     AuditLog audit,
-    Ledger ledger,
+    ChangeRecorder recorder,
     ChangeService changes,
     RunHistory runs,
     Troubles troubles,
     Secrets secrets,
     TimeSource time,
-    Supplier<Configuration> configuration) {}
+    Supplier<Configuration> configuration) {
+
+  /// The same for runs that a person starts: the record names them in place of the schedule.
+  ///
+  /// @param person the actor name: `uid:0`
+  public AgentState askedBy(String person, boolean isDry) {
+    var named = recorder.askedBy(person);
+    var service = changes.recordedIn(named).dryRun(isDry);
+    return new AgentState(
+        database, audit, named, service, runs, troubles, secrets, time, configuration);
+  }
+}

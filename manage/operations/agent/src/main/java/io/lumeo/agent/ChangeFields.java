@@ -1,33 +1,42 @@
 package io.lumeo.agent;
 
+import io.lumeo.audit.AuditEntry;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Json;
+import io.lumeo.storage.Outcome;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Records;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The fields that the audit record keeps of a change by hand: its target as it was, and the values
 /// that were asked for. Both are known before the change, so recording costs no second inventory.
-final class ChangeFields {
+///
+/// @param seen what the plan was made from, if that is known
+record ChangeFields(Change change, Optional<Inventory> seen) {
   private static final int LONGEST = 500;
 
-  private ChangeFields() {}
-
-  /// @param targets uuids, of which the first is what is changed or copied
-  static Ledger.Delta addedTo(
-      Ledger.Delta delta, Change change, List<String> targets, Inventory seen) {
-    var before = text(target(targets.getFirst(), seen));
-    before.putAll(delta.before());
+  /// Adds them to an outcome line, whose first target is what was changed or copied.
+  AuditEntry addedTo(AuditEntry line, Outcome outcome) {
+    var targets =
+        Stream.concat(line.targets().stream(), outcome.volumes().stream()).distinct().toList();
+    var wider = line.about(targets, line.decision());
+    if (seen.isEmpty()) {
+      return wider;
+    }
+    var before = text(target(targets.getFirst(), seen.get()));
+    before.putAll(line.before());
     var after = text(Records.fields((Record) change));
     after.remove(Records.TYPE);
-    after.putAll(delta.after());
-    return new Ledger.Delta(before, after, delta.backup());
+    after.putAll(line.after());
+    return wider.changed(before, after);
   }
 
   private static Map<String, @Nullable Object> target(String uuid, Inventory seen) {

@@ -17,9 +17,9 @@ public final class ChangeRequest {
   final @Nullable Change change;
   final @Nullable Wish wish;
   Progress progress = Progress.none();
-  @Nullable Long sequence;
+  private @Nullable Long sequence;
   @Nullable String verb;
-  @Nullable Confirmation confirmation;
+  private @Nullable Confirmation confirmation;
 
   /// Builds the change from the system's [outline][StorageSystem#outline], e.g. by resolving names.
   @FunctionalInterface
@@ -76,5 +76,18 @@ public final class ChangeRequest {
   public ChangeRequest confirmedBy(Confirmation hook) {
     confirmation = hook;
     return this;
+  }
+
+  /// Checks the expected sequence and asks for confirmation.
+  ///
+  /// @return whether the caller wants this plan and no other
+  boolean confirm(ChangeResult planned) throws StorageFailure, IOException {
+    var found = planned.plan().sequence();
+    if (sequence != null && sequence != found) {
+      throw new StorageFailure.Moved(
+          "%s has changed since the plan was made: it was at sequence %d and is at %d; look at the plan again"
+              .formatted(system.name(), sequence, found));
+    }
+    return (confirmation != null && confirmation.confirm(planned.view())) || sequence != null;
   }
 }

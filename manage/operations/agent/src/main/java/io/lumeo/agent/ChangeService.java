@@ -1,6 +1,7 @@
 package io.lumeo.agent;
 
 import io.lumeo.audit.AuditResult;
+import io.lumeo.audit.Executed;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Outcome;
@@ -13,7 +14,6 @@ import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -41,7 +41,7 @@ public final class ChangeService {
 
   private final TimeSource time;
   private final List<Listener> listeners;
-  private final @Nullable LedgerSource ledgers;
+  private final @Nullable RecorderSource recorders;
   private final AdmissionCheck gate;
   private final boolean isDry;
 
@@ -56,8 +56,8 @@ public final class ChangeService {
 
   /// Opens the audit record for one change.
   @FunctionalInterface
-  public interface LedgerSource {
-    OpenLedger open() throws IOException;
+  public interface RecorderSource {
+    OpenRecorder open() throws IOException;
 
     /// Whether the next change of a system is left to somebody else to record.
     default boolean skips(StorageSystem system) {
@@ -72,8 +72,8 @@ public final class ChangeService {
 
   /// The audit record while it is open.
   @FunctionalInterface
-  public interface OpenLedger extends AutoCloseable {
-    Ledger ledger();
+  public interface OpenRecorder extends AutoCloseable {
+    ChangeRecorder recorder();
 
     @Override
     default void close() throws IOException {}
@@ -86,28 +86,28 @@ public final class ChangeService {
   private ChangeService(
       TimeSource time,
       List<Listener> listeners,
-      @Nullable LedgerSource ledgers,
+      @Nullable RecorderSource recorders,
       AdmissionCheck gate,
       boolean isDry) {
     this.time = time;
     this.listeners = listeners;
-    this.ledgers = ledgers;
+    this.recorders = recorders;
     this.gate = gate;
     this.isDry = isDry;
   }
 
-  /// The same, recording in a ledger that stays open.
-  public ChangeService recordedIn(Ledger ledger) {
-    return recordedIn(ledger, _ -> false);
+  /// The same, recording with a recorder that stays open.
+  public ChangeService recordedIn(ChangeRecorder recorder) {
+    return recordedIn(recorder, _ -> false);
   }
 
-  /// The same, except for the systems that it [skips][LedgerSource#skips].
-  public ChangeService recordedIn(Ledger ledger, Predicate<StorageSystem> skipped) {
+  /// The same, except for the systems that it [skips][RecorderSource#skips].
+  public ChangeService recordedIn(ChangeRecorder recorder, Predicate<StorageSystem> skipped) {
     return recordedIn(
-        new LedgerSource() {
+        new RecorderSource() {
           @Override
-          public OpenLedger open() {
-            return () -> ledger;
+          public OpenRecorder open() {
+            return () -> recorder;
           }
 
           @Override
@@ -117,24 +117,24 @@ public final class ChangeService {
 
           @Override
           public Optional<String> shortage() {
-            return ledger.shortage();
+            return recorder.shortage();
           }
         });
   }
 
-  /// The same, recording in a ledger that is opened only when there is a line to write.
-  public ChangeService recordedIn(LedgerSource source) {
+  /// The same, recording with a recorder that is opened only when there is a line to write.
+  public ChangeService recordedIn(RecorderSource source) {
     return new ChangeService(time, listeners, source, gate, isDry);
   }
 
   /// The same, with the owner's rules. The system's own guards always hold.
   public ChangeService guardedBy(AdmissionCheck rules) {
-    return new ChangeService(time, listeners, ledgers, rules, isDry);
+    return new ChangeService(time, listeners, recorders, rules, isDry);
   }
 
   /// The same; if `dry`, it plans and changes nothing.
   public ChangeService dryRun(boolean dry) {
-    return new ChangeService(time, listeners, ledgers, gate, dry);
+    return new ChangeService(time, listeners, recorders, gate, dry);
   }
 
   public boolean isDry() {
@@ -151,10 +151,47 @@ public final class ChangeService {
   /// @throws StorageFailure also if it cannot be recorded: `Refused` before, `Partial` afterwards
   /// @throws IOException from the request's wish or confirmation only
   public ChangeResult change(ChangeRequest request) throws StorageFailure, IOException {
-    try {
-      return new Execution(request, null).run();
-    } catch (RecordFailure failure) {
-      throw failure.forCaller;
+    var system = request.system;
+    var wish = request.wish;
+    for (var attempt = 1; ; attempt++) {
+      var seen = wish == null ? Optional.<Inventory>empty() : Optional.of(system.outline());
+      var change = wish == null ? Objects.requireNonNull(request.change) : wish.of(seen.get());
+      var derived = ChangeVerbs.intent(request.author, system.name(), change, seen);
+      var intent = request.verb == null ? derived : derived.as(request.verb);
+      var verdict = gate.judge(system, change);
+      if (verdict instanceof AdmissionCheck.Closed(var reason) && !isDry) {
+        recordRefusal(intent, "%s: %s".formatted(request.author.reason(), reason));
+      }
+      var plan = plan(system, change, verdict, seen.isPresent() || attempt == 1);
+      if (seen.isPresent() && isResizeStale(system, plan, seen.get())) {
+        if (attempt < ATTEMPTS) {
+          continue;
+        }
+        throw new StorageFailure.Moved(
+            "others keep changing the size of the volume; look at it and resize again");
+      }
+      var planned = new ChangeResult(plan, seen, Optional.empty());
+      if (isDry) {
+        return planned;
+      }
+      var isPlanSeen = request.confirm(planned);
+      try {
+        var outcome =
+            plan.isEmpty()
+                ? unchanged(plan, List.of())
+                : applyOrThrow(
+                    system,
+                    request.author,
+                    intent,
+                    plan,
+                    seen,
+                    () -> system.apply(plan, request.progress));
+        return new ChangeResult(plan, seen, Optional.of(outcome));
+      } catch (StorageFailure.Moved moved) {
+        if (isPlanSeen || attempt == ATTEMPTS) {
+          throw moved;
+        }
+      }
     }
   }
 
@@ -174,42 +211,40 @@ public final class ChangeService {
   public ActionResult attempt(
       StorageSystem system, Intent intent, Change change, String reason, Progress progress)
       throws IOException {
-    var author = new Author(intent.actor(), intent.source(), reason);
-    var execution =
-        new Execution(new ChangeRequest(system, author, change).reportingTo(progress), intent);
-    ActionResult result;
-    try {
-      var ended = execution.run();
-      result =
-          ended.outcome().isPresent()
-              ? new ActionResult.Done(ended.outcome().get())
-              : new ActionResult.Would(ended.plan());
-    } catch (RecordFailure failure) {
-      throw failure.cause;
-    } catch (StorageFailure failure) {
-      result = ActionResult.notBegun(failure);
-    } catch (RuntimeException bug) {
-      result = new ActionResult.Failed("%s cannot plan: %s".formatted(system.name(), bug), false);
+    for (var attempt = 1; ; attempt++) {
+      Plan plan;
+      try {
+        plan = plan(system, change, gate.judge(system, change), attempt == 1);
+      } catch (StorageFailure failure) {
+        return notApplied(intent, reason, ActionResult.notBegun(failure));
+      } catch (RuntimeException bug) {
+        var words = "%s cannot plan: %s".formatted(system.name(), bug);
+        return notApplied(intent, reason, new ActionResult.Failed(words, false));
+      }
+      if (isDry) {
+        return notApplied(intent, reason, new ActionResult.Would(plan));
+      }
+      if (plan.isEmpty()) {
+        return notApplied(intent, reason, new ActionResult.Done(unchanged(plan, plan.notes())));
+      }
+      var why = Stream.concat(Stream.of(reason), warnings(plan)).collect(Collectors.joining("; "));
+      var purpose = new Purpose(intent.verb(), "%s: %s".formatted(intent.actor(), why));
+      var applied =
+          apply(system, intent, plan, why, null, () -> purpose.apply(system, plan, progress));
+      if (!(applied.thrown() instanceof StorageFailure.Moved) || attempt == ATTEMPTS) {
+        return applied.result();
+      }
     }
-    return execution.recorded != null
-        ? execution.recorded
-        : noted(intent, result, "%s; %s".formatted(reason, result.words()));
-  }
-
-  /// The same without progress.
-  public ActionResult attempt(StorageSystem system, Intent intent, Change change, String reason)
-      throws IOException {
-    return attempt(system, intent, change, reason, Progress.none());
   }
 
   /// Records that a rule forbids what a run wanted.
   public ActionResult refuse(Intent intent, String reason) throws IOException {
-    return noted(intent, new ActionResult.Refused(reason), reason);
+    return note(intent, new ActionResult.Refused(reason), reason);
   }
 
   /// Records that a run leaves something to somebody else.
   public ActionResult skip(Intent intent, String reason) throws IOException {
-    return noted(intent, ActionResult.Done.unchanged(reason), reason);
+    return note(intent, new ActionResult.Done(Outcome.Result.UNCHANGED, reason), reason);
   }
 
   /// Finishes an interrupted plan. Not for a dry run.
@@ -229,264 +264,40 @@ public final class ChangeService {
     if (isDry) {
       throw new IllegalStateException("a dry run cannot %s %s".formatted(verb, plan.id()));
     }
-    var targets =
-        ChangeVerbs.intent(author, system.name(), plan.change(), Optional.empty()).targets();
-    var intent = new Intent(author.actor(), author.source(), verb, system.name(), targets);
-    try {
-      return new Execution(new ChangeRequest(system, author, plan.change()), null)
-          .apply(plan, intent, work);
-    } catch (RecordFailure failure) {
-      throw failure.forCaller;
-    }
+    var intent = ChangeVerbs.intent(author, system.name(), plan.change(), Optional.empty());
+    return applyOrThrow(system, author, intent.as(verb), plan, Optional.empty(), work);
   }
 
-  private ActionResult noted(Intent intent, ActionResult result, String reason) throws IOException {
-    if (ledgers != null) {
-      try (var open = ledgers.open()) {
-        open.ledger().note(intent, isDry ? AuditResult.DRY_RUN : result.auditResult(), reason);
-      }
+  /// A plan from the last look is safe: the system looks again under its lock before it applies.
+  private static Plan plan(
+      StorageSystem system, Change change, AdmissionCheck.Verdict verdict, boolean isLookFresh)
+      throws StorageFailure {
+    if (verdict instanceof AdmissionCheck.Closed(var reason)) {
+      throw new StorageFailure.Refused(reason);
     }
-    return result;
+    var plan = isLookFresh ? system.planFromLastLook(change) : system.plan(change);
+    return verdict instanceof AdmissionCheck.Warned(var reason) ? warned(plan, reason) : plan;
   }
 
-  /// Tells the listeners of a plan that was applied.
-  void announce(Plan plan, boolean isInDoubt) {
-    listeners.forEach(listener -> listener.changed(plan, isInDoubt));
+  /// Whether a volume was resized between the wish and its plan. The wish may have added to the
+  /// size that it saw, and then the other's addition would be lost.
+  private static boolean isResizeStale(StorageSystem system, Plan plan, Inventory seen)
+      throws StorageFailure {
+    var uuid =
+        switch (plan.change()) {
+          case Change.ExtendVolume extend -> extend.volume();
+          case Change.ShrinkVolume shrink -> shrink.volume();
+          default -> null;
+        };
+    if (uuid == null
+        || seen.pool(plan.pool()).filter(pool -> pool.sequence() == plan.sequence()).isPresent()) {
+      return false;
+    }
+    var before = seen.volume(uuid).map(Volume::sizeBytes);
+    return !before.equals(system.outline().volume(uuid).map(Volume::sizeBytes));
   }
-
-  @FunctionalInterface
-  private interface Work {
-    Outcome run() throws StorageFailure;
-  }
-
-  /// The execution of one request.
-  private final class Execution {
-    private final ChangeRequest request;
-    private final StorageSystem system;
-
-    /// How a run wants it recorded; null where that is derived from the change.
-    private final @Nullable Intent ofRun;
-
-    /// The latest plan's recorded result, once its outcome is written.
-    private @Nullable ActionResult recorded;
-
-    /// What the latest plan was made from, if the request has a wish.
-    private Optional<Inventory> seen = Optional.empty();
-
-    Execution(ChangeRequest request, @Nullable Intent ofRun) {
-      this.request = request;
-      this.system = request.system;
-      this.ofRun = ofRun;
-    }
-
-    ChangeResult run() throws StorageFailure, IOException, RecordFailure {
-      for (var attempt = 1; ; attempt++) {
-        recorded = null;
-        var wish = request.wish;
-        seen = wish == null ? Optional.empty() : Optional.of(system.outline());
-        var change = wish == null ? Objects.requireNonNull(request.change) : wish.of(seen.get());
-        var intent = ofRun != null ? ofRun : derivedIntent(change);
-        var plan = plan(change, intent, seen.isPresent() || attempt == 1);
-        if (isResizeStale(plan)) {
-          if (attempt < ATTEMPTS) {
-            continue;
-          }
-          throw new StorageFailure.Moved(
-              "others keep changing the size of the volume; look at it and resize again");
-        }
-        var planned = new ChangeResult(plan, seen, Optional.empty());
-        if (isDry) {
-          return planned;
-        }
-        var isPlanSeen = confirm(planned);
-        try {
-          var outcome = plan.isEmpty() ? unchanged(plan) : apply(plan, intent, () -> send(plan));
-          return new ChangeResult(plan, seen, Optional.of(outcome));
-        } catch (StorageFailure.Moved moved) {
-          if (isPlanSeen || attempt == ATTEMPTS) {
-            throw moved;
-          }
-        }
-      }
-    }
-
-    /// Whether a volume was resized between the wish and its plan. The wish may have added to the
-    /// size that it saw, and then the other's addition would be lost.
-    private boolean isResizeStale(Plan plan) throws StorageFailure {
-      var uuid =
-          switch (plan.change()) {
-            case Change.ExtendVolume extend -> extend.volume();
-            case Change.ShrinkVolume shrink -> shrink.volume();
-            default -> null;
-          };
-      if (uuid == null
-          || seen.isEmpty()
-          || seen.get()
-              .pool(plan.pool())
-              .filter(pool -> pool.sequence() == plan.sequence())
-              .isPresent()) {
-        return false;
-      }
-      var before = seen.get().volume(uuid).map(Volume::sizeBytes);
-      return !before.equals(system.outline().volume(uuid).map(Volume::sizeBytes));
-    }
-
-    private Intent derivedIntent(Change change) {
-      var intent = ChangeVerbs.intent(request.author, system.name(), change, seen);
-      var verb = Objects.requireNonNullElse(request.verb, intent.verb());
-      return new Intent(intent.actor(), intent.source(), verb, intent.system(), intent.targets());
-    }
-
-    private Outcome send(Plan plan) throws StorageFailure {
-      return ofRun == null
-          ? system.apply(plan, request.progress)
-          : new Purpose(ofRun.verb(), "%s: %s".formatted(ofRun.actor(), reason(plan)))
-              .apply(system, plan, request.progress);
-    }
-
-    /// A run records why there was nothing to do; a caller has the plan's notes.
-    private Outcome unchanged(Plan plan) {
-      var effects = ofRun == null ? List.<String>of() : plan.notes();
-      return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), effects, List.of());
-    }
-
-    /// A plan from the last look is safe: the system looks again under its lock before it applies.
-    private Plan plan(Change change, Intent intent, boolean isLookFresh)
-        throws StorageFailure, RecordFailure {
-      var verdict = gate.judge(system, change);
-      if (verdict instanceof AdmissionCheck.Closed(var reason)) {
-        throw refused(intent, reason);
-      }
-      var plan = isLookFresh ? system.planFromLastLook(change) : system.plan(change);
-      return verdict instanceof AdmissionCheck.Warned(var reason) ? warned(plan, reason) : plan;
-    }
-
-    private StorageFailure refused(Intent intent, String reason) throws RecordFailure {
-      try {
-        if (ofRun == null && !isDry) {
-          refuse(intent, "%s: %s".formatted(request.author.reason(), reason));
-        }
-        return new StorageFailure.Refused(reason);
-      } catch (IOException e) {
-        throw RecordFailure.before(e, ledgers);
-      }
-    }
-
-    /// Returns whether the caller wants this plan and no other.
-    private boolean confirm(ChangeResult planned) throws StorageFailure, IOException {
-      var sequence = planned.plan().sequence();
-      if (request.sequence != null && request.sequence != sequence) {
-        throw new StorageFailure.Moved(
-            "%s has changed since the plan was made: it was at sequence %d and is at %d; look at the plan again"
-                .formatted(system.name(), request.sequence, sequence));
-      }
-      var isAgreed = request.confirmation != null && request.confirmation.confirm(planned.view());
-      return isAgreed || request.sequence != null;
-    }
-
-    Outcome apply(Plan plan, Intent intent, Work work) throws StorageFailure, RecordFailure {
-      var isBegun = false;
-      try {
-        if (ledgers == null || ledgers.skips(system)) {
-          isBegun = true;
-          return applied(plan, work, null);
-        }
-        try (var open = ledgers.open();
-            var _ = open.ledger().applying(plan)) {
-          var line = open.ledger().begin(intent, plan, reason(plan));
-          isBegun = true;
-          return applied(plan, work, new Entry(open.ledger(), line));
-        }
-      } catch (IOException e) {
-        throw isBegun ? RecordFailure.after(plan, e) : RecordFailure.before(e, ledgers);
-      } finally {
-        if (isBegun) {
-          announce(
-              plan,
-              recorded == null
-                  || (recorded instanceof ActionResult.Failed failed && failed.uncertain()));
-        }
-      }
-    }
-
-    /// Whatever a driver throws, the end of the change is recorded before it is thrown on.
-    private Outcome applied(Plan plan, Work work, @Nullable Entry entry)
-        throws StorageFailure, IOException {
-      var transcript = CommandRecorder.Transcript.of(plan);
-      var gain =
-          (entry != null || ofRun != null) && plan.change() instanceof Change.Trim(var volume)
-              ? new TrimGain(system, volume)
-              : null;
-      var began = time.nanos();
-      ActionResult.Done done;
-      try {
-        var outcome = CommandRecorder.<Outcome, StorageFailure>during(transcript, work::run);
-        done = gain == null ? new ActionResult.Done(outcome) : gain.of(outcome);
-      } catch (StorageFailure failure) {
-        end(entry, plan, ActionResult.of(failure), transcript, began);
-        throw failure;
-      } catch (RuntimeException bug) {
-        end(entry, plan, ActionResult.unexpected(system.name(), bug), transcript, began);
-        throw bug;
-      }
-      end(entry, plan, done, transcript, began);
-      var outcome = done.outcome();
-      for (var warning : warnings(plan)) {
-        outcome = outcome.alsoWith(warning);
-      }
-      recorded = new ActionResult.Done(outcome, done.reclaimedBytes());
-      return outcome;
-    }
-
-    private void end(
-        @Nullable Entry entry,
-        Plan plan,
-        ActionResult result,
-        CommandRecorder.Transcript transcript,
-        long began)
-        throws IOException {
-      if (entry != null) {
-        var line =
-            ofRun == null && result instanceof ActionResult.Done(var outcome, _)
-                ? entry.line().alsoAbout(outcome.volumes())
-                : entry.line();
-        entry
-            .ledger()
-            .end(
-                line,
-                result.auditResult(),
-                "%s; %s".formatted(reason(plan), result.words()),
-                transcript.lines(),
-                Duration.ofNanos(time.nanos() - began),
-                delta(plan, line.intent(), result));
-      }
-      recorded = result;
-    }
-
-    private Ledger.Delta delta(Plan plan, Intent intent, ActionResult result) {
-      var delta = Ledger.Delta.of(result);
-      return result instanceof ActionResult.Done && seen.isPresent()
-          ? ChangeFields.addedTo(delta, plan.change(), intent.targets(), seen.get())
-          : delta;
-    }
-
-    /// A run has said what it does and why; of a person's change the plan's steps say it.
-    private String reason(Plan plan) {
-      var why = request.author.reason();
-      var warnings = warnings(plan).stream();
-      return ofRun != null
-          ? Stream.concat(Stream.of(why), warnings).collect(Collectors.joining("; "))
-          : Stream.concat(plan.steps().stream().map(Plan.Step::title), warnings)
-              .collect(Collectors.joining(", ", why + ": ", ""));
-    }
-  }
-
-  /// A change whose first line is written.
-  private record Entry(Ledger ledger, Ledger.Open line) {}
 
   private static Plan warned(Plan plan, String reason) {
-    var notes = new ArrayList<>(plan.notes());
-    notes.add(WARNING + reason);
     return new Plan(
         plan.id(),
         plan.system(),
@@ -496,44 +307,187 @@ public final class ChangeService {
         plan.preconditions(),
         plan.steps(),
         plan.expected(),
-        notes);
+        Stream.concat(plan.notes().stream(), Stream.of(WARNING + reason)).toList());
   }
 
-  private static List<String> warnings(Plan plan) {
-    return plan.notes().stream().filter(note -> note.startsWith(WARNING)).toList();
+  private static Stream<String> warnings(Plan plan) {
+    return plan.notes().stream().filter(note -> note.startsWith(WARNING));
   }
 
-  /// The audit log cannot be written. This ends a run; other callers get an ordinary failure.
-  private static final class RecordFailure extends Exception {
+  private static Outcome unchanged(Plan plan, List<String> effects) {
+    return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), effects, List.of());
+  }
+
+  /// Applies a person's plan. Its steps say what is done, where a run gives a reason.
+  private Outcome applyOrThrow(
+      StorageSystem system,
+      Author author,
+      Intent intent,
+      Plan plan,
+      Optional<Inventory> seen,
+      Work work)
+      throws StorageFailure {
+    var reason =
+        Stream.concat(plan.steps().stream().map(Plan.Step::title), warnings(plan))
+            .collect(Collectors.joining(", ", author.reason() + ": ", ""));
+    try {
+      return apply(system, intent, plan, reason, new ChangeFields(plan.change(), seen), work)
+          .outcome();
+    } catch (EndNotRecorded e) {
+      throw new StorageFailure.Partial(
+          "plan %s has ended, and its end could not be recorded: %s; an agent will note that when it starts"
+              .formatted(plan.id(), e.getMessage()),
+          e);
+    } catch (IOException e) {
+      throw notRecorded(e);
+    }
+  }
+
+  /// Applies a plan between its two audit lines, and announces it.
+  ///
+  /// @param fields what the record keeps of a person's change; null for a run
+  /// @throws IOException if it cannot be recorded; only with [EndNotRecorded] was anything done
+  private Execution apply(
+      StorageSystem system,
+      Intent intent,
+      Plan plan,
+      String reason,
+      @Nullable ChangeFields fields,
+      Work work)
+      throws IOException {
+    var isBegun = false;
+    var isInDoubt = true;
+    try {
+      Execution execution;
+      if (recorders == null || recorders.skips(system)) {
+        isBegun = true;
+        execution = execute(system, plan, fields == null, work);
+      } else {
+        try (var open = recorders.open();
+            var _ = open.recorder().applying(plan)) {
+          var begun = open.recorder().begin(intent, plan, reason);
+          isBegun = true;
+          execution = execute(system, plan, true, work);
+          var words = "%s; %s".formatted(reason, execution.result().words());
+          open.recorder().end(begun, words, execution, fields);
+        }
+      }
+      isInDoubt = execution.result() instanceof ActionResult.Failed failed && failed.uncertain();
+      return execution.alsoWith(warnings(plan).toList());
+    } catch (IOException e) {
+      throw isBegun ? new EndNotRecorded(e) : e;
+    } finally {
+      if (isBegun) {
+        announce(plan, isInDoubt);
+      }
+    }
+  }
+
+  /// Calls the driver and captures its commands.
+  ///
+  /// @param measuresTrim whether to find out what a trim reclaims, which costs two inventories
+  Execution execute(StorageSystem system, Plan plan, boolean measuresTrim, Work work) {
+    var transcript = new InstrumentedCommands.Transcript(plan);
+    var gain =
+        measuresTrim && plan.change() instanceof Change.Trim(var volume)
+            ? new TrimGain(system, volume)
+            : null;
+    var began = time.nanos();
+    ActionResult result;
+    Exception thrown = null;
+    try {
+      var outcome = transcript.<Outcome, StorageFailure>during(work::run);
+      result = gain == null ? new ActionResult.Done(outcome) : gain.of(outcome);
+    } catch (StorageFailure failure) {
+      result = ActionResult.of(failure);
+      thrown = failure;
+    } catch (RuntimeException bug) {
+      // The next poll shows what the driver did.
+      result =
+          new ActionResult.Failed("%s ended unexpectedly: %s".formatted(system.name(), bug), true);
+      thrown = bug;
+    }
+    return new Execution(
+        result, thrown, transcript.lines(), Duration.ofNanos(time.nanos() - began));
+  }
+
+  /// Tells the listeners of a plan that was applied.
+  void announce(Plan plan, boolean isInDoubt) {
+    listeners.forEach(listener -> listener.changed(plan, isInDoubt));
+  }
+
+  private ActionResult notApplied(Intent intent, String reason, ActionResult result)
+      throws IOException {
+    return note(intent, result, "%s; %s".formatted(reason, result.words()));
+  }
+
+  private ActionResult note(Intent intent, ActionResult result, String reason) throws IOException {
+    if (recorders != null) {
+      try (var open = recorders.open()) {
+        open.recorder().note(intent, isDry ? AuditResult.DRY_RUN : result.auditResult(), reason);
+      }
+    }
+    return result;
+  }
+
+  private void recordRefusal(Intent intent, String reason) throws StorageFailure {
+    try {
+      refuse(intent, reason);
+    } catch (IOException e) {
+      throw notRecorded(e);
+    }
+  }
+
+  private StorageFailure notRecorded(IOException e) {
+    var refusal = "nothing was done, as it could not be recorded: ";
+    var shortage = Optional.ofNullable(recorders).flatMap(RecorderSource::shortage);
+    return shortage.isPresent()
+        ? new StorageFailure.OutOfSpace(refusal + shortage.get() + "; free some space there", 0)
+        : new StorageFailure.Refused(refusal + e.getMessage());
+  }
+
+  /// A call of the driver.
+  @FunctionalInterface
+  interface Work {
+    Outcome run() throws StorageFailure;
+  }
+
+  /// What happened when a driver applied or finished a plan. What the driver threw is kept, so that
+  /// the outcome is recorded before it is thrown on.
+  ///
+  /// @param commands those of the plan that were really run
+  record Execution(
+      ActionResult result, @Nullable Exception thrown, List<Executed> commands, Duration took) {
+
+    /// The same with more effects, if it has an outcome.
+    Execution alsoWith(List<String> effects) {
+      if (!(result instanceof ActionResult.Done(var outcome, var reclaimedBytes))) {
+        return this;
+      }
+      for (var effect : effects) {
+        outcome = outcome.alsoWith(effect);
+      }
+      return new Execution(new ActionResult.Done(outcome, reclaimedBytes), null, commands, took);
+    }
+
+    /// Returns the outcome, or throws what the driver threw.
+    Outcome outcome() throws StorageFailure {
+      if (thrown instanceof StorageFailure failure) {
+        throw failure;
+      }
+      if (thrown instanceof RuntimeException bug) {
+        throw bug;
+      }
+      return ((ActionResult.Done) result).outcome();
+    }
+  }
+
+  /// A plan was applied, and its outcome line could not be written.
+  private static final class EndNotRecorded extends IOException {
     private static final long serialVersionUID = 1;
 
-    private final IOException cause;
-    private final StorageFailure forCaller;
-
-    private RecordFailure(IOException cause, StorageFailure forCaller) {
-      super(cause);
-      this.cause = cause;
-      this.forCaller = forCaller;
-    }
-
-    static RecordFailure before(IOException e, @Nullable LedgerSource source) {
-      var refusal = "nothing was done, as it could not be recorded: ";
-      var shortage = Optional.ofNullable(source).flatMap(LedgerSource::shortage);
-      return new RecordFailure(
-          e,
-          shortage.isPresent()
-              ? new StorageFailure.OutOfSpace(
-                  refusal + shortage.get() + "; free some space there", 0)
-              : new StorageFailure.Refused(refusal + e.getMessage()));
-    }
-
-    static RecordFailure after(Plan plan, IOException e) {
-      return new RecordFailure(
-          e,
-          new StorageFailure.Partial(
-              "plan %s has ended, and its end could not be recorded: %s; an agent will note that when it starts"
-                  .formatted(plan.id(), e.getMessage()),
-              e));
+    EndNotRecorded(IOException cause) {
+      super(cause.getMessage(), cause);
     }
   }
 }

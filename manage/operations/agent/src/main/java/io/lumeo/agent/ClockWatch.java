@@ -5,6 +5,7 @@ import io.lumeo.state.StateException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.Consumer;
 
 /// Detects jumps of the wall clock by comparing it with a monotonic clock. It remembers the time
 /// over restarts: a machine may begin with a wrong one.
@@ -39,7 +40,7 @@ public final class ClockWatch {
           """);
 
   private final TimeSource time;
-  private final Memory memory;
+  private final Consumer<Known> memory;
   private Instant lastInstant;
   private long lastNanos;
   private long keptNanos;
@@ -55,16 +56,12 @@ public final class ClockWatch {
   /// The state kept across restarts.
   private record Known(Instant at, Duration moved, Duration doubt) {}
 
-  private interface Memory {
-    void keep(Known known);
-  }
-
   /// A watch without persistent state.
   public ClockWatch(TimeSource time) {
     this(time, _ -> {});
   }
 
-  private ClockWatch(TimeSource time, Memory memory) {
+  private ClockWatch(TimeSource time, Consumer<Known> memory) {
     this.time = time;
     this.memory = memory;
     this.lastInstant = time.instant();
@@ -138,7 +135,7 @@ public final class ClockWatch {
     step(step);
     if (nanos - keptNanos >= KEPT_EVERY.toNanos() || !isSteady(step)) {
       keptNanos = nanos;
-      memory.keep(new Known(now, moved, doubt));
+      memory.accept(new Known(now, moved, doubt));
     }
     return isSteady(moved) ? Duration.ZERO : moved;
   }

@@ -1,6 +1,5 @@
 package io.lumeo.agent;
 
-import io.lumeo.commands.LocalCommands;
 import io.lumeo.configuration.ConfigurationSource;
 import io.lumeo.configuration.HostSettings;
 import java.io.IOException;
@@ -47,9 +46,7 @@ public final class EmbeddedAgent implements AutoCloseable {
         });
     var agent = Agent.open(file, parts);
     reloads.to(agent::reload);
-    return new EmbeddedAgent(
-        agent,
-        Supervisor.of(name -> Optional.ofNullable(System.getenv(name)), LocalCommands.direct()));
+    return new EmbeddedAgent(agent, Supervisor.ofProcess());
   }
 
   /// The agent's shared state, for queries and manual runs.

@@ -6,7 +6,7 @@ import java.time.Duration;
 /// alive while a command is within its deadline.
 ///
 /// Safe for use by several threads.
-final class Heartbeat {
+public final class Heartbeat {
   private static final ScopedValue<Heartbeat> OWN = ScopedValue.newInstance();
 
   private final TimeSource time;
@@ -41,12 +41,8 @@ final class Heartbeat {
     }
   }
 
-  static void endCommand() {
-    progress();
-  }
-
-  /// Notes that the calling thread made progress on a long task.
-  static void progress() {
+  /// Notes that the calling thread has ended a command, or made progress on a long task.
+  public static void progress() {
     if (OWN.isBound()) {
       OWN.get().beat();
     }

@@ -5,7 +5,6 @@ import io.lumeo.configuration.HostSettings;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageSystem;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -25,13 +24,6 @@ public record HostSetup(
   /// Storage that is reached without the helper and has no block devices.
   public HostSetup(HostSettings settings, StorageSystem system, Commands commands) {
     this(settings, system, commands, false, Optional.empty());
-  }
-
-  /// The commands to give a driver: with a default deadline, recorded, and open to prefetching.
-  ///
-  /// @param deadline how long a command may take that asks for nothing else
-  public static Commands instrumented(Commands commands, Duration deadline, TimeSource time) {
-    return Prefetch.through(new CommandRecorder(new DefaultDeadline(commands, deadline), time));
   }
 
   /// The same host, reached through a wrapper of its system.

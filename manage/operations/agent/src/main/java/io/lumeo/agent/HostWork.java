@@ -1,12 +1,12 @@
 package io.lumeo.agent;
 
+import io.lumeo.agent.InstrumentedCommands.Prefetch;
 import io.lumeo.agent.runs.GrowthRun;
 import io.lumeo.agent.runs.Replicator;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.ScheduledMaintenance;
 import io.lumeo.agent.runs.SnapshotScheduler;
 import io.lumeo.alerts.Quantity;
-import io.lumeo.audit.AuditIndex;
 import io.lumeo.configuration.GrowthSettings;
 import io.lumeo.policies.GrowthTarget;
 import io.lumeo.policies.PollInterval;
@@ -21,11 +21,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -73,7 +73,7 @@ final class HostWork {
   private List<UsageSample> usage = List.of();
 
   /// The prefetch sent with the last poll, for the poll's listeners.
-  private Prefetch prefetch = Prefetch.none();
+  private Prefetch prefetch = new Prefetch(List.of());
 
   /// How many plans were applied to the host, and how many of them the inventory shows.
   private final AtomicLong applied = new AtomicLong();
@@ -97,46 +97,20 @@ final class HostWork {
       AgentState state,
       Monitoring monitoring,
       ClockWatch clock,
-      Replicator.Hosts hosts,
+      Function<String, Optional<HostSetup>> hosts,
       BooleanSupplier stopping) {
     this.host = host;
     this.state = state;
     this.monitoring = monitoring;
     this.time = state.time();
-    var changes = state.changes();
-    this.recovery = new PlanRecovery(host, changes, state.ledger(), state.troubles(), time);
-    this.growth =
-        new GrowthRun(
-            host, changes, AuditIndex.view(state.database()), state.troubles(), monitoring);
-    Set<String> inspected = ConcurrentHashMap.newKeySet();
-    this.scheduler =
-        new SnapshotScheduler(
-            host,
-            changes,
-            state.ledger(),
-            state.runs(),
-            state.troubles(),
-            monitoring,
-            time,
-            clock::moved,
-            inspected,
-            () -> state.configuration().get().trash(),
-            stopping);
-    this.maintenance =
-        new ScheduledMaintenance(
-            host, changes, state.ledger(), state.runs(), time, inspected, stopping);
-    this.replicator =
-        new Replicator(
-            host,
-            hosts,
-            changes,
-            state.ledger(),
-            state.runs(),
-            state.troubles(),
-            time,
-            state.configuration(),
-            stopping,
-            Heartbeat::progress);
+    var context =
+        new RunContext(
+            host, state, monitoring, clock::moved, ConcurrentHashMap.newKeySet(), stopping);
+    this.recovery = new PlanRecovery(host, state);
+    this.growth = new GrowthRun(context);
+    this.scheduler = new SnapshotScheduler(context);
+    this.maintenance = new ScheduledMaintenance(context);
+    this.replicator = new Replicator(context, hosts);
   }
 
   HostSetup host() {
@@ -259,14 +233,14 @@ final class HostWork {
     var known = inventory;
     var count = applied.get(); // before the look: what changes meanwhile is looked for again
     if (force || count != appliedAtInventory || known == null || isOld(known)) {
-      prefetch = monitoring.prefetch(host, true);
+      prefetch = new Prefetch(monitoring.prefetch(host, true));
       known = prefetch.during(host.system()::inventory);
       appliedAtInventory = count;
       inventory = known;
       recent = known;
       usage = List.of();
     } else {
-      prefetch = monitoring.prefetch(host, false);
+      prefetch = new Prefetch(monitoring.prefetch(host, false));
       usage = prefetch.during(host.system()::usage);
     }
     return known;
@@ -290,8 +264,8 @@ final class HostWork {
 
   private void grow(Inventory fresh) throws IOException, InterruptedException {
 
-    var report = growth.run(state.configuration().get().growth(), fresh, time.instant());
-    isBlocked = growth.isWaiting(report);
+    var report = growth.run(fresh);
+    isBlocked = growth.isWaiting();
     if (report.mayHaveChanged()) {
       changed(false); // also where nothing was applied: it was decided from figures that are old
     }
@@ -358,11 +332,11 @@ final class HostWork {
     if (!isReady) {
       return time.instant().plus(SHORTEST_POLL);
     }
-    var terms = terms();
+    var policies = policies();
     var seen = recent;
     return seen != null && isWithin(RECENT, seen)
-        ? scheduler.round(terms, seen)
-        : scheduler.round(terms);
+        ? scheduler.round(policies, seen)
+        : scheduler.round(policies);
   }
 
   /// Verifies and trims what is due.
@@ -372,10 +346,10 @@ final class HostWork {
     if (!isReady) {
       return time.instant().plus(SHORTEST_POLL);
     }
-    return maintenance.round(terms(), state.configuration().get().trim());
+    return maintenance.round(policies(), state.configuration().get().trim());
   }
 
-  private List<ResolvedPolicy> terms() {
+  private List<ResolvedPolicy> policies() {
     return state.configuration().get().policiesOn(host.name()).stream()
         .map(ResolvedPolicy::of)
         .toList();

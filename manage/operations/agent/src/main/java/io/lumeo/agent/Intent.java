@@ -24,6 +24,11 @@ public record Intent(
     return new Intent(actor, "schedule", verb, system, List.of(target));
   }
 
+  /// The same under another verb.
+  Intent as(String other) {
+    return new Intent(actor, source, other, system, targets);
+  }
+
   /// The same intent, requested by a person instead of the schedule.
   Intent by(String person) {
     return TIMERS.contains(source) ? new Intent(actor, person, verb, system, targets) : this;

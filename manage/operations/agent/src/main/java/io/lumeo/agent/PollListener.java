@@ -1,15 +1,19 @@
 package io.lumeo.agent;
 
+import io.lumeo.commands.Command;
+import java.util.List;
+
 /// Receives the result of each poll. Calls for one host are sequential, calls for different hosts
 /// concurrent. A listener must not block; slow work is a [PeriodicJob].
 @FunctionalInterface
 public interface PollListener {
   void look(PollResult look);
 
-  /// The commands it will run on a host after the next poll.
+  /// The commands it will run on a host after the next poll. They are sent along with that, and
+  /// must be independent of each other.
   ///
   /// @param anew whether that poll reads the whole inventory
-  default Prefetch prefetch(HostSetup host, boolean anew) {
-    return Prefetch.none();
+  default List<Command> prefetch(HostSetup host, boolean anew) {
+    return List.of();
   }
 }

@@ -108,15 +108,13 @@ public final class RunHistory {
   }
 
   private Optional<Instant> time(Task task, String host, String column) {
-    return database.read(handle ->
-        handle
-            .select(
-                "SELECT %s FROM run_task WHERE task = ? AND host = ?".formatted(column),
-                task.toString(),
-                host)
-            .mapTo(Long.class)
-            .findOne()
-            .map(Instant::ofEpochMilli));
+    return number("run_task", column, task, host).map(Instant::ofEpochMilli);
+  }
+
+  private Optional<Long> number(String table, String column, Task task, String host) {
+    var query = "SELECT %s FROM %s WHERE task = ? AND host = ?".formatted(column, table);
+    return database.read(
+        handle -> handle.select(query, task.toString(), host).mapTo(Long.class).findOne());
   }
 
   /// Notes how many volumes a task is for on a host now.
@@ -134,25 +132,14 @@ public final class RunHistory {
 
   /// How many volumes a task selected when last evaluated; empty if it never was.
   public OptionalInt selected(Task task, String host) {
-    return database.read(handle ->
-        handle
-            .select(
-                "SELECT volumes FROM run_selection WHERE task = ? AND host = ?",
-                task.toString(),
-                host)
-            .mapTo(Integer.class)
-            .findOne()
-            .map(OptionalInt::of)
-            .orElse(OptionalInt.empty()));
+    return number("run_selection", "volumes", task, host).stream()
+        .mapToInt(Long::intValue)
+        .findAny();
   }
 
   /// Whether a run for a scheduled instant was ever begun.
   public boolean isBegun(Task task, String host, Instant scheduledAt) {
-    return find(task, host, scheduledAt).isPresent();
-  }
-
-  private Optional<RunRecord> find(Task task, String host, Instant scheduledAt) {
-    return first("task = ? AND host = ? AND scheduled = ?", task, host, scheduledAt.toEpochMilli());
+    return newest("scheduled = ?", task, host, scheduledAt.toEpochMilli()).isPresent();
   }
 
   /// Notes that a run begins, and that everything up to `handledUpTo` is settled by that.
@@ -235,20 +222,16 @@ public final class RunHistory {
 
   /// Total runs by result, including pruned ones: the counts never fall.
   public Map<RunRecord.Result, Long> counts(Task task, String host) {
-    return database.read(handle ->
-        handle
-            .select(
-                "SELECT result, runs FROM run_count WHERE task = ? AND host = ?",
-                task.toString(),
-                host)
-            .reduceRows(
-                new EnumMap<RunRecord.Result, Long>(RunRecord.Result.class),
-                (counts, row) -> {
-                  counts.put(
-                      RunRecord.Result.valueOf(row.getColumn("result", String.class)),
-                      row.getColumn("runs", Long.class));
-                  return counts;
-                }));
+    var query = "SELECT result, runs FROM run_count WHERE task = ? AND host = ?";
+    var counts = new EnumMap<RunRecord.Result, Long>(RunRecord.Result.class);
+    database
+        .read(handle ->
+            handle
+                .select(query, task.toString(), host)
+                .map((row, _) -> Map.entry(row.getString("result"), row.getLong("runs")))
+                .list())
+        .forEach(count -> counts.put(RunRecord.Result.valueOf(count.getKey()), count.getValue()));
+    return counts;
   }
 
   /// Forgets runs that ended before `before`, but for the last and the last success of each task.
@@ -267,16 +250,13 @@ public final class RunHistory {
 
   /// A host's runs that began and have no recorded end, oldest first.
   public List<RunRecord> underWay(String host) {
-    return database.read(handle ->
-        handle
-            .select("SELECT * FROM run WHERE host = ? AND ended IS NULL ORDER BY begun", host)
-            .map((row, context) -> read(row))
-            .list());
+    return select("host = ? AND ended IS NULL ORDER BY begun", host);
   }
 
   /// The latest runs of a task on a host, the newest first.
   public List<RunRecord> latest(Task task, String host, int limit) {
-    return select("task = ? AND host = ?", limit, task.toString(), host);
+    return select(
+        "task = ? AND host = ? ORDER BY scheduled DESC LIMIT " + limit, task.toString(), host);
   }
 
   /// The latest run of a task on a host.
@@ -286,38 +266,30 @@ public final class RunHistory {
 
   /// The latest fully successful run.
   public Optional<RunRecord> lastSuccess(Task task, String host) {
-    return first("task = ? AND host = ? AND result = ?", task, host, RunRecord.Result.DONE.name());
+    return newest("result = ?", task, host, RunRecord.Result.DONE.name());
   }
 
   /// The latest run that was not interrupted.
   public Optional<RunRecord> lastEnded(Task task, String host) {
-    return first(
-        "task = ? AND host = ? AND result <> ?", task, host, RunRecord.Result.INTERRUPTED.name());
+    return newest("result <> ?", task, host, RunRecord.Result.INTERRUPTED.name());
   }
 
   /// How many scheduled runs were skipped.
   public long skipped(Task task, String host) {
-    return database.read(handle ->
-        handle
-            .select(
-                "SELECT skipped FROM run_task WHERE task = ? AND host = ?", task.toString(), host)
-            .mapTo(Long.class)
-            .findOne()
-            .orElse(0L));
+    return number("run_task", "skipped", task, host).orElse(0L);
   }
 
-  private Optional<RunRecord> first(String condition, Task task, String host, Object value) {
-    return select(condition, 1, task.toString(), host, value).stream().findFirst();
+  private Optional<RunRecord> newest(String condition, Task task, String host, Object value) {
+    var clause =
+        "task = ? AND host = ? AND %s ORDER BY scheduled DESC LIMIT 1".formatted(condition);
+    return select(clause, task.toString(), host, value).stream().findFirst();
   }
 
-  private List<RunRecord> select(String condition, int limit, Object... values) {
+  private List<RunRecord> select(String clause, Object... values) {
     return database.read(handle ->
         handle
-            .select(
-                "SELECT * FROM run WHERE %s ORDER BY scheduled DESC LIMIT %d"
-                    .formatted(condition, limit),
-                values)
-            .map((row, context) -> read(row))
+            .select("SELECT * FROM run WHERE " + clause, values)
+            .map((row, _) -> read(row))
             .list());
   }
 

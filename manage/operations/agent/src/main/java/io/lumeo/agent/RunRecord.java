@@ -1,8 +1,6 @@
 package io.lumeo.agent;
 
-import java.time.Duration;
 import java.time.Instant;
-import java.util.Locale;
 import java.util.Optional;
 
 /// The stored record of one run of a task on a host.
@@ -26,15 +24,6 @@ public record RunRecord(
     REFUSED,
     /// The agent ended before the run had a result.
     INTERRUPTED;
-
-    String word() {
-      return name().toLowerCase(Locale.ROOT);
-    }
-  }
-
-  /// How long it took; empty while it is under way.
-  public Optional<Duration> took() {
-    return end.map(ended -> Duration.between(begunAt, ended.at()));
   }
 
   public boolean succeeded() {

@@ -1,8 +1,6 @@
 package io.lumeo.agent;
 
-import io.lumeo.commands.LocalCommands;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
@@ -19,9 +17,7 @@ public final class Standby implements AutoCloseable {
   ///
   /// @param status what `systemctl status` shows
   public static Standby begin(String status) {
-    return new Standby(
-        Supervisor.of(name -> Optional.ofNullable(System.getenv(name)), LocalCommands.direct()),
-        status);
+    return new Standby(Supervisor.ofProcess(), status);
   }
 
   private void answer(Supervisor supervisor, String status) {

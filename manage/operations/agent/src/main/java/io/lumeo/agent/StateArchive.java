@@ -1,6 +1,5 @@
 package io.lumeo.agent;
 
-import io.lumeo.audit.AuditLocation;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationFolder;
 import io.lumeo.configuration.ConfigurationReader;
@@ -94,7 +93,7 @@ public final class StateArchive {
           }
           add(archive, sums, STATE, out -> Files.copy(whole, out));
         }
-        for (var file : place(configuration).files()) {
+        for (var file : Agent.locationOf(configuration).files()) {
           add(archive, sums, RECORD + file.getFileName(), out -> Files.copy(file, out));
         }
         archive.putNextEntry(new ZipEntry(SUMS));
@@ -112,11 +111,6 @@ public final class StateArchive {
       Files.deleteIfExists(copy.resolve(STATE));
       Files.delete(copy);
     }
-  }
-
-  private static AuditLocation place(Configuration configuration) {
-    var settings = configuration.audit();
-    return new AuditLocation(settings.file(), settings.anchor(), settings.rotateAtBytes());
   }
 
   /// Writes the content of an entry.
@@ -254,7 +248,7 @@ public final class StateArchive {
         Database.open(copy).close(); // nothing was remembered then
       }
       putBack(configuration.statePlace(secrets), copy, suffix, aside);
-      for (var file : place(configuration).files()) {
+      for (var file : Agent.locationOf(configuration).files()) {
         putAside(file, suffix, aside);
       }
       if (configuration.audit().anchor().isPresent()) {

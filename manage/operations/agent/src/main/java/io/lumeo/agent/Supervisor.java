@@ -29,6 +29,11 @@ final class Supervisor {
     this.patience = patience;
   }
 
+  /// The supervisor of this process, if it has one.
+  static Supervisor ofProcess() {
+    return of(name -> Optional.ofNullable(System.getenv(name)), LocalCommands.direct());
+  }
+
   /// No supervisor.
   static Supervisor none() {
     return of(_ -> Optional.empty(), LocalCommands.direct());

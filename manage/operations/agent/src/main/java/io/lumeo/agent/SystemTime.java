@@ -2,12 +2,11 @@ package io.lumeo.agent;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 
 /// The real system clock.
 final class SystemTime implements TimeSource {
-
   @Override
   public Instant instant() {
     return Instant.now();
@@ -19,38 +18,20 @@ final class SystemTime implements TimeSource {
   }
 
   @Override
-  public Bell newBell() {
-    return new SystemBell();
-  }
-
-  private static final class SystemBell implements Bell {
-    private final ReentrantLock lock = new ReentrantLock();
-    private final Condition rung = lock.newCondition();
-    private boolean isRung;
-
-    @Override
-    public void ring() {
-      lock.lock();
-      try {
-        isRung = true;
-        rung.signalAll();
-      } finally {
-        lock.unlock();
+  public Wakeup newWakeup() {
+    var permits = new Semaphore(0);
+    return new Wakeup() {
+      @Override
+      public void wake() {
+        permits.release();
       }
-    }
 
-    @Override
-    public void await(Duration atMost) throws InterruptedException {
-      lock.lock();
-      try {
-        var left = atMost.toNanos();
-        while (!isRung && left > 0) {
-          left = rung.awaitNanos(left);
+      @Override
+      public void await(Duration atMost) throws InterruptedException {
+        if (permits.tryAcquire(atMost.toNanos(), TimeUnit.NANOSECONDS)) {
+          permits.drainPermits(); // several wake-ups end one wait
         }
-        isRung = false;
-      } finally {
-        lock.unlock();
       }
-    }
+    };
   }
 }

@@ -15,13 +15,13 @@ public interface TimeSource extends InstantSource {
   long nanos();
 
   /// Creates a wake-up signal.
-  Bell newBell();
+  Wakeup newWakeup();
 
   /// A timed wait that another thread can end early.
-  interface Bell {
+  interface Wakeup {
 
     /// Ends the wait that is under way, or the next one.
-    void ring();
+    void wake();
 
     /// Waits for a wake-up, at most for `atMost`. Returns at once if one came since the last wait,
     /// or `atMost` is not positive.

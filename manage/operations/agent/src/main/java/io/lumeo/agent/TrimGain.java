@@ -7,13 +7,12 @@ import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
 import java.util.OptionalLong;
-import java.util.SortedMap;
 
 /// Measures the space a trim reclaims, as the volume's usage before minus after. The file system's
 /// own figure is useless: it counts already free blocks every time.
 public final class TrimGain {
   /// Its key among the `after` values of an audit entry.
-  private static final String RECLAIMED = "reclaimedBytes";
+  static final String RECLAIMED = "reclaimedBytes";
 
   private final StorageSystem system;
   private final String uuid;
@@ -50,11 +49,6 @@ public final class TrimGain {
     return new ActionResult.Done(
         outcome.alsoWith(Quantity.BYTES.text((double) bytes) + " given back"),
         OptionalLong.of(bytes));
-  }
-
-  /// Adds the gain to an audit entry's `after` values.
-  static void record(OptionalLong bytes, SortedMap<String, String> after) {
-    bytes.ifPresent(many -> after.put(RECLAIMED, String.valueOf(many)));
   }
 
   /// The reclaimed bytes in an audit record, if it is a trim's.

@@ -29,7 +29,9 @@ public final class Troubles {
   private final Database database;
 
   /// Cache of the state file, to avoid queries: the reason by host, kind and object. Writer only.
-  private final Map<List<String>, String> known = new ConcurrentHashMap<>();
+  private final Map<Key, String> known = new ConcurrentHashMap<>();
+
+  private record Key(String host, Trouble.Kind kind, String object) {}
 
   private Troubles(Database database) {
     this.database = database;
@@ -42,7 +44,8 @@ public final class Troubles {
     database.migrate(COMPONENT, SCRIPTS);
     var troubles = new Troubles(database);
     for (var trouble : troubles.all()) {
-      troubles.known.put(key(trouble.host(), trouble.kind(), trouble.object()), trouble.reason());
+      troubles.known.put(
+          new Key(trouble.host(), trouble.kind(), trouble.object()), trouble.reason());
     }
     return troubles;
   }
@@ -54,7 +57,7 @@ public final class Troubles {
 
   /// Opens a trouble, or updates the reason of an open one.
   public void report(String host, Trouble.Kind kind, String object, String reason, Instant now) {
-    if (reason.equals(known.get(key(host, kind, object)))) {
+    if (reason.equals(known.get(new Key(host, kind, object)))) {
       return;
     }
     database.write(handle ->
@@ -66,16 +69,12 @@ public final class Troubles {
             object,
             reason,
             now.toEpochMilli()));
-    known.put(key(host, kind, object), reason);
-  }
-
-  private static List<String> key(String host, Trouble.Kind kind, String object) {
-    return List.of(host, kind.name(), object);
+    known.put(new Key(host, kind, object), reason);
   }
 
   /// Resolves a trouble.
   public void clear(String host, Trouble.Kind kind, String object) {
-    if (!known.containsKey(key(host, kind, object))) {
+    if (!known.containsKey(new Key(host, kind, object))) {
       return;
     }
     database.write(handle ->
@@ -84,19 +83,7 @@ public final class Troubles {
             host,
             kind.name(),
             object));
-    known.remove(key(host, kind, object));
-  }
-
-  /// Replaces all troubles of one kind.
-  public void replace(String host, Trouble.Kind kind, List<Trouble> troubles) {
-    for (var known : of(host)) {
-      if (known.kind() == kind
-          && troubles.stream().noneMatch(trouble -> trouble.object().equals(known.object()))) {
-        clear(host, kind, known.object());
-      }
-    }
-    troubles.forEach(
-        trouble -> report(host, kind, trouble.object(), trouble.reason(), trouble.since()));
+    known.remove(new Key(host, kind, object));
   }
 
   /// Resolves troubles of some kinds whose objects no longer exist.
@@ -104,9 +91,8 @@ public final class Troubles {
   /// @param objects all that is there
   public void forgetGone(String host, Set<Trouble.Kind> kinds, Set<String> objects) {
     for (var key : Set.copyOf(known.keySet())) {
-      var kind = Trouble.Kind.valueOf(key.get(1));
-      if (key.getFirst().equals(host) && kinds.contains(kind) && !objects.contains(key.get(2))) {
-        clear(host, kind, key.get(2));
+      if (key.host.equals(host) && kinds.contains(key.kind) && !objects.contains(key.object)) {
+        clear(host, key.kind, key.object);
       }
     }
   }

@@ -16,7 +16,7 @@ final class WorkLoop implements Runnable {
   private static final Duration LONGEST_WAIT = Duration.ofMinutes(5);
 
   private final TimeSource time;
-  private final TimeSource.Bell bell;
+  private final TimeSource.Wakeup wakeup;
   private final Round round;
   private final BooleanSupplier stopping;
   private final Listener listener;
@@ -40,7 +40,7 @@ final class WorkLoop implements Runnable {
   WorkLoop(
       TimeSource time, Round round, BooleanSupplier stopping, Listener listener, Duration timeout) {
     this.time = time;
-    this.bell = time.newBell();
+    this.wakeup = time.newWakeup();
     this.round = round;
     this.stopping = stopping;
     this.listener = listener;
@@ -48,8 +48,8 @@ final class WorkLoop implements Runnable {
   }
 
   /// Ends the wait that is under way.
-  void ring() {
-    bell.ring();
+  void wake() {
+    wakeup.wake();
   }
 
   /// Whether the loop has a recent heartbeat.
@@ -74,7 +74,7 @@ final class WorkLoop implements Runnable {
         var next = perform();
         heartbeat.beat();
         if (!stopping.getAsBoolean()) {
-          bell.await(atMost(Duration.between(time.instant(), next)));
+          wakeup.await(Duration.between(time.instant(), atLatest(next)));
         }
       }
     } catch (InterruptedException stopped) {
@@ -82,13 +82,9 @@ final class WorkLoop implements Runnable {
     }
   }
 
-  private static Duration atMost(Duration wait) {
-    return wait.compareTo(LONGEST_WAIT) > 0 ? LONGEST_WAIT : wait;
-  }
-
   private Instant perform() throws InterruptedException {
     try {
-      var next = atLatest(round.perform());
+      var next = round.perform();
       listener.succeeded();
       return next;
     } catch (InterruptedException stopped) {

@@ -595,7 +595,7 @@ class AgentTest {
     await().until(() -> watching.hasSeen("one"));
     agent
         .state()
-        .ledger()
+        .recorder()
         .note(
             Intent.scheduled("agent", "test", "one", "x"),
             AuditResult.DONE,

@@ -71,7 +71,7 @@ class ChangeServiceTest {
   }
 
   private ActionResult attempt(StorageSystem on, Change change) throws IOException {
-    return place.changes().attempt(on, intent(), change, "as scheduled");
+    return place.changes().attempt(on, intent(), change, "as scheduled", Progress.none());
   }
 
   private List<String> lines() {
@@ -93,7 +93,7 @@ class ChangeServiceTest {
         .allMatch(one -> one.entry().actor().equals("policy:daily"))
         .allMatch(one -> one.entry().targets().equals(List.of(home)))
         .allMatch(one -> one.entry().reason().startsWith("host: as scheduled"));
-    assertThat(place.ledger().open("host")).isEmpty();
+    assertThat(place.recorder().open("host")).isEmpty();
   }
 
   @Test
@@ -128,9 +128,11 @@ class ChangeServiceTest {
   void aDryRunSaysWhatWouldBeDoneAndChangesNothing() throws IOException {
     var dry = place.changes().dryRun(true);
 
-    var would = dry.attempt(system, intent(), snapshot("one"), "as scheduled");
+    var would = dry.attempt(system, intent(), snapshot("one"), "as scheduled", Progress.none());
     var refused = dry.refuse(intent(), "no");
-    var impossible = dry.attempt(system, intent(), new Change.Trash(home, Duration.ZERO), "try");
+    var impossible =
+        dry.attempt(
+            system, intent(), new Change.Trash(home, Duration.ZERO), "try", Progress.none());
 
     assertThat(dry.isDry()).isTrue();
     assertThat(would.words()).isEqualTo("would take the thin snapshot one");
@@ -206,7 +208,9 @@ class ChangeServiceTest {
     changes.subscribe((plan, _) -> heard.add(plan.change()));
 
     changes.change(system, ANNA, snapshot("one"));
-    changes.recordedIn(place.ledger()).attempt(system, intent(), snapshot("two"), "as scheduled");
+    changes
+        .recordedIn(place.recorder())
+        .attempt(system, intent(), snapshot("two"), "as scheduled", Progress.none());
     changes.change(system, ANNA, new Change.GrowFileSystem(home));
     changes.dryRun(true).change(new ChangeRequest(system, ANNA, snapshot("three")));
 
@@ -216,7 +220,7 @@ class ChangeServiceTest {
 
   @Test
   void aDryRunAndWhatTheSystemRefusesDoNotOpenTheRecord() throws Exception {
-    ChangeService.LedgerSource never =
+    ChangeService.RecorderSource never =
         () -> {
           throw new AssertionError("the record was opened");
         };
@@ -308,7 +312,7 @@ class ChangeServiceTest {
     assertThat(place.results("snapshot.create"))
         .containsExactly(
             AuditResult.PARTIAL, AuditResult.PARTIAL, AuditResult.PARTIAL, AuditResult.FAILED);
-    assertThat(place.ledger().open("host")).isEmpty();
+    assertThat(place.recorder().open("host")).isEmpty();
   }
 
   /// The system, with a mishap each time it applies a plan.
@@ -338,7 +342,7 @@ class ChangeServiceTest {
     assertThatThrownBy(() -> attempt(snapshot("one"))).isInstanceOf(IOException.class);
     assertThat(system.applied()).isEmpty();
     place = new Workplace(folder);
-    assertThat(place.ledger().open("host")).isEmpty();
+    assertThat(place.recorder().open("host")).isEmpty();
   }
 
   @Test
@@ -353,13 +357,13 @@ class ChangeServiceTest {
 
     assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create partial");
     assertThat(place.records().getLast().entry().reason()).contains("its end was not seen");
-    assertThat(place.ledger().open("host")).isEmpty();
+    assertThat(place.recorder().open("host")).isEmpty();
   }
 
   @Test
   void aLookThatNobodyEndedIsClosedAtTheNextStartAndNotBefore() throws Exception {
     var intent = Intent.scheduled("uid:0", "snapshot.verify", "host", "uuid");
-    place.ledger().beginLook(intent, "uuid", "looking into it");
+    place.recorder().beginRead(intent, "uuid", "looking into it");
     assertThat(settle()).isTrue();
     assertThat(lines()).containsExactly("begin.snapshot.verify done");
 
@@ -367,7 +371,7 @@ class ChangeServiceTest {
     assertThat(settle()).isTrue();
 
     assertThat(lines()).containsExactly("begin.snapshot.verify done", "snapshot.verify failed");
-    assertThat(place.ledger().open("host")).isEmpty();
+    assertThat(place.recorder().open("host")).isEmpty();
   }
 
   @Test
@@ -426,18 +430,18 @@ class ChangeServiceTest {
   @Test
   void whatAnotherProcessHasOpenIsLeftToItUntilItHasEnded() throws Exception {
     var plan = system.plan(snapshot("one"));
-    place.ledger().begin(intent(), plan, "by hand");
+    place.recorder().begin(intent(), plan, "by hand");
     holds(ProcessIdentity.of(ProcessHandle.current().parent().orElseThrow().pid()));
     assertThat(recovery(system).isNeeded()).isFalse();
     assertThat(settle()).isTrue();
-    assertThat(place.ledger().open("host")).hasSize(1);
+    assertThat(place.recorder().open("host")).hasSize(1);
 
     // A later process has the same number.
     holds(new ProcessIdentity(ProcessHandle.current().parent().orElseThrow().pid(), 1));
     assertThat(recovery(system).isNeeded()).isTrue();
     assertThat(settle()).isTrue();
     assertThat(recovery(system).isNeeded()).isFalse();
-    assertThat(place.ledger().elsewhere()).isEmpty();
+    assertThat(place.recorder().elsewhere()).isEmpty();
     assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create failed");
   }
 
@@ -483,9 +487,7 @@ class ChangeServiceTest {
               working.join();
               return List.of(new UnfinishedPlan(plan, place.time.instant(), 0));
             });
-    var recovery =
-        new PlanRecovery(
-            Workplace.host(looking), place.changes(), place.ledger(), place.troubles(), place.time);
+    var recovery = new PlanRecovery(Workplace.host(looking), place.state());
 
     assertThat(recovery.settle()).isTrue();
     assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create done");
@@ -539,14 +541,13 @@ class ChangeServiceTest {
   }
 
   private PlanRecovery recovery(StorageSystem with) {
-    return new PlanRecovery(
-        Workplace.host(with), place.changes(), place.ledger(), place.troubles(), place.time);
+    return new PlanRecovery(Workplace.host(with), place.state());
   }
 
   @Test
   void theRecordHoldsTheCommandsThatWereReallyRun() throws Exception {
     var commands =
-        new CommandRecorder(
+        new InstrumentedCommands(
             ScriptedCommands.answering(command ->
                 command.program().equals("memory")
                     ? ScriptedCommands.failure(5, "no")

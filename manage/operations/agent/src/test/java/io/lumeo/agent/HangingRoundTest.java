@@ -135,7 +135,7 @@ class HangingRoundTest {
       } catch (InterruptedException e) {
         throw new AssertionError(e);
       }
-      assertThat(agent.state().ledger().open("one")).as("changes without an end").isEmpty();
+      assertThat(agent.state().recorder().open("one")).as("changes without an end").isEmpty();
       var lines =
           AuditIndex.view(agent.state().database()).find(AuditQuery.latest(10_000)).stream()
               .map(record -> record.entry())

@@ -132,7 +132,7 @@ class LongCommandsTest {
     place.time.pass(Duration.ofHours(1));
     assertThat(agent.round()).isEmpty();
     assertThat(place.results("volume.trim").getLast()).isEqualTo(AuditResult.DONE);
-    assertThat(place.ledger().open("host")).isEmpty();
+    assertThat(place.recorder().open("host")).isEmpty();
   }
 
   @Test

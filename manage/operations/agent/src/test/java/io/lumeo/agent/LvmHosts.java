@@ -24,7 +24,7 @@ public final class LvmHosts {
       Path state,
       TimeSource time,
       RandomGenerator random) {
-    var instrumented = HostSetup.instrumented(commands, deadline, time);
+    var instrumented = new InstrumentedCommands(commands, deadline, time);
     var rules = DriverRules.keepingStateIn(state);
     var system = new LvmSystem(settings.name(), instrumented, state, rules, time, random);
     return new HostSetup(settings, system, instrumented, false, DEVICES);

@@ -43,17 +43,17 @@ public final class ManualTime implements TimeSource {
   }
 
   @Override
-  public Bell newBell() {
-    return new ManualBell();
+  public Wakeup newWakeup() {
+    return new ManualWakeup();
   }
 
-  private final class ManualBell implements Bell {
-    private boolean isRung;
+  private final class ManualWakeup implements Wakeup {
+    private boolean isWoken;
 
     @Override
-    public void ring() {
+    public void wake() {
       synchronized (ManualTime.this) {
-        isRung = true;
+        isWoken = true;
         ManualTime.this.notifyAll();
       }
     }
@@ -62,10 +62,10 @@ public final class ManualTime implements TimeSource {
     public void await(Duration atMost) throws InterruptedException {
       synchronized (ManualTime.this) {
         var end = nanos + atMost.toNanos();
-        while (!isRung && nanos < end) {
+        while (!isWoken && nanos < end) {
           ManualTime.this.wait();
         }
-        isRung = false;
+        isWoken = false;
       }
     }
   }

@@ -19,7 +19,8 @@ class PrefetchTest {
   /// What was asked at each way to the host.
   private final List<List<Command>> ways = new ArrayList<>();
 
-  private final Commands host = Prefetch.through(new Far(new ArrayList<>()));
+  private final Commands host =
+      new InstrumentedCommands(new Far(new ArrayList<>()), TimeSource.system());
 
   /// Another host, with what it was asked ahead.
   private final class Far implements Commands {
@@ -59,7 +60,7 @@ class PrefetchTest {
 
   @Test
   void whatIsAskedWithALookTakesNoWayOfItsOwn() throws Exception {
-    var prefetch = new Prefetch(List.of(COUNTERS));
+    var prefetch = new InstrumentedCommands.Prefetch(List.of(COUNTERS));
     var looking = prefetch.during(() -> host.ahead(List.of(REPORT, STATUS)));
     ask(looking, REPORT);
     ask(looking, STATUS);
@@ -73,7 +74,7 @@ class PrefetchTest {
 
   @Test
   void othersWhoGoThereTakeNothingAlong() throws Exception {
-    var prefetch = new Prefetch(List.of(COUNTERS));
+    var prefetch = new InstrumentedCommands.Prefetch(List.of(COUNTERS));
     ask(host.ahead(List.of(REPORT, STATUS)), REPORT);
     prefetch.then(() -> ask(host, COUNTERS));
     assertThat(ways).containsExactly(List.of(REPORT, STATUS), List.of(COUNTERS));

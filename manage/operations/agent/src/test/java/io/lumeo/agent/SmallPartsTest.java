@@ -108,24 +108,24 @@ class SmallPartsTest {
   }
 
   @Test
-  void theMachinesBellEndsAWaitOrLetsItPass() throws Exception {
-    var bell = TimeSource.system().newBell();
-    bell.await(Duration.ofMillis(1));
-    bell.ring();
-    bell.await(Duration.ofDays(1));
-    bell.await(Duration.ofSeconds(-1));
+  void theMachinesWakeupEndsAWaitOrLetsItPass() throws Exception {
+    var wakeup = TimeSource.system().newWakeup();
+    wakeup.await(Duration.ofMillis(1));
+    wakeup.wake();
+    wakeup.await(Duration.ofDays(1));
+    wakeup.await(Duration.ofSeconds(-1));
     var woken = new AtomicBoolean();
     var waiting =
         Thread.ofVirtual()
             .start(() -> {
               try {
-                bell.await(Duration.ofDays(1));
+                wakeup.await(Duration.ofDays(1));
                 woken.set(true);
               } catch (InterruptedException e) {
                 throw new AssertionError(e);
               }
             });
-    bell.ring();
+    wakeup.wake();
     waiting.join();
     assertThat(woken).isTrue();
     assertThat(TimeSource.system().nanos()).isLessThanOrEqualTo(TimeSource.system().nanos());
@@ -158,7 +158,7 @@ class SmallPartsTest {
             Duration.ofHours(1));
     var thread = Thread.ofVirtual().start(loop);
     await().until(() -> rounds.get() == 1);
-    loop.ring();
+    loop.wake();
     await().until(() -> rounds.get() == 2);
     thread.interrupt();
     assertThat(thread.join(Duration.ofMinutes(1))).isTrue();
@@ -281,7 +281,6 @@ class SmallPartsTest {
       assertThat(runs.begin(task, "host", start.plus(Duration.ofDays(9)), start, start)).isFalse();
       assertThat(runs.skipped(Task.trim("x"), "host")).isZero();
       assertThat(new RunRecord(task, "host", start, start, Optional.empty()).succeeded()).isFalse();
-      assertThat(RunRecord.Result.PARTIAL.word()).isEqualTo("partial");
     }
   }
 }

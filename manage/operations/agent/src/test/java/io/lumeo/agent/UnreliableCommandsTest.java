@@ -118,7 +118,7 @@ class UnreliableCommandsTest {
       host.beforeEachChange(arguments -> {
         // The clone of an inspection comes and goes with that, which has its own lines.
         var isInspection = arguments.toString().contains("lumeo-verify-");
-        if (!isInspection && place.ledger().open("host").isEmpty()) {
+        if (!isInspection && place.recorder().open("host").isEmpty()) {
           unrecorded.add(arguments);
         }
       });
@@ -189,7 +189,7 @@ class UnreliableCommandsTest {
   private static void checkHalfGrown(Story story) {
     if (story.host.isHalfGrown()) {
       assertThat(
-              !story.place.ledger().open("host").isEmpty()
+              !story.place.recorder().open("host").isEmpty()
                   || !story.place.troubles().of("host").isEmpty())
           .isTrue();
     }
@@ -203,7 +203,7 @@ class UnreliableCommandsTest {
     assertThat(unended)
         .allMatch(hash -> hash.startsWith("process-"))
         .hasSizeLessThanOrEqualTo(story.kills);
-    assertThat(story.place.ledger().open("host")).isEmpty();
+    assertThat(story.place.recorder().open("host")).isEmpty();
     assertThat(story.place.troubles().of("host"))
         .noneMatch(trouble -> trouble.kind() == Trouble.Kind.PLAN_UNFINISHED);
     assertThat(story.place.isIntact()).isTrue();

@@ -6,9 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.agent.runs.GrowthRun;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.SnapshotScheduler;
-import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditRecord;
-import io.lumeo.configuration.TrashSettings;
 import io.lumeo.policies.RunKey;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Plan;
@@ -105,28 +103,9 @@ class UnreliableHostTest {
       var changes = place.changes();
       isInDoubt = true;
       changes.subscribe((_, doubt) -> isInDoubt |= doubt);
-      recovery =
-          new PlanRecovery(host, place.changes(), place.ledger(), place.troubles(), place.time);
-      protection =
-          new SnapshotScheduler(
-              host,
-              changes,
-              place.ledger(),
-              place.runs(),
-              place.troubles(),
-              ForecastSource.none(),
-              place.time,
-              () -> Duration.ZERO,
-              Set.of(),
-              TrashSettings::standard,
-              () -> false);
-      growth =
-          new GrowthRun(
-              host,
-              changes,
-              AuditIndex.view(place.state().database()),
-              place.troubles(),
-              ForecastSource.none());
+      recovery = new PlanRecovery(host, place.state());
+      protection = new SnapshotScheduler(place.on(host));
+      growth = new GrowthRun(place.on(host));
     }
 
     /// What the loops of an agent do, in a row. A crash is a restart.
@@ -139,7 +118,7 @@ class UnreliableHostTest {
           }
         }
         var inventory = system.inventory();
-        growth.run(place.state().configuration().get().growth(), inventory, place.time.instant());
+        growth.run(inventory);
         protection.round(policies);
       } catch (StorageFailure | IllegalStateException failed) {
         // As a loop does: the next round comes all the same. Whether it was settled is not known.
@@ -189,7 +168,7 @@ class UnreliableHostTest {
     var begun = hashes(records, true);
     var ended = hashes(records, false);
     for (var plan : story.system.applied()) {
-      assertThat(begun).contains(Ledger.hash(plan));
+      assertThat(begun).contains(ChangeRecorder.hash(plan));
     }
     assertThat(ended).containsAll(begun);
     assertThat(story.place.isIntact()).isTrue();
@@ -204,7 +183,7 @@ class UnreliableHostTest {
   }
 
   private static void checkNothingIsOpen(Story story) throws StorageFailure {
-    assertThat(story.place.ledger().open("host")).isEmpty();
+    assertThat(story.place.recorder().open("host")).isEmpty();
     assertThat(story.system.unfinished()).isEmpty();
     assertThat(story.place.runs().underWay("host")).isEmpty();
     assertThat(story.place.troubles().of("host"))

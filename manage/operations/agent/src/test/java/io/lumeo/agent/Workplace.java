@@ -51,13 +51,13 @@ public final class Workplace implements AutoCloseable {
             time,
             new Random(1),
             Redaction.none());
-    var ledger = Ledger.open(audit, database);
+    var recorder = ChangeRecorder.open(audit, database);
     state =
         new AgentState(
             database,
             audit,
-            ledger,
-            new ChangeService(time).recordedIn(ledger),
+            recorder,
+            new ChangeService(time).recordedIn(recorder),
             RunHistory.open(database),
             Troubles.open(database),
             new Secrets(_ -> Optional.empty()),
@@ -97,12 +97,35 @@ public final class Workplace implements AutoCloseable {
     return state;
   }
 
-  public Ledger ledger() {
-    return state.ledger();
+  public ChangeRecorder recorder() {
+    return state.recorder();
   }
 
   public ChangeService changes() {
     return state.changes();
+  }
+
+  /// The context of runs on a host, without forecasts.
+  public RunContext on(HostSetup host) {
+    return on(host, false);
+  }
+
+  public RunContext on(HostSetup host, boolean isDry) {
+    return new RunContext(host, state(isDry), ForecastSource.none(), () -> false);
+  }
+
+  /// The state, with a service that is dry or not.
+  public AgentState state(boolean isDry) {
+    return new AgentState(
+        database,
+        audit,
+        recorder(),
+        changes().dryRun(isDry),
+        runs(),
+        troubles(),
+        state.secrets(),
+        time,
+        () -> configuration);
   }
 
   public RunHistory runs() {

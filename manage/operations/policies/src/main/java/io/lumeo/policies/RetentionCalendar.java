@@ -7,9 +7,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// A preview of the next days' snapshots, each with how long it is kept and why. It is simulated
@@ -87,9 +85,7 @@ public record RetentionCalendar(List<Day> days, @Nullable Instant truncatedAt) {
     /// @param isShown whether the calendar has this day
     void run(Instant at, boolean isShown) {
       var name = at.toString();
-      there.add(
-          new SnapshotFacts(
-              name, name, "volume", at, policy.id(), new TreeSet<>(), Set.of(), new TreeSet<>()));
+      there.add(SnapshotFacts.planned(name, "volume", at, policy.id()));
       if (isShown) {
         open.put(name, new Snapshot(at, null, List.of()));
       }

@@ -1,14 +1,12 @@
 package io.lumeo.policies;
 
-import io.lumeo.policies.RunPlan.Cause;
-import io.lumeo.policies.RunPlan.Run;
 import io.lumeo.policies.RunPlan.Skip;
 import io.lumeo.storage.Words;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.List;
-import java.util.TreeSet;
+import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Decides which run is due, and which missed runs are skipped.
@@ -26,55 +24,49 @@ public final class RunPlanner {
   /// The most missed runs that are counted.
   private static final int COUNTED = 10_000;
 
-  private final Timetable timetable;
-  private final RunFacts facts;
-  private final Instant now;
-  private final List<Skip> skips = new ArrayList<>();
-
-  private RunPlanner(Timetable timetable, RunFacts facts, Instant now) {
-    this.timetable = timetable;
-    this.facts = facts;
-    this.now = now;
-  }
+  private RunPlanner() {}
 
   /// What is to be done at `now`. Call it at [RunPlan#lookAgainAt], or as often as you like: what
   /// has been handled is not planned again.
-  public static RunPlan plan(Timetable timetable, RunFacts facts, Instant now) {
-    return new RunPlanner(timetable, facts, now).plan();
-  }
-
-  private RunPlan plan() {
+  ///
+  /// @param handledUpTo that of the previous plan; for a new policy, when it was first seen
+  /// @param begun whether the run of a scheduled instant was ever begun; asked for few instants
+  public static RunPlan plan(
+      Timetable timetable, Instant handledUpTo, Predicate<Instant> begun, Instant now) {
     var newest = timetable.newestDue(now);
-    var setBack = setBack();
-    if (setBack.isZero() && !newest.isAfter(facts.handledUpTo())) {
-      return planned(newest, null, facts.handledUpTo(), setBack);
+    var next = timetable.dueAt(timetable.next(newest));
+    var skips = new ArrayList<Skip>();
+    var isClockSetBack = handledUpTo.isAfter(now);
+    if (!isClockSetBack) {
+      if (!newest.isAfter(handledUpTo)) {
+        return new RunPlan(null, skips, handledUpTo, next);
+      }
+      missed(timetable, handledUpTo, newest, begun).ifPresent(skips::add);
     }
-    if (setBack.isZero()) {
-      accountForMissed(facts.handledUpTo(), newest);
+    if (begun.test(newest)) {
+      return new RunPlan(null, skips, newest, next);
     }
-    return planned(newest, runOf(newest), newest, setBack);
+    var tooLate = tooLate(timetable, newest, now);
+    tooLate.ifPresent(skips::add);
+    return new RunPlan(tooLate.isEmpty() ? newest : null, skips, newest, next);
   }
 
-  private Duration setBack() {
-    return facts.handledUpTo().isAfter(now)
-        ? Duration.between(now, facts.handledUpTo())
-        : Duration.ZERO;
+  /// Whether to resume an interrupted run: it is the newest due, and within its catch-up window.
+  public static boolean isStillDue(Timetable timetable, Instant scheduled, Instant now) {
+    var catchUp = timetable.catchUp();
+    return timetable.newestDue(now).equals(scheduled)
+        && (catchUp == null || !now.isAfter(timetable.dueAt(scheduled).plus(catchUp)));
   }
 
-  private RunPlan planned(
-      Instant newest, @Nullable Run run, Instant handledUpTo, Duration setBack) {
-    var lookAgainAt = timetable.dueAt(timetable.next(newest));
-    return new RunPlan(run, skips, handledUpTo, lookAgainAt, setBack);
-  }
-
-  /// Notes what was scheduled after `from` and before `newest` and never begun.
-  private void accountForMissed(Instant from, Instant newest) {
+  /// What was scheduled after `from` and before `newest` and never begun.
+  private static Optional<Skip> missed(
+      Timetable timetable, Instant from, Instant newest, Predicate<Instant> begun) {
     @Nullable Instant first = null;
     var last = from;
     var missed = 0;
     var instant = timetable.next(from);
     for (var looked = 0; looked < COUNTED && instant.isBefore(newest); looked++) {
-      if (!facts.begun().test(instant)) {
+      if (!begun.test(instant)) {
         first = first == null ? instant : first;
         last = instant;
         missed++;
@@ -82,7 +74,7 @@ public final class RunPlanner {
       instant = timetable.next(instant);
     }
     if (first == null) {
-      return;
+      return Optional.empty();
     }
     var more = instant.isBefore(newest);
     if (more) {
@@ -96,52 +88,18 @@ public final class RunPlanner {
                 timetable.show(first),
                 timetable.show(last),
                 timetable.show(newest));
-    skips.add(new Skip(first, last, missed, more, null, Cause.SUPERSEDED, reason));
+    return Optional.of(new Skip(first, last, missed, more, reason));
   }
 
-  private @Nullable Run runOf(Instant scheduled) {
-    if (facts.begun().test(scheduled)) {
-      return null;
-    }
-    var due = timetable.dueAt(scheduled);
-    var late = Duration.between(due, now);
+  private static Optional<Skip> tooLate(Timetable timetable, Instant scheduled, Instant now) {
+    var late = Duration.between(timetable.dueAt(scheduled), now);
     var catchUp = timetable.catchUp();
-    if (catchUp != null && late.compareTo(catchUp) > 0 && late.compareTo(PUNCTUAL) > 0) {
-      skip(
-          scheduled,
-          null,
-          Cause.TOO_LATE,
-          "the run of %s is %s late, and the policy catches up for %s"
-              .formatted(timetable.show(scheduled), Words.duration(late), Words.duration(catchUp)));
-      return null;
+    if (catchUp == null || late.compareTo(catchUp) <= 0 || late.compareTo(PUNCTUAL) <= 0) {
+      return Optional.empty();
     }
-    var free = new TreeSet<String>();
-    for (var volume : facts.volumes()) {
-      if (facts.running().contains(volume)) {
-        skip(
-            scheduled,
-            volume,
-            Cause.OVERLAP,
-            "the run of %s leaves out volume %s: the run before is still at work on it"
-                .formatted(timetable.show(scheduled), volume));
-      } else {
-        free.add(volume);
-      }
-    }
-    if (free.isEmpty() && !facts.volumes().isEmpty()) {
-      return null;
-    }
-    return new Run(new RunKey(timetable.id(), scheduled), due, free, reason(scheduled, late));
-  }
-
-  private String reason(Instant scheduled, Duration late) {
-    return late.compareTo(PUNCTUAL) <= 0
-        ? "scheduled for " + timetable.show(scheduled)
-        : "scheduled for %s, made up for %s later"
-            .formatted(timetable.show(scheduled), Words.duration(late));
-  }
-
-  private void skip(Instant scheduled, @Nullable String volume, Cause cause, String reason) {
-    skips.add(new Skip(scheduled, scheduled, 1, false, volume, cause, reason));
+    var reason =
+        "the run of %s is %s late, and the policy catches up for %s"
+            .formatted(timetable.show(scheduled), Words.duration(late), Words.duration(catchUp));
+    return Optional.of(new Skip(scheduled, scheduled, 1, false, reason));
   }
 }

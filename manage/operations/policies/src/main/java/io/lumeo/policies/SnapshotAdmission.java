@@ -6,6 +6,7 @@ import io.lumeo.policies.Admission.Refused;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.Words;
@@ -22,39 +23,42 @@ public final class SnapshotAdmission {
   /// ten turn one write into eleven.
   public static final int CLASSIC_PER_ORIGIN = 2;
 
-  /// LVM keeps this much of a pool's metadata free, or a quarter if that is less.
-  private static final long METADATA_FREE_BYTES = 4 << 20;
-
   private SnapshotAdmission() {}
 
-  /// Whether LVM would make a thin snapshot or volume in `pool` now. It refuses when data or
-  /// metadata are over the threshold at which it would extend the pool (100 % when it does not), or
-  /// when less than 25 % and less than 4 MiB of metadata are free (lvm2,
-  /// `pool_metadata_min_threshold`).
+  /// Whether its system would make a thin snapshot or volume in `pool` now, by the pool's health
+  /// and [limits][PoolTraits.SnapshotLimits].
   public static Admission thin(Pool pool) {
-    var name = pool.name();
     if (blocksChanges(pool.health())) {
       return new Refused(
-          "pool %s takes no new snapshot: %s".formatted(name, pool.health().reason()),
+          "pool %s takes no new snapshot: %s".formatted(pool.name(), pool.health().reason()),
           List.of("bring the pool back to writing first"));
+    }
+    var limits = pool.traits().snapshotLimits();
+    if (limits == null) {
+      return new Admitted();
     }
     var self = pool.selfExtension();
     var threshold = self == null ? 100 : self.thresholdPercent();
     if (isOver(pool.data(), threshold)) {
-      return overThreshold("data", pool, pool.data(), threshold);
+      return overThreshold("data", pool, pool.data(), threshold, limits.enforcer());
     }
     var metadata = pool.metadata();
     if (metadata == null) {
       return new Admitted();
     }
     if (isOver(metadata, threshold)) {
-      return overThreshold("metadata", pool, metadata, threshold);
+      return overThreshold("metadata", pool, metadata, threshold, limits.enforcer());
     }
-    var needed = Math.min(METADATA_FREE_BYTES, metadata.sizeBytes() / 4);
+    var share = ByteMath.percent(metadata.sizeBytes(), limits.metadataFreePercent());
+    var needed = Math.min(limits.metadataFreeBytes(), share);
     if (metadata.freeBytes() < needed) {
       return new Refused(
-          "pool %s has %s of metadata free and LVM wants %s before it makes a snapshot"
-              .formatted(name, Words.roughBytes(metadata.freeBytes()), Words.roughBytes(needed)),
+          "pool %s has %s of metadata free and %s wants %s before it makes a snapshot"
+              .formatted(
+                  pool.name(),
+                  Words.roughBytes(metadata.freeBytes()),
+                  limits.enforcer(),
+                  Words.roughBytes(needed)),
           List.of("extend the pool's metadata", "delete snapshots"));
     }
     return new Admitted();
@@ -71,10 +75,12 @@ public final class SnapshotAdmission {
     return usage.usedBytes() > ByteMath.percent(usage.sizeBytes(), percent);
   }
 
-  private static Refused overThreshold(String what, Pool pool, Usage usage, int threshold) {
+  private static Refused overThreshold(
+      String what, Pool pool, Usage usage, int threshold, String enforcer) {
     return new Refused(
-        "pool %s's %s is %s full, and over %d %%, where LVM extends it, LVM makes no snapshot"
-            .formatted(pool.name(), what, Words.percent(usage.ratio()), threshold),
+        "pool %s's %s is %s full, and over %d %%, where %s extends it, %s makes no snapshot"
+            .formatted(
+                pool.name(), what, Words.percent(usage.ratio()), threshold, enforcer, enforcer),
         List.of("extend the pool's " + what, "delete snapshots", "raise the threshold"));
   }
 
@@ -191,15 +197,5 @@ public final class SnapshotAdmission {
         ? null
         : "LVM does not extend %s while it is active and has classic snapshots; delete %s first"
             .formatted(volume.name(), String.join(", ", classic));
-  }
-
-  /// Why classic snapshots and growth of one volume cannot both be wanted, or null when they are
-  /// not: the rule of [#obstacleToGrowth], seen before anything is made.
-  public static @Nullable String conflict(
-      String volume, boolean hasClassicSnapshots, boolean growsByItself) {
-    return hasClassicSnapshots && growsByItself
-        ? "%s has scheduled classic snapshots and a growth rule, and LVM extends no active volume that has classic snapshots; use a thin volume, or take one of them away"
-            .formatted(volume)
-        : null;
   }
 }

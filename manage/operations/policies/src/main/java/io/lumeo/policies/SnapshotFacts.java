@@ -44,6 +44,12 @@ public record SnapshotFacts(
     classes = Collections.unmodifiableSortedSet(new TreeSet<>(classes));
   }
 
+  /// A snapshot that does not exist yet, for dry runs and previews. Its name stands for its uuid.
+  public static SnapshotFacts planned(String name, String volume, Instant at, String owner) {
+    return new SnapshotFacts(
+        name, name, volume, at, owner, new TreeSet<>(), Set.of(), new TreeSet<>());
+  }
+
   /// Whether it will be there, and readable, if nobody deletes it.
   boolean canBeCountedOn() {
     return !is(State.MERGING) && !is(State.INVALID);

@@ -15,8 +15,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Tags hold what LVM allows in one: letters, digits and `_+.-/=!:#&`.
 public final class SnapshotTags {
-  /// On everything that Lumeo made.
-  public static final String MANAGED = "lumeo.managed";
 
   private static final String POLICY = "lumeo.policy=";
   private static final String OF = "lumeo.of=";
@@ -33,7 +31,7 @@ public final class SnapshotTags {
   /// @param classes what to call it, for people
   public static SortedSet<String> of(RunKey run, String volume, SortedSet<String> classes) {
     var tags = new TreeSet<String>();
-    tags.add(MANAGED);
+    tags.add(OwnTags.MANAGED);
     tags.add(POLICY + run.policy());
     tags.add(SCHEDULED + run.scheduledAt().getEpochSecond());
     tags.add(OF + volume);
@@ -46,27 +44,13 @@ public final class SnapshotTags {
   /// @param id what the copies belong to, as snapshots belong to a policy
   public static SortedSet<String> ofCopy(SnapshotFacts snapshot, RunKey run, String id) {
     var tags = of(new RunKey(id, run.scheduledAt()), snapshot.volume(), snapshot.classes());
-    tags.remove(MANAGED); // whoever makes it says so
+    tags.remove(OwnTags.MANAGED); // whoever makes it says so
     return tags;
-  }
-
-  /// The tag that says where a copy came from.
-  ///
-  /// @param host that has the snapshot
-  /// @param volume that was taken of, as people name it there: `vg0/home`
-  public static String from(String host, String volume) {
-    return OwnTags.copiedFrom(host, volume);
-  }
-
-  /// The volume of another host that a copy is of, `alpha:vg0/home`, or null.
-  public static @Nullable String from(SortedSet<String> tags) {
-    return OwnTags.copiedFromIn(tags).orElse(null);
   }
 
   /// Whether it is a copy that came from a host.
   public static boolean isFrom(String host, SortedSet<String> tags) {
-    var from = from(tags);
-    return from != null && from.startsWith(host + ":");
+    return OwnTags.copiedFromIn(tags).filter(from -> from.startsWith(host + ":")).isPresent();
   }
 
   /// The tag of each member of a consistency group of this size.
@@ -121,7 +105,7 @@ public final class SnapshotTags {
         snapshot.name(),
         tagged == null ? origin : tagged,
         snapshot.createdAt(),
-        tags.contains(MANAGED) ? value(tags, POLICY) : null,
+        tags.contains(OwnTags.MANAGED) ? value(tags, POLICY) : null,
         values(tags, HOLD),
         states,
         values(tags, CLASS));

@@ -8,7 +8,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -130,16 +129,15 @@ class RunHistoryTest {
     }
 
     private RunPlan plan(Instant now) {
-      var volumes = new TreeSet<>(Set.of("v"));
-      return RunPlanner.plan(
-          timetable, new RunFacts(handledUpTo, begun::contains, volumes, Set.of()), now);
+
+      return RunPlanner.plan(timetable, handledUpTo, begun::contains, now);
     }
 
-    private void begin(RunPlan.@Nullable Run run, Instant now) {
+    private void begin(@Nullable Instant run, Instant now) {
       if (run != null) {
-        var scheduled = run.key().scheduledAt();
-        assertThat(begun.add(scheduled)).as("a second run of %s", run.key()).isTrue();
-        assertThat(run.dueAt()).isBeforeOrEqualTo(now).isAfterOrEqualTo(scheduled);
+
+        assertThat(begun.add(run)).as("a second run of %s", run).isTrue();
+        assertThat(timetable.dueAt(run)).isBeforeOrEqualTo(now).isAfterOrEqualTo(run);
       }
     }
 

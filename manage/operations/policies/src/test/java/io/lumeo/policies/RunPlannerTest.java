@@ -3,12 +3,10 @@ package io.lumeo.policies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.policies.RunPlan.Cause;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.List;
-import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
@@ -19,8 +17,6 @@ class RunPlannerTest {
   private static final Instant FRIDAY = Instant.parse("2026-03-06T02:00:00Z");
 
   private final TreeSet<Instant> begun = new TreeSet<>();
-  private final TreeSet<String> volumes = new TreeSet<>(Set.of("db", "web"));
-  private final TreeSet<String> running = new TreeSet<>();
 
   @Test
   void nothingRunsBeforeItIsDue() {
@@ -32,12 +28,9 @@ class RunPlannerTest {
   }
 
   @Test
-  void aRunThatIsDueRunsForAllVolumesOfItsPolicy() {
+  void aRunThatIsDueRuns() {
     var plan = plan(NIGHTLY, MONDAY, TUESDAY.plusSeconds(5));
-    var run = run(plan);
-    assertThat(run.key()).hasToString("nightly@2026-03-03T02:00:00Z");
-    assertThat(run.volumes()).containsExactly("db", "web");
-    assertThat(run.reason()).isEqualTo("scheduled for 2026-03-03 02:00 UTC");
+    assertThat(run(plan)).isEqualTo(TUESDAY);
     assertThat(plan.handledUpTo()).isEqualTo(TUESDAY);
   }
 
@@ -56,13 +49,11 @@ class RunPlannerTest {
   @Test
   void ofSeveralMissedRunsTheNewestIsMadeUpForAndTheOthersAreAccountedFor() {
     var plan = plan(NIGHTLY, MONDAY, FRIDAY.plus(Duration.ofHours(7)));
-    assertThat(run(plan).key().scheduledAt()).isEqualTo(FRIDAY);
-    assertThat(run(plan).reason())
-        .isEqualTo("scheduled for 2026-03-06 02:00 UTC, made up for 7 h later");
+    assertThat(run(plan)).isEqualTo(FRIDAY);
+
     assertThat(plan.skips())
         .singleElement()
         .satisfies(skip -> {
-          assertThat(skip.cause()).isEqualTo(Cause.SUPERSEDED);
           assertThat(skip.count()).isEqualTo(3);
           assertThat(skip.first()).isEqualTo(TUESDAY);
           assertThat(skip.last()).isEqualTo(Instant.parse("2026-03-05T02:00:00Z"));
@@ -85,7 +76,6 @@ class RunPlannerTest {
     assertThat(plan.skips())
         .singleElement()
         .satisfies(skip -> {
-          assertThat(skip.cause()).isEqualTo(Cause.TOO_LATE);
           assertThat(skip.reason())
               .isEqualTo(
                   "the run of 2026-03-03 02:00 UTC is 2 h late, and the policy catches up for 1 h");
@@ -101,33 +91,10 @@ class RunPlannerTest {
   }
 
   @Test
-  void aVolumeThatIsStillAtWorkIsLeftOutAndCounted() {
-    running.add("db");
-    var plan = plan(NIGHTLY, MONDAY, TUESDAY);
-    assertThat(run(plan).volumes()).containsExactly("web");
-    assertThat(plan.skips())
-        .singleElement()
-        .satisfies(skip -> {
-          assertThat(skip.cause()).isEqualTo(Cause.OVERLAP);
-          assertThat(skip.volume()).isEqualTo("db");
-        });
-    running.add("web");
-    assertThat(plan(NIGHTLY, MONDAY, TUESDAY).run()).isNull();
-    assertThat(plan(NIGHTLY, MONDAY, TUESDAY).skips()).hasSize(2);
-  }
-
-  @Test
-  void aPolicyThatSelectsNothingStillRunsSoThatSomebodyIsTold() {
-    volumes.clear();
-    assertThat(run(plan(NIGHTLY, MONDAY, TUESDAY)).volumes()).isEmpty();
-  }
-
-  @Test
   void aClockThatIsSetBackRepeatsNothing() {
     begun.addAll(List.of(MONDAY, TUESDAY));
     var plan = plan(NIGHTLY, TUESDAY, TUESDAY.minusSeconds(10));
     assertThat(plan.run()).isNull();
-    assertThat(plan.clockSetBack()).isEqualTo(Duration.ofSeconds(10));
     var again = plan(NIGHTLY, plan.handledUpTo(), TUESDAY.plusSeconds(1));
     assertThat(again.run()).isNull();
     assertThat(again.skips()).isEmpty();
@@ -139,10 +106,9 @@ class RunPlannerTest {
     var ahead = MONDAY.plus(Duration.ofDays(365));
     var wrong = plan(NIGHTLY, MONDAY, ahead);
     begun.add(MONDAY);
-    begun.add(run(wrong).key().scheduledAt());
+    begun.add(run(wrong));
     var right = plan(NIGHTLY, wrong.handledUpTo(), TUESDAY.plusSeconds(30));
-    assertThat(run(right).key().scheduledAt()).isEqualTo(TUESDAY);
-    assertThat(right.clockSetBack()).isGreaterThan(Duration.ofDays(360));
+    assertThat(run(right)).isEqualTo(TUESDAY);
     assertThat(right.handledUpTo()).isEqualTo(TUESDAY);
   }
 
@@ -150,7 +116,7 @@ class RunPlannerTest {
   void whatWasMissedInTenYearsIsCountedUpToALimit() {
     var often = Timetable.of("often", "* * * * *");
     var plan = plan(often, MONDAY, MONDAY.plus(Duration.ofDays(3650)));
-    assertThat(run(plan).key().scheduledAt()).isEqualTo(MONDAY.plus(Duration.ofDays(3650)));
+    assertThat(run(plan)).isEqualTo(MONDAY.plus(Duration.ofDays(3650)));
     assertThat(plan.skips())
         .singleElement()
         .satisfies(skip -> {
@@ -180,8 +146,7 @@ class RunPlannerTest {
     var due = spread.dueAt(TUESDAY);
     assertThat(plan(spread, MONDAY, due.minusMillis(1)).run()).isNull();
     assertThat(plan(spread, MONDAY, due.minusMillis(1)).lookAgainAt()).isEqualTo(due);
-    assertThat(run(plan(spread, MONDAY, due)).key().scheduledAt()).isEqualTo(TUESDAY);
-    assertThat(run(plan(spread, MONDAY, due)).dueAt()).isEqualTo(due);
+    assertThat(run(plan(spread, MONDAY, due))).isEqualTo(TUESDAY);
   }
 
   @Test
@@ -203,9 +168,9 @@ class RunPlannerTest {
   void trimsAndVerificationsKeepTimeAsSnapshotsDo() {
     var trim = Timetable.of("trim", "H(0-59) 3 * * SUN");
     var verify = Timetable.of("verify", "@monthly").in(ZoneId.of("Europe/Berlin"));
-    assertThat(run(plan(trim, MONDAY, MONDAY.plus(Duration.ofDays(7)))).key().policy())
-        .isEqualTo("trim");
-    assertThat(run(plan(verify, MONDAY, MONDAY.plus(Duration.ofDays(30)))).key().scheduledAt())
+    assertThat(run(plan(trim, MONDAY, MONDAY.plus(Duration.ofDays(7)))))
+        .isEqualTo(trim.next(MONDAY));
+    assertThat(run(plan(verify, MONDAY, MONDAY.plus(Duration.ofDays(30)))))
         .isEqualTo(Instant.parse("2026-03-31T22:00:00Z"));
   }
 
@@ -228,11 +193,10 @@ class RunPlannerTest {
   }
 
   private RunPlan plan(Timetable timetable, Instant handledUpTo, Instant now) {
-    return RunPlanner.plan(
-        timetable, new RunFacts(handledUpTo, begun::contains, volumes, running), now);
+    return RunPlanner.plan(timetable, handledUpTo, begun::contains, now);
   }
 
-  private static RunPlan.Run run(RunPlan plan) {
+  private static Instant run(RunPlan plan) {
     var run = plan.run();
     assertThat(run).isNotNull();
     return run;

@@ -97,6 +97,27 @@ class SnapshotAdmissionTest {
   }
 
   @Test
+  void aSystemWithoutLimitsTakesSnapshotsOverItsThreshold() {
+    var full = pool(90, 90, new Pool.SelfExtension(70, 20, true, null), Health.ok());
+    var own =
+        new Pool(
+            full.uuid(),
+            full.name(),
+            SampleTraits.LUMEO_POOL,
+            null,
+            full.data(),
+            full.metadata(),
+            full.unitBytes(),
+            1,
+            full.selfExtension(),
+            full.tags(),
+            full.health(),
+            Set.of());
+    assertThat(SnapshotAdmission.thin(full)).isInstanceOf(Refused.class);
+    assertThat(SnapshotAdmission.thin(own)).isEqualTo(new Admitted());
+  }
+
+  @Test
   void tooLittleFreeIsRefusedWhenThatIsTheRule() {
     var rule = new MinimumFree(new Amount.Percent(20), MinimumFree.Action.REFUSE);
     assertThat(minimumFree(80, rule, List.of())).isEqualTo(new Admitted());
@@ -194,9 +215,6 @@ class SnapshotAdmissionTest {
                 + " first");
     assertThat(SnapshotAdmission.obstacleToGrowth(inventory(active, thin), active)).isNull();
     assertThat(SnapshotAdmission.obstacleToGrowth(inventory(idle, classic), idle)).isNull();
-    assertThat(SnapshotAdmission.conflict("web", true, true)).startsWith("web has scheduled");
-    assertThat(SnapshotAdmission.conflict("web", true, false)).isNull();
-    assertThat(SnapshotAdmission.conflict("web", false, true)).isNull();
   }
 
   @Test

@@ -74,7 +74,7 @@ class SnapshotTagsTest {
     var snapshot = volume(SnapshotTags.of(run, "v", tags("daily")), null, false, Health.ok());
     var facts = SnapshotTags.read(snapshot, false, false);
     var tags = SnapshotTags.ofCopy(facts, run, "web.on.backup");
-    tags.add(SnapshotTags.from("alpha", "vg0/web"));
+    tags.add(OwnTags.copiedFrom("alpha", "vg0/web"));
     assertThat(tags)
         .containsExactly(
             "lumeo.class=daily",
@@ -82,7 +82,7 @@ class SnapshotTagsTest {
             "lumeo.of=v",
             "lumeo.policy=web.on.backup",
             "lumeo.scheduled=60");
-    assertThat(SnapshotTags.from(tags)).isEqualTo("alpha:vg0/web");
+    assertThat(OwnTags.copiedFromIn(tags)).contains("alpha:vg0/web");
     assertThat(SnapshotTags.isFrom("alpha", tags)).isTrue();
     assertThat(SnapshotTags.isFrom("alph", tags)).isFalse();
     assertThat(SnapshotTags.isFrom("alpha", tags())).isFalse();

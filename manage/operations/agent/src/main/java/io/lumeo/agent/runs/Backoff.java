@@ -7,23 +7,19 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// Exponential backoff for failed actions, per object: one minute, doubling up to an hour.
+/// Exponential backoff for failed actions, per object: one minute, doubling up to a limit.
 final class Backoff {
   private static final Duration SHORTEST = Duration.ofMinutes(1);
-  private static final Duration LONGEST = Duration.ofHours(1);
 
   private final TimeSource time;
+  private final Duration longest;
   private final SortedMap<String, Failure> failures = new TreeMap<>();
 
-  private record Failure(int times, long nanos, String reason) {
-    Duration pause() {
-      var pause = SHORTEST.multipliedBy(1L << Math.min(times - 1, 6));
-      return pause.compareTo(LONGEST) > 0 ? LONGEST : pause;
-    }
-  }
+  private record Failure(int times, long nanos, String reason) {}
 
-  Backoff(TimeSource time) {
+  Backoff(TimeSource time, Duration longest) {
     this.time = time;
+    this.longest = longest;
   }
 
   /// The remaining delay; zero for none.
@@ -32,7 +28,9 @@ final class Backoff {
     if (failure == null) {
       return Duration.ZERO;
     }
-    var left = failure.pause().minusNanos(time.nanos() - failure.nanos());
+    var pause = SHORTEST.multipliedBy(1L << Math.min(failure.times() - 1, 6));
+    var left =
+        (pause.compareTo(longest) < 0 ? pause : longest).minusNanos(time.nanos() - failure.nanos());
     return left.isNegative() ? Duration.ZERO : left;
   }
 

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -35,7 +36,7 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
     var candidates = new HashMap<String, Volume>();
     var facts = new ArrayList<>(VolumeSelection.snapshots(there.inventory(), Set.of()));
     for (var snapshot : made(policy, here)) {
-      var seen = VolumeSelection.facts(snapshot, false);
+      var seen = VolumeSelection.facts(snapshot);
       var created = seen.createdAt();
       if (canBeCopied(snapshot)
           && !present.contains(snapshot.uuid())
@@ -94,16 +95,9 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
         snapshot.volume(),
         snapshot.createdAt(),
         id,
-        new java.util.TreeSet<>(),
+        new TreeSet<>(),
         Set.of(),
         snapshot.classes());
-  }
-
-  /// Whether a snapshot is among them.
-  boolean contains(String uuid) {
-    return missing.values().stream()
-        .flatMap(List::stream)
-        .anyMatch(snapshot -> snapshot.uuid().equals(uuid));
   }
 
   /// The time up to which these volumes are replicated: the oldest of their newest copies. Empty if
@@ -114,7 +108,7 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
       ResolvedPolicy policy, Set<String> volumes, Inventory here, CopyTarget there) {
     var newest = new HashMap<String, Instant>();
     wholeCopies(there)
-        .map(copy -> VolumeSelection.facts(copy, false))
+        .map(VolumeSelection::facts)
         .forEach(copy -> {
           var created = copy.createdAt();
           if (created != null) {
@@ -123,7 +117,7 @@ record CopyBacklog(SortedMap<String, List<Volume>> missing) {
         });
     return made(policy, here).stream()
         .filter(CopyBacklog::canBeCopied)
-        .map(snapshot -> VolumeSelection.facts(snapshot, false).volume())
+        .map(snapshot -> VolumeSelection.facts(snapshot).volume())
         .filter(volumes::contains)
         .distinct()
         .map(volume -> newest.getOrDefault(volume, Instant.MIN))

@@ -2,17 +2,17 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.Author;
+import io.lumeo.agent.ChangeRecorder;
 import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
-import io.lumeo.agent.Ledger;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.copies.Copied;
 import io.lumeo.copies.CopyProposal;
 import io.lumeo.copies.CopyRequest;
 import io.lumeo.copies.SnapshotCopier;
-import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Refused;
@@ -26,20 +26,11 @@ import java.util.TreeSet;
 
 /// Copies a snapshot to another host on behalf of an author. Each change on either host is audited,
 /// between the copy's intent and outcome lines.
-public final class CopyRun {
+///
+/// @param author who wants the copies
+public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author author) {
   private static final String VERB = "snapshot.copy";
   private static final int LONGEST_HOLDER = 64;
-
-  private final Ledger ledger;
-  private final ChangeService changes;
-  private final Author author;
-
-  /// @param author who wants the copies
-  public CopyRun(ChangeService changes, Ledger ledger, Author author) {
-    this.ledger = ledger;
-    this.changes = changes;
-    this.author = author;
-  }
 
   /// A requested copy.
   ///
@@ -69,7 +60,7 @@ public final class CopyRun {
                 .formatted(name));
       }
       var all = new TreeSet<>(tags);
-      all.add(SnapshotTags.from(from.name(), volumeOf(inventory, snapshot)));
+      all.add(OwnTags.copiedFrom(from.name(), volumeOf(inventory, snapshot)));
       return new Job(
           from, name, to, new CopyRequest(snapshot.uuid(), to.pool().uuid(), called, all, holder));
     }
@@ -97,7 +88,8 @@ public final class CopyRun {
   public CopyProposal rehearse(Job job) throws StorageFailure, IOException {
     checkWithinReach(job);
     var proposal = copier(job).rehearse(job.request());
-    ledger.note(intent(job), AuditResult.DRY_RUN, "%s: %s".formatted(job.title(), words(proposal)));
+    recorder.note(
+        intent(job), AuditResult.DRY_RUN, "%s: %s".formatted(job.title(), words(proposal)));
     return proposal;
   }
 
@@ -132,18 +124,18 @@ public final class CopyRun {
   /// @throws IOException if it cannot be recorded
   public Copied copy(Job job, Progress progress) throws StorageFailure, IOException {
     var intent = intent(job);
-    var open = ledger.beginLook(intent, "copy-" + job.request().snapshot(), job.title());
+    var open = recorder.beginRead(intent, "copy-" + job.request().snapshot(), job.title());
     try {
       checkWithinReach(job);
       var copied = copier(job).copy(job.request(), progress);
-      ledger.endLook(open, AuditResult.DONE, "%s %s".formatted(job.name(), words(job, copied)));
+      recorder.endRead(open, AuditResult.DONE, "%s %s".formatted(job.name(), words(job, copied)));
       return copied;
     } catch (StorageFailure failure) {
       var result = ActionResult.notBegun(failure).auditResult();
-      ledger.endLook(open, result, "%s: %s".formatted(job.title(), failure.getMessage()));
+      recorder.endRead(open, result, "%s: %s".formatted(job.title(), failure.getMessage()));
       throw failure;
     } catch (RuntimeException bug) {
-      ledger.endLook(open, AuditResult.FAILED, "%s: %s".formatted(job.title(), bug));
+      recorder.endRead(open, AuditResult.FAILED, "%s: %s".formatted(job.title(), bug));
       throw bug;
     }
   }

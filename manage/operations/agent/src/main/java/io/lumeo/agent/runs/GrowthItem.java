@@ -17,10 +17,10 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A pool, volume or snapshot store with its growth rule and current facts. Pure.
@@ -47,87 +47,13 @@ public record GrowthItem(
   /// All objects on a host that have a rule. The first matching rule applies.
   public static List<GrowthItem> of(
       String host, Inventory inventory, List<GrowthSettings> settings, ForecastSource forecasts) {
-    var items = new ArrayList<GrowthItem>();
-    for (var pool : inventory.pools()) {
-      if (pool.isThin()) {
-        pool(host, inventory, pool, settings, forecasts, items);
-      }
-    }
-    for (var volume : inventory.volumes()) {
-      if (!OwnTags.isInTrash(volume.tags())) {
-        volume(host, inventory, volume, settings, forecasts, items);
-      }
-    }
-    return List.copyOf(items);
-  }
-
-  private static @Nullable GrowthSettings first(
-      String host,
-      String name,
-      List<GrowthSettings> settings,
-      Predicate<GrowthSettings.Target> kind) {
-    return settings.stream()
-        .filter(rule ->
-            rule.host().matches(host)
-                && kind.test(rule.target())
-                && rule.target().glob().matchesPath(name))
-        .findFirst()
-        .orElse(null);
-  }
-
-  // --- pools
-
-  private static void pool(
-      String host,
-      Inventory inventory,
-      Pool pool,
-      List<GrowthSettings> settings,
-      ForecastSource forecasts,
-      List<GrowthItem> items) {
-    var name = inventory.nameOf(pool);
-    var rule = first(host, name, settings, target -> target instanceof GrowthSettings.Pools);
-    if (rule == null) {
-      return;
-    }
-    var group = inventory.outermost(pool);
-    items.add(
-        new GrowthItem(
-            rule,
-            rule(rule, group.data().sizeBytes()),
-            pool.uuid(),
-            group.uuid(),
-            facts(
-                GrowthTarget.POOL_DATA,
-                host,
-                pool.uuid(),
-                name + " data",
-                pool.data().sizeBytes(),
-                pool.data(),
-                null,
-                room(pool, group, pool.layout(), 0),
-                forecasts,
-                pool)));
-    var metadata = pool.metadata();
-    if (metadata != null) {
-      items.add(
-          new GrowthItem(
-              rule,
-              metadataRule(rule),
-              pool.uuid(),
-              group.uuid(),
-              facts(
-                  GrowthTarget.POOL_METADATA,
-                  host,
-                  pool.uuid(),
-                  name + " metadata",
-                  metadata.sizeBytes(),
-                  metadata,
-                  pool.traits().metadataLimitBytes(),
-                  // The spare for repairs is as large as what it is for.
-                  room(pool, group, Layout.PLAIN, metadata.sizeBytes()),
-                  forecasts,
-                  pool)));
-    }
+    var finder = new Finder(host, inventory, settings, forecasts);
+    return Stream.concat(
+            inventory.pools().stream().filter(Pool::isThin).flatMap(finder::ofPool),
+            inventory.volumes().stream()
+                .filter(volume -> !OwnTags.isInTrash(volume.tags()))
+                .flatMap(finder::ofVolume))
+        .toList();
   }
 
   /// What growth leaves free in a group of so many bytes.
@@ -161,157 +87,6 @@ public record GrowthItem(
         new Amount.Bytes(0),
         settings.leadTime());
   }
-
-  private static GrowthFacts.Room room(
-      Pool pool, Pool group, Layout layout, long spareMetadataBytes) {
-    return group.uuid().equals(pool.uuid())
-        ? unlimited(pool.unitBytes())
-        : room(group, layout, spareMetadataBytes);
-  }
-
-  /// Striped volumes grow by whole stripes, or the system rounds up, perhaps past the maximum.
-  private static GrowthFacts.Room room(Pool group, Layout layout, long spareMetadataBytes) {
-    return new GrowthFacts.Room(
-        group.data().sizeBytes(),
-        group.data().freeBytes(),
-        group.unitBytes() * layout.stripes(),
-        layout.copies(),
-        spareMetadataBytes,
-        List.of());
-  }
-
-  private static GrowthFacts.Room unlimited(long unitBytes) {
-    return new GrowthFacts.Room(NO_LIMIT_BYTES, NO_LIMIT_BYTES, unitBytes, 1, 0, List.of());
-  }
-
-  private static GrowthFacts facts(
-      GrowthTarget target,
-      String host,
-      String uuid,
-      String name,
-      long sizeBytes,
-      Usage usage,
-      @Nullable Long limitBytes,
-      GrowthFacts.Room room,
-      ForecastSource forecasts,
-      Pool pool) {
-    var rate = forecasts.fillBytesPerHour(host, uuid, target);
-    return new GrowthFacts(
-        target,
-        name,
-        sizeBytes,
-        usage,
-        limitBytes,
-        room,
-        null,
-        rate.isPresent() ? Long.valueOf(rate.getAsLong()) : null,
-        forecasts.timeToFull(host, uuid, target).orElse(null),
-        pool.selfExtension(),
-        pool.health(),
-        null);
-  }
-
-  // --- volumes
-
-  private static void volume(
-      String host,
-      Inventory inventory,
-      Volume volume,
-      List<GrowthSettings> settings,
-      ForecastSource forecasts,
-      List<GrowthItem> items) {
-    var name = inventory.nameOf(volume);
-    var pool = inventory.pool(volume.pool());
-    if (pool.isEmpty()) {
-      return;
-    }
-    if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT) {
-      var rule = first(host, name, settings, target -> target instanceof GrowthSettings.Stores);
-      var store = volume.data();
-      if (rule != null && store != null) {
-        // The exception table comes on top of the origin's size.
-        var limit = volume.sizeBytes() + volume.sizeBytes() / 100 + pool.get().unitBytes();
-        items.add(
-            item(
-                host,
-                inventory,
-                volume,
-                pool.get(),
-                rule,
-                GrowthTarget.SNAPSHOT_STORE,
-                name + " store",
-                store.sizeBytes(),
-                store,
-                limit,
-                forecasts));
-      }
-      return;
-    }
-    var rule = first(host, name, settings, target -> isFor(target, volume));
-    var usage = volume.fileSystem() == null ? null : volume.fileSystem().usage();
-    if (rule != null && usage != null) {
-      items.add(
-          item(
-              host,
-              inventory,
-              volume,
-              pool.get(),
-              rule,
-              GrowthTarget.FILE_SYSTEM,
-              name,
-              volume.sizeBytes(),
-              usage,
-              null,
-              forecasts));
-    }
-  }
-
-  private static boolean isFor(GrowthSettings.Target target, Volume volume) {
-    return target instanceof GrowthSettings.Volumes volumes
-        && (volumes.mountPoint().isEmpty()
-            || (volume.fileSystem() != null
-                && volumes.mountPoint().get().toString().equals(volume.fileSystem().mountPoint())));
-  }
-
-  private static GrowthItem item(
-      String host,
-      Inventory inventory,
-      Volume volume,
-      Pool pool,
-      GrowthSettings settings,
-      GrowthTarget target,
-      String name,
-      long sizeBytes,
-      Usage usage,
-      @Nullable Long limitBytes,
-      ForecastSource forecasts) {
-    var rate = forecasts.fillBytesPerHour(host, volume.uuid(), target);
-    var isThin = pool.isThin();
-    var room =
-        isThin ? unlimited(inventory.outermost(pool).unitBytes()) : room(pool, volume.layout(), 0);
-    return new GrowthItem(
-        settings,
-        rule(settings, room.sizeBytes()),
-        volume.uuid(),
-        inventory.outermost(pool).uuid(),
-        new GrowthFacts(
-            target,
-            name,
-            sizeBytes,
-            usage,
-            limitBytes,
-            room,
-            null,
-            rate.isPresent() ? Long.valueOf(rate.getAsLong()) : null,
-            forecasts.timeToFull(host, volume.uuid(), target).orElse(null),
-            null,
-            volume.health(),
-            target == GrowthTarget.FILE_SYSTEM
-                ? SnapshotAdmission.obstacleToGrowth(inventory, volume)
-                : null));
-  }
-
-  // --- what is asked of it
 
   /// As people name it: `vg0/thin metadata`.
   public String name() {
@@ -373,19 +148,141 @@ public record GrowthItem(
       case POOL_DATA -> new Change.ExtendPoolData(uuid, toBytes);
       case POOL_METADATA -> new Change.ExtendPoolMetadata(uuid, toBytes);
       case SNAPSHOT_STORE -> new Change.ExtendSnapshotStore(uuid, toBytes);
-      case FILE_SYSTEM -> new Change.ExtendVolume(uuid, toBytes, withFileSystem());
+      case FILE_SYSTEM ->
+          new Change.ExtendVolume(
+              uuid,
+              toBytes,
+              growsFileSystem() ? Change.WithFileSystem.GROW : Change.WithFileSystem.LEAVE);
     };
   }
 
-  Change.WithFileSystem withFileSystem() {
+  boolean growsFileSystem() {
     return settings.target() instanceof GrowthSettings.Volumes volumes
-            && volumes.fileSystem() == GrowthSettings.FileSystem.GROW
-        ? Change.WithFileSystem.GROW
-        : Change.WithFileSystem.LEAVE;
+        && volumes.fileSystem() == GrowthSettings.FileSystem.GROW;
   }
 
   /// The audit verb: `grow.pool-metadata`.
   String verb() {
     return "grow." + facts.target().name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  /// Matches the objects of an inventory with rules, and gathers their facts.
+  private record Finder(
+      String host, Inventory inventory, List<GrowthSettings> rules, ForecastSource forecasts) {
+
+    Stream<GrowthItem> ofPool(Pool pool) {
+      var settings =
+          first(inventory.nameOf(pool), target -> target instanceof GrowthSettings.Pools);
+      if (settings == null) {
+        return Stream.of();
+      }
+      var data = item(settings, pool, GrowthTarget.POOL_DATA, pool.data());
+      var metadata = pool.metadata();
+      return metadata == null
+          ? Stream.of(data)
+          : Stream.of(data, item(settings, pool, GrowthTarget.POOL_METADATA, metadata));
+    }
+
+    private GrowthItem item(GrowthSettings settings, Pool pool, GrowthTarget target, Usage usage) {
+      var group = inventory.outermost(pool);
+      var isData = target == GrowthTarget.POOL_DATA;
+      // The spare for repairs is as large as the metadata.
+      var inGroup =
+          isData ? room(group, pool.layout(), 0) : room(group, Layout.PLAIN, usage.sizeBytes());
+      return new GrowthItem(
+          settings,
+          isData ? GrowthItem.rule(settings, group.data().sizeBytes()) : metadataRule(settings),
+          pool.uuid(),
+          group.uuid(),
+          new GrowthFacts(
+              target,
+              inventory.nameOf(pool) + (isData ? " data" : " metadata"),
+              usage.sizeBytes(),
+              usage,
+              isData ? null : pool.traits().metadataLimitBytes(),
+              group.uuid().equals(pool.uuid()) ? unlimited(pool) : inGroup,
+              null,
+              fillRate(pool.uuid(), target),
+              forecasts.timeToFull(host, pool.uuid(), target).orElse(null),
+              pool.selfExtension(),
+              pool.health(),
+              null));
+    }
+
+    /// A classic snapshot's store grows, and any other volume with its file system.
+    Stream<GrowthItem> ofVolume(Volume volume) {
+      var name = inventory.nameOf(volume);
+      var isStore = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT;
+      var settings =
+          first(
+              name,
+              target -> isStore ? target instanceof GrowthSettings.Stores : isFor(target, volume));
+      var fileSystem = volume.fileSystem();
+      var usage = isStore ? volume.data() : fileSystem == null ? null : fileSystem.usage();
+      var pool = inventory.pool(volume.pool()).orElse(null);
+      if (settings == null || usage == null || pool == null) {
+        return Stream.of();
+      }
+      var target = isStore ? GrowthTarget.SNAPSHOT_STORE : GrowthTarget.FILE_SYSTEM;
+      var group = inventory.outermost(pool);
+      var room = pool.isThin() ? unlimited(group) : room(pool, volume.layout(), 0);
+      // The exception table comes on top of the origin's size.
+      Long storeLimit = volume.sizeBytes() + volume.sizeBytes() / 100 + pool.unitBytes();
+      var facts =
+          new GrowthFacts(
+              target,
+              isStore ? name + " store" : name,
+              isStore ? usage.sizeBytes() : volume.sizeBytes(),
+              usage,
+              isStore ? storeLimit : null,
+              room,
+              null,
+              fillRate(volume.uuid(), target),
+              forecasts.timeToFull(host, volume.uuid(), target).orElse(null),
+              null,
+              volume.health(),
+              isStore ? null : SnapshotAdmission.obstacleToGrowth(inventory, volume));
+      var rule = GrowthItem.rule(settings, room.sizeBytes());
+      return Stream.of(new GrowthItem(settings, rule, volume.uuid(), group.uuid(), facts));
+    }
+
+    private @Nullable GrowthSettings first(String name, Predicate<GrowthSettings.Target> kind) {
+      return rules.stream()
+          .filter(rule -> rule.host().matches(host))
+          .filter(rule -> kind.test(rule.target()) && rule.target().glob().matchesPath(name))
+          .findFirst()
+          .orElse(null);
+    }
+
+    private static boolean isFor(GrowthSettings.Target target, Volume volume) {
+      return target instanceof GrowthSettings.Volumes volumes
+          && (volumes.mountPoint().isEmpty()
+              || (volume.fileSystem() != null
+                  && volumes
+                      .mountPoint()
+                      .get()
+                      .toString()
+                      .equals(volume.fileSystem().mountPoint())));
+    }
+
+    private @Nullable Long fillRate(String uuid, GrowthTarget target) {
+      return forecasts.fillBytesPerHour(host, uuid, target).stream().boxed().findAny().orElse(null);
+    }
+
+    /// Striped volumes grow by whole stripes, or the system rounds up, perhaps past the maximum.
+    private static GrowthFacts.Room room(Pool group, Layout layout, long spareMetadataBytes) {
+      return new GrowthFacts.Room(
+          group.data().sizeBytes(),
+          group.data().freeBytes(),
+          group.unitBytes() * layout.stripes(),
+          layout.copies(),
+          spareMetadataBytes,
+          List.of());
+    }
+
+    private static GrowthFacts.Room unlimited(Pool pool) {
+      return new GrowthFacts.Room(
+          NO_LIMIT_BYTES, NO_LIMIT_BYTES, pool.unitBytes(), 1, 0, List.of());
+    }
   }
 }

@@ -1,12 +1,14 @@
 package io.lumeo.agent.runs;
 
+import static io.lumeo.agent.Trouble.Kind.AUTOEXTEND_MISCONFIGURED;
+import static io.lumeo.agent.Trouble.Kind.EXTENSION_FAILED;
+import static io.lumeo.agent.Trouble.Kind.GROUP_CANNOT_EXTEND;
+import static io.lumeo.agent.Trouble.Kind.SELF_EXTENSION_BEYOND_LIMIT;
+
 import io.lumeo.agent.ActionResult;
-import io.lumeo.agent.ChangeService;
-import io.lumeo.agent.ForecastSource;
-import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
+import io.lumeo.agent.RunContext;
 import io.lumeo.agent.Trouble;
-import io.lumeo.agent.Troubles;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
@@ -21,10 +23,8 @@ import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -37,7 +37,6 @@ import org.jspecify.annotations.Nullable;
 /// It runs at every poll. So an obstacle is recorded when it is first met and then once an hour,
 /// and a failed extension is tried again after a pause that doubles.
 public final class GrowthRun {
-  private static final Duration FIRST_PAUSE = Duration.ofMinutes(1);
   private static final Duration LONGEST_PAUSE = Duration.ofMinutes(10);
 
   /// A file system smaller than its volume by more than this part suggests an interrupted growth.
@@ -49,18 +48,13 @@ public final class GrowthRun {
   /// The trouble kinds of growth.
   private static final Set<Trouble.Kind> TROUBLES =
       Set.of(
-          Trouble.Kind.EXTENSION_FAILED,
-          Trouble.Kind.GROUP_CANNOT_EXTEND,
-          Trouble.Kind.AUTOEXTEND_MISCONFIGURED,
-          Trouble.Kind.SELF_EXTENSION_BEYOND_LIMIT);
+          EXTENSION_FAILED,
+          GROUP_CANNOT_EXTEND,
+          AUTOEXTEND_MISCONFIGURED,
+          SELF_EXTENSION_BEYOND_LIMIT);
 
-  private final HostSetup host;
-  private final ChangeService changes;
-  private final AuditIndex audit;
-  private final Troubles troubles;
-  private final ForecastSource forecasts;
-
-  private final Map<String, Pause> pauses = new HashMap<>();
+  private final RunContext context;
+  private final Backoff backoff;
   private final SpareDevices spares;
   private final Throttle recorded = new Throttle();
   private final Throttle suspected = new Throttle();
@@ -74,73 +68,67 @@ public final class GrowthRun {
   /// Volumes whose file system could not be grown yet.
   private final Set<String> halfGrown = new HashSet<>();
 
-  /// How many objects the last run refused to grow although there was room.
+  /// The report and start of the current or last run.
+  private RunReport report = new RunReport();
+
+  private Instant now = Instant.EPOCH;
+
+  /// How many objects that run refused to grow although there was room.
   private int forbidden;
 
-  /// The backoff after a failure.
-  private record Pause(Instant until, Duration length) {}
-
-  public GrowthRun(
-      HostSetup host,
-      ChangeService changes,
-      AuditIndex audit,
-      Troubles troubles,
-      ForecastSource forecasts) {
-    this.host = host;
-    this.changes = changes;
-    this.audit = audit;
-    this.troubles = troubles;
-    this.forecasts = forecasts;
-    this.spares = new SpareDevices(host);
+  public GrowthRun(RunContext context) {
+    this.context = context;
+    this.backoff = new Backoff(context.state().time(), LONGEST_PAUSE);
+    this.spares = new SpareDevices(context.host());
   }
 
-  /// Lets everything grow that has to.
+  /// Extends everything that has to grow.
   ///
   /// @param inventory with the latest usage
   /// @throws IOException if something cannot be recorded; it is not done then
-  public RunReport run(List<GrowthSettings> rules, Inventory inventory, Instant now)
-      throws IOException, InterruptedException {
-    var items = GrowthItem.of(host.name(), inventory, rules, forecasts);
-    var report = new RunReport.Builder();
+  public RunReport run(Inventory inventory) throws IOException, InterruptedException {
+    report = new RunReport();
+    now = context.now();
     forbidden = 0;
+    var items = items(inventory, context.configuration().growth());
     for (var item : items) {
-      run(item, inventory, now, report);
+      if (!backoff.pause(item.name()).isPositive()) {
+        run(item, inventory);
+      }
     }
     // A snapshot that could not be extended has been deleted, or a rule taken away.
-    troubles.forgetGone(
-        host.name(),
-        TROUBLES,
-        items.stream().map(GrowthItem::name).collect(Collectors.toUnmodifiableSet()));
-    return report.build();
+    var names = items.stream().map(GrowthItem::name).collect(Collectors.toSet());
+    context.state().troubles().forgetGone(context.name(), TROUBLES, names);
+    return report;
   }
 
   /// Whether growth in the last run was blocked only by lack of space, which is worth more frequent
   /// polls. Growth that a rule forbids does not count.
-  public boolean isWaiting(RunReport lastReport) {
-    return lastReport.lines().size() > forbidden;
+  public boolean isWaiting() {
+    return report.lines().size() > forbidden;
   }
 
-  private void run(GrowthItem item, Inventory inventory, Instant now, RunReport.Builder report)
-      throws IOException, InterruptedException {
-    if (isPaused(item, now)) {
-      return;
-    }
+  private List<GrowthItem> items(Inventory inventory, List<GrowthSettings> rules) {
+    return GrowthItem.of(context.name(), inventory, rules, context.forecasts());
+  }
+
+  private void run(GrowthItem item, Inventory inventory) throws IOException, InterruptedException {
     var polled = item.decide(now);
     if (polled instanceof GrowthDecision.Nothing || polled instanceof GrowthDecision.Delegated) {
-      carryOut(item, polled, now, report);
+      carryOut(item, polled);
       return;
     }
     var current = inventory;
     var found = Optional.of(item);
-    var hasChanged = report.build().mayHaveChanged();
-    if (!changes.isDry() && (hasChanged || !(polled instanceof GrowthDecision.Blocked))) {
+    if (!context.isDry()
+        && (report.mayHaveChanged() || !(polled instanceof GrowthDecision.Blocked))) {
       // A poll has only the usage. The group's free space may be minutes old, and somebody may
       // have told the system to extend the pool by itself since.
       try {
-        current = host.system().inventory();
+        current = context.system().inventory();
         found = again(item, current);
       } catch (StorageFailure failure) {
-        if (hasChanged) {
+        if (report.mayHaveChanged()) {
           report.add(item.name(), new ActionResult.Failed(failure.getMessage(), false));
           return;
         }
@@ -148,303 +136,215 @@ public final class GrowthRun {
       }
     }
     if (found.isPresent()) {
-      var lastGrownAt = lastGrownAt(item);
+      var lastGrownAt = lastDone(item, item.verb()).map(AuditRecord::time).orElse(null);
       var decision =
           item.settings().spareDevices().isEmpty()
               ? found.get().knowing(lastGrownAt, List.of()).decide(now)
               : spares.decide(found.get(), current, lastGrownAt, now);
-      carryOut(found.get(), decision, now, report);
+      carryOut(found.get(), decision);
     }
   }
 
-  private boolean isPaused(GrowthItem item, Instant now) {
-    var pause = pauses.get(item.name());
-    return pause != null
-        && now.isBefore(pause.until())
-        && !pause.until().isAfter(now.plus(LONGEST_PAUSE));
-  }
-
-  private void carryOut(
-      GrowthItem item, GrowthDecision decision, Instant now, RunReport.Builder report)
-      throws IOException {
-    switch (decision) {
-      case GrowthDecision.Nothing _ -> {
-        troubles.clear(host.name(), Trouble.Kind.AUTOEXTEND_MISCONFIGURED, item.name());
-        troubles.clear(host.name(), Trouble.Kind.SELF_EXTENSION_BEYOND_LIMIT, item.name());
-        pauses.remove(item.name());
-        recorded.reset(item.name());
-        judgeRoom(item, now);
-        finishFileSystem(item, now, report);
-        if (!halfGrown.contains(item.name())) {
-          troubles.clear(host.name(), Trouble.Kind.EXTENSION_FAILED, item.name());
-        }
-      }
-      case GrowthDecision.Grow grow -> extend(item, grow, now, report);
-      case GrowthDecision.AddDevices add -> addDevices(item, add, now, report);
-      case GrowthDecision.Blocked blocked -> blocked(item, blocked, now, report);
-      case GrowthDecision.Delegated delegated -> delegated(item, delegated, now, report);
-    }
-  }
-
-  private @Nullable Instant lastGrownAt(GrowthItem item) {
-    return lastDone(item, item.verb()).map(AuditRecord::time).orElse(null);
+  private Optional<GrowthItem> again(GrowthItem item, Inventory inventory) {
+    return items(inventory, List.of(item.settings())).stream()
+        .filter(other -> other.name().equals(item.name()))
+        .findFirst();
   }
 
   private Optional<AuditRecord> lastDone(GrowthItem item, String verb) {
-    return audit
-        .find(
-            new AuditQuery(
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty(),
-                Optional.of(verb),
-                Optional.of(item.uuid()),
-                Optional.of(AuditResult.DONE),
-                1))
-        .stream()
-        .findFirst();
+    var query =
+        new AuditQuery(
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.of(verb),
+            Optional.of(item.uuid()),
+            Optional.of(AuditResult.DONE),
+            1);
+    return AuditIndex.view(context.state().database()).find(query).stream().findFirst();
+  }
+
+  private void carryOut(GrowthItem item, GrowthDecision decision) throws IOException {
+    switch (decision) {
+      case GrowthDecision.Nothing _ -> {
+        context.resolve(AUTOEXTEND_MISCONFIGURED, item.name());
+        context.resolve(SELF_EXTENSION_BEYOND_LIMIT, item.name());
+        backoff.succeeded(item.name());
+        recorded.reset(item.name());
+        context.trouble(GROUP_CANNOT_EXTEND, item.name(), whyNoRoom(item));
+        finishFileSystem(item);
+        if (!halfGrown.contains(item.name())) {
+          context.resolve(EXTENSION_FAILED, item.name());
+        }
+      }
+      case GrowthDecision.Grow grow -> extend(item, grow);
+      case GrowthDecision.AddDevices add -> addDevices(item, add);
+      case GrowthDecision.Blocked blocked -> blocked(item, blocked);
+      case GrowthDecision.Delegated delegated -> delegated(item, delegated);
+    }
   }
 
   /// A volume is not extended until its file system fills it. Otherwise one that cannot grow would
   /// use up the group step by step.
-  private void extend(
-      GrowthItem item, GrowthDecision.Grow grow, Instant now, RunReport.Builder report)
-      throws IOException {
-    if (growsFileSystem(item) && !isFilled(item)) {
+  private void extend(GrowthItem item, GrowthDecision.Grow grow) throws IOException {
+    if (item.growsFileSystem() && !isFilled(item)) {
       var reason =
           "%s; its file system has to fill %s before that is extended"
               .formatted(grow.reason(), item.name());
-      act(item, new Change.GrowFileSystem(item.uuid()), reason, now, report);
+      act(item, new Change.GrowFileSystem(item.uuid()), reason);
     } else {
-      act(item, item.change(grow.toBytes()), grow.reason(), now, report);
+      act(item, item.change(grow.toBytes()), grow.reason());
     }
   }
 
   /// Whether its file system is known to fill a volume.
   private boolean isFilled(GrowthItem item) {
     try {
-      return host.system().plan(new Change.GrowFileSystem(item.uuid())).isEmpty();
+      return context.system().plan(new Change.GrowFileSystem(item.uuid())).isEmpty();
     } catch (StorageFailure unknown) {
       return false; // the attempt to let it grow says why, in the record too
     }
   }
 
-  private ActionResult act(
-      GrowthItem item, Change change, String reason, Instant now, RunReport.Builder report)
+  /// Makes a change, reports a failure as a trouble, and returns whether it succeeded.
+  private boolean act(GrowthItem item, Change change, String reason) throws IOException {
+    var result = attempt(item, item.verb(), change, reason);
+    var failure = result.isGood() ? null : "%s; %s".formatted(reason, result.words());
+    context.trouble(EXTENSION_FAILED, item.name(), failure);
+    return result.isGood();
+  }
+
+  private ActionResult attempt(GrowthItem item, String verb, Change change, String reason)
       throws IOException {
-    var result =
-        report.add(item.name(), changes.attempt(host.system(), intent(item), change, reason));
+    var result = report.add(item.name(), context.attempt(intent(item, verb), change, reason));
     if (result.isGood()) {
-      pauses.remove(item.name());
-      troubles.clear(host.name(), Trouble.Kind.EXTENSION_FAILED, item.name());
+      backoff.succeeded(item.name());
     } else {
-      pause(item, now);
-      troubles.report(
-          host.name(),
-          Trouble.Kind.EXTENSION_FAILED,
-          item.name(),
-          "%s; %s".formatted(reason, result.words()),
-          now);
+      backoff.failed(item.name(), result.words());
     }
     return result;
   }
 
-  private Intent intent(GrowthItem item) {
-    return intent(item, item.verb());
-  }
-
   private Intent intent(GrowthItem item, String verb) {
-    return new Intent(
-        "growth:" + item.settings().name(), "poll", verb, host.name(), List.of(item.uuid()));
-  }
-
-  private void pause(GrowthItem item, Instant now) {
-    var last = pauses.get(item.name());
-    var length = last == null ? FIRST_PAUSE : last.length().multipliedBy(2);
-    var bounded = length.compareTo(LONGEST_PAUSE) > 0 ? LONGEST_PAUSE : length;
-    pauses.put(item.name(), new Pause(now.plus(bounded), bounded));
+    var actor = "growth:" + item.settings().name();
+    return new Intent(actor, "poll", verb, context.name(), List.of(item.uuid()));
   }
 
   /// Gives the group its spare devices, and decides again with what the host has then.
-  private void addDevices(
-      GrowthItem item, GrowthDecision.AddDevices add, Instant now, RunReport.Builder report)
-      throws IOException {
-    var added =
-        act(item, new Change.AddDevices(item.group(), add.devices()), add.reason(), now, report);
-    if (!added.isGood() || changes.isDry()) {
+  private void addDevices(GrowthItem item, GrowthDecision.AddDevices add) throws IOException {
+    if (!act(item, new Change.AddDevices(item.group(), add.devices()), add.reason())
+        || context.isDry()) {
       return;
     }
     try {
-      var inventory = host.system().inventory();
-      var again = again(item, inventory);
+      var again = again(item, context.system().inventory());
       if (again.isPresent() && again.get().decide(now) instanceof GrowthDecision.Grow grow) {
-        extend(again.get(), grow, now, report);
+        extend(again.get(), grow);
       }
     } catch (StorageFailure failure) {
       report.add(item.name(), new ActionResult.Failed(failure.getMessage(), false));
     }
   }
 
-  private Optional<GrowthItem> again(GrowthItem item, Inventory inventory) {
-    return GrowthItem.of(host.name(), inventory, List.of(item.settings()), forecasts).stream()
-        .filter(other -> other.name().equals(item.name()))
-        .findFirst();
+  private void blocked(GrowthItem item, GrowthDecision.Blocked blocked) throws IOException {
+    forbidden += blocked.missingBytes() == 0 ? 1 : 0;
+    var help = blocked.help();
+    var reason = blocked.reason() + (help.isEmpty() ? "" : "; " + String.join(", or ", help));
+    context.trouble(EXTENSION_FAILED, item.name(), reason);
+    refuse(item, reason);
+    report.add(item.name(), new ActionResult.Refused(reason));
   }
 
-  private void blocked(
-      GrowthItem item, GrowthDecision.Blocked blocked, Instant now, RunReport.Builder report)
-      throws IOException {
-    forbidden += blocked.missingBytes() == 0 ? 1 : 0;
-    var reason = sentence(blocked.reason(), blocked.help());
-    troubles.report(host.name(), Trouble.Kind.EXTENSION_FAILED, item.name(), reason, now);
+  private void refuse(GrowthItem item, String reason) throws IOException {
     if (recorded.tryAcquire(item.name(), now)) {
-      report.add(item.name(), changes.refuse(intent(item), reason));
-    } else {
-      report.add(item.name(), new ActionResult.Refused(reason));
+      context.refuse(intent(item, item.verb()), reason);
     }
   }
 
-  private static String sentence(String reason, List<String> help) {
-    return help.isEmpty() ? reason : reason + "; " + String.join(", or ", help);
-  }
-
   /// Configures the system's own extension, then only monitors it.
-  private void delegated(
-      GrowthItem item, GrowthDecision.Delegated delegated, Instant now, RunReport.Builder report)
-      throws IOException {
+  private void delegated(GrowthItem item, GrowthDecision.Delegated delegated) throws IOException {
     // The system extends it now, so Lumeo's earlier failure no longer matters.
-    troubles.clear(host.name(), Trouble.Kind.EXTENSION_FAILED, item.name());
-    troubles.clear(host.name(), Trouble.Kind.GROUP_CANNOT_EXTEND, item.name());
+    context.resolve(EXTENSION_FAILED, item.name());
+    context.resolve(GROUP_CANNOT_EXTEND, item.name());
     if (item.facts().target() == GrowthTarget.SNAPSHOT_STORE) {
-      leave(item, delegated);
+      // Nothing to configure or check, so this is recorded once.
+      if (left.add(item.uuid()) && lastDone(item, DELEGATE).isEmpty()) {
+        context.state().changes().skip(intent(item, DELEGATE), delegated.reason());
+      }
       return;
     }
     // If the setting did not take effect, repeat it, but not at every poll.
     if (delegated.tell() != null && told.tryAcquire(item.uuid(), now)) {
-      tell(item, delegated, delegated.tell(), now, report);
+      tell(item, delegated, delegated.tell());
       return;
     }
     if (told.wasAcquiredAt(item.uuid(), now)) {
       return; // what is known of its pool is from before it was told
     }
-    judge(item, Trouble.Kind.AUTOEXTEND_MISCONFIGURED, delegated, delegated.warnings(), now);
-    judge(item, Trouble.Kind.SELF_EXTENSION_BEYOND_LIMIT, delegated, delegated.beyond(), now);
-    var wrong = Stream.concat(delegated.warnings().stream(), delegated.beyond().stream()).toList();
-    if (wrong.isEmpty()) {
+    context.trouble(AUTOEXTEND_MISCONFIGURED, item.name(), why(delegated, delegated.warnings()));
+    context.trouble(SELF_EXTENSION_BEYOND_LIMIT, item.name(), why(delegated, delegated.beyond()));
+    var wrong =
+        why(
+            delegated,
+            Stream.concat(delegated.warnings().stream(), delegated.beyond().stream()).toList());
+    if (wrong == null) {
       recorded.reset(item.name());
-    } else if (recorded.tryAcquire(item.name(), now)) {
-      changes.refuse(intent(item), sentence(delegated, wrong));
+    } else {
+      refuse(item, wrong);
     }
   }
 
-  /// Nothing to configure or check, so this is decided once.
-  private void leave(GrowthItem item, GrowthDecision.Delegated delegated) throws IOException {
-    if (left.add(item.uuid()) && lastDone(item, DELEGATE).isEmpty()) {
-      changes.skip(intent(item, DELEGATE), delegated.reason());
-    }
-  }
-
-  private void tell(
-      GrowthItem item,
-      GrowthDecision.Delegated delegated,
-      Pool.SelfExtension rule,
-      Instant now,
-      RunReport.Builder report)
+  private void tell(GrowthItem item, GrowthDecision.Delegated delegated, Pool.SelfExtension rule)
       throws IOException {
-
-    var result =
-        report.add(
-            item.name(),
-            changes.attempt(
-                host.system(),
-                intent(item, DELEGATE),
-                new Change.SetSelfExtension(item.uuid(), rule),
-                "its rule leaves it to its system, which is to extend it by %d %% when it is %d %% full"
-                    .formatted(rule.stepPercent(), rule.thresholdPercent())));
+    var reason =
+        "its rule leaves it to its system, which is to extend it by %d %% when it is %d %% full"
+            .formatted(rule.stepPercent(), rule.thresholdPercent());
+    var result = attempt(item, DELEGATE, new Change.SetSelfExtension(item.uuid(), rule), reason);
     if (result.isGood()) {
-      pauses.remove(item.name());
-      judge(item, Trouble.Kind.AUTOEXTEND_MISCONFIGURED, delegated, List.of(), now);
+      context.resolve(AUTOEXTEND_MISCONFIGURED, item.name());
     } else {
-      told.reset(item.uuid()); // it is told again after a while, as whatever has failed
-      pause(item, now);
-      judge(item, Trouble.Kind.AUTOEXTEND_MISCONFIGURED, delegated, List.of(result.words()), now);
+      told.reset(item.uuid()); // it is told again after the backoff
+      context.trouble(
+          AUTOEXTEND_MISCONFIGURED, item.name(), why(delegated, List.of(result.words())));
     }
   }
 
-  private void judge(
-      GrowthItem item,
-      Trouble.Kind kind,
-      GrowthDecision.Delegated delegated,
-      List<String> wrong,
-      Instant now) {
-    if (wrong.isEmpty()) {
-      troubles.clear(host.name(), kind, item.name());
-    } else {
-      troubles.report(host.name(), kind, item.name(), sentence(delegated, wrong), now);
-    }
+  private static @Nullable String why(GrowthDecision.Delegated delegated, List<String> wrong) {
+    return wrong.isEmpty()
+        ? null
+        : "%s: %s".formatted(delegated.reason(), String.join("; ", wrong));
   }
 
-  private static String sentence(GrowthDecision.Delegated delegated, List<String> wrong) {
-    return "%s: %s".formatted(delegated.reason(), String.join("; ", wrong));
-  }
-
-  /// Warns early that the next step would not fit.
-  private void judgeRoom(GrowthItem item, Instant now) {
-    if (item.decideWhenFull(now) instanceof GrowthDecision.Blocked blocked
-        && blocked.missingBytes() > 0
-        && item.settings().spareDevices().isEmpty()) {
-      troubles.report(
-          host.name(),
-          Trouble.Kind.GROUP_CANNOT_EXTEND,
-          item.name(),
-          "when %s is full it cannot grow: %s"
-              .formatted(item.name(), String.join(", or ", blocked.help())),
-          now);
-    } else {
-      troubles.clear(host.name(), Trouble.Kind.GROUP_CANNOT_EXTEND, item.name());
-    }
+  /// An early warning that the next step would not fit, or null.
+  private @Nullable String whyNoRoom(GrowthItem item) {
+    return item.decideWhenFull(now) instanceof GrowthDecision.Blocked blocked
+            && blocked.missingBytes() > 0
+            && item.settings().spareDevices().isEmpty()
+        ? "when %s is full it cannot grow: %s"
+            .formatted(item.name(), String.join(", or ", blocked.help()))
+        : null;
   }
 
   /// Finishes the growth of a volume that is larger than its file system.
-  private void finishFileSystem(GrowthItem item, Instant now, RunReport.Builder report)
-      throws IOException {
-    if (!isSuspicious(item)) {
+  private void finishFileSystem(GrowthItem item) throws IOException {
+    var gap = item.facts().sizeBytes() - item.facts().usage().sizeBytes();
+    if (!item.growsFileSystem() || gap <= item.facts().sizeBytes() / SUSPICIOUS_PART) {
       halfGrown.remove(item.name());
       return;
     }
     if (!suspected.tryAcquire(item.name(), now)) {
       return;
     }
+    var reason = item.name() + " is larger than its file system";
+    var change = new Change.GrowFileSystem(item.uuid());
+    halfGrown.add(item.name());
     try {
-      var change = new Change.GrowFileSystem(item.uuid());
-      if (host.system().plan(change).isEmpty()
-          || act(item, change, reasonToFinish(item), now, report).isGood()) {
+      if (context.system().plan(change).isEmpty() || act(item, change, reason)) {
         halfGrown.remove(item.name());
-      } else {
-        halfGrown.add(item.name());
       }
     } catch (StorageFailure failure) {
-      halfGrown.add(item.name());
-      troubles.report(
-          host.name(),
-          Trouble.Kind.EXTENSION_FAILED,
-          item.name(),
-          "%s, and %s".formatted(reasonToFinish(item), failure.getMessage()),
-          now);
+      context.trouble(
+          EXTENSION_FAILED, item.name(), "%s, and %s".formatted(reason, failure.getMessage()));
     }
-  }
-
-  private static boolean isSuspicious(GrowthItem item) {
-    var gap = item.facts().sizeBytes() - item.facts().usage().sizeBytes();
-    return growsFileSystem(item) && gap > item.facts().sizeBytes() / SUSPICIOUS_PART;
-  }
-
-  private static boolean growsFileSystem(GrowthItem item) {
-    return item.facts().target() == GrowthTarget.FILE_SYSTEM
-        && item.withFileSystem() == Change.WithFileSystem.GROW;
-  }
-
-  private static String reasonToFinish(GrowthItem item) {
-    return item.name() + " is larger than its file system";
   }
 }

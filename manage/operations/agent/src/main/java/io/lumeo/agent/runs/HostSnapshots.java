@@ -5,37 +5,33 @@ import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
-/// An index of a host's snapshots by origin volume, without the trash. Each is read once.
+/// An inventory indexed for a run over many volumes: each snapshot's tags are read once.
 final class HostSnapshots {
-  private final Map<String, List<Taken>> byVolume = new HashMap<>();
+  private final Inventory inventory;
+  private final Map<String, Volume> byUuid = new HashMap<>();
 
-  private record Taken(Volume volume, SnapshotFacts facts) {}
-
-  /// Classic snapshots per volume, including the trash: those still slow every write.
-  private final Map<String, Integer> classic = new HashMap<>();
+  /// By origin volume, without the trash.
+  private final Map<String, List<SnapshotFacts>> byVolume;
 
   private HostSnapshots(Inventory inventory, Function<Volume, SnapshotFacts> reader) {
-    for (var volume : inventory.volumes()) {
-      var origin = volume.origin();
-      if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT && origin != null) {
-        classic.merge(origin, 1, Integer::sum);
-      }
-    }
-    VolumeSelection.snapshotVolumes(inventory)
-        .map(snapshot -> new Taken(snapshot, reader.apply(snapshot)))
-        .forEach(taken ->
-            byVolume.computeIfAbsent(taken.facts().volume(), _ -> new ArrayList<>()).add(taken));
+    this.inventory = inventory;
+    inventory.volumes().forEach(volume -> byUuid.put(volume.uuid(), volume));
+    byVolume =
+        VolumeSelection.snapshotVolumes(inventory)
+            .map(reader)
+            .collect(Collectors.groupingBy(SnapshotFacts::volume));
   }
 
   static HostSnapshots of(Inventory inventory) {
-    return of(inventory, snapshot -> VolumeSelection.facts(snapshot, false));
+    return of(inventory, VolumeSelection::facts);
   }
 
   /// @param reader reads the facts of a snapshot
@@ -43,24 +39,23 @@ final class HostSnapshots {
     return new HostSnapshots(inventory, reader);
   }
 
-  private List<Taken> taken(String volume) {
-    return byVolume.getOrDefault(volume, List.of());
+  Inventory inventory() {
+    return inventory;
+  }
+
+  @Nullable Volume volume(String uuid) {
+    return byUuid.get(uuid);
   }
 
   /// The facts of a volume's snapshots.
   List<SnapshotFacts> of(String volume) {
-    return taken(volume).stream().map(Taken::facts).toList();
+    return byVolume.getOrDefault(volume, List.of());
   }
 
-  int classicOf(String volume) {
-    return classic.getOrDefault(volume, 0);
-  }
-
-  /// The snapshot of a volume that a run has made.
-  Optional<Volume> of(String volume, RunKey run) {
-    return taken(volume).stream()
-        .map(Taken::volume)
-        .filter(snapshot -> run.equals(SnapshotTags.run(snapshot.tags())))
-        .findFirst();
+  /// Whether a run has made its snapshot of a volume.
+  boolean has(String volume, RunKey run) {
+    return of(volume).stream()
+        .map(snapshot -> Objects.requireNonNull(byUuid.get(snapshot.uuid())))
+        .anyMatch(snapshot -> run.equals(SnapshotTags.run(snapshot.tags())));
   }
 }

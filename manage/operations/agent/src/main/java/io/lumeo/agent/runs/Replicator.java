@@ -1,15 +1,12 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.Author;
-import io.lumeo.agent.ChangeService;
+import io.lumeo.agent.Heartbeat;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
-import io.lumeo.agent.Ledger;
-import io.lumeo.agent.RunHistory;
+import io.lumeo.agent.RunContext;
 import io.lumeo.agent.Task;
-import io.lumeo.agent.TimeSource;
 import io.lumeo.agent.Trouble;
-import io.lumeo.agent.Troubles;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.CopySettings;
 import io.lumeo.configuration.HostSettings;
@@ -26,6 +23,7 @@ import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.StorageFailure.Unreachable;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -36,8 +34,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /// Replicates one host's snapshots to other hosts by policy, one at a time, and cleans up what
@@ -52,19 +49,12 @@ public final class Replicator {
   private static final String DESTINATION = "";
 
   private static final int ATTEMPTS_IN_A_ROW = 3;
+  private static final Duration LONGEST_PAUSE = Duration.ofHours(1);
 
   private static final Instant NEVER = Instant.EPOCH;
 
-  private final HostSetup host;
-  private final Hosts hosts;
-  private final ChangeService changes;
-  private final Ledger ledger;
-  private final RunHistory history;
-  private final Troubles troubles;
-  private final TimeSource time;
-  private final Supplier<Configuration> configuration;
-  private final BooleanSupplier stopping;
-  private final Runnable alive;
+  private final RunContext context;
+  private final Function<String, Optional<HostSetup>> hosts;
 
   /// By the id of the copies, and for each by volume.
   private final Map<String, Backoff> attempts = new HashMap<>();
@@ -74,37 +64,11 @@ public final class Replicator {
     return !upTo.equals(NEVER);
   }
 
-  /// The currently managed hosts.
-  @FunctionalInterface
-  public interface Hosts {
-    Optional<HostSetup> named(String name);
-  }
-
-  /// @param host that has the snapshots
-  /// @param configuration the current one; copies that it no longer wants are not resumed
-  /// @param stopping whether the agent is about to end
-  /// @param alive called repeatedly during a long copy
-  public Replicator(
-      HostSetup host,
-      Hosts hosts,
-      ChangeService changes,
-      Ledger ledger,
-      RunHistory history,
-      Troubles troubles,
-      TimeSource time,
-      Supplier<Configuration> configuration,
-      BooleanSupplier stopping,
-      Runnable alive) {
-    this.host = host;
+  /// @param context of the host that has the snapshots
+  /// @param hosts finds a currently managed host by its name
+  public Replicator(RunContext context, Function<String, Optional<HostSetup>> hosts) {
+    this.context = context;
     this.hosts = hosts;
-    this.changes = changes;
-    this.ledger = ledger;
-    this.history = history;
-    this.troubles = troubles;
-    this.time = time;
-    this.configuration = configuration;
-    this.stopping = stopping;
-    this.alive = alive;
   }
 
   /// Copies the oldest missing snapshot of each volume to each destination.
@@ -113,14 +77,14 @@ public final class Replicator {
   /// @throws StorageFailure if the host cannot be looked at
   /// @throws IOException if something cannot be recorded
   public Instant round() throws StorageFailure, IOException {
-    return round(host.system().outline());
+    return round(context.system().outline());
   }
 
   /// The same with a fresh inventory.
   ///
   /// @param here that inventory
   public Instant round(Inventory here) throws StorageFailure, IOException {
-    var rules = configuration.get();
+    var rules = context.configuration();
     releaseForgotten(rules, here);
     removeForgotten(rules, here);
     attempts.keySet().retainAll(rules.policyIds());
@@ -129,13 +93,13 @@ public final class Replicator {
     for (var policy : rules.policies()) {
       for (var copies : policy.copies()) {
         wanted.add(copies.id());
-        if (policy.enabled() && !stopping.getAsBoolean()) {
+        if (policy.enabled() && !context.isStopping()) {
           var lookAgainAt = new Route(policy, copies, here).go();
           next = lookAgainAt.isBefore(next) ? lookAgainAt : next;
         }
       }
     }
-    troubles.forgetGone(host.name(), Set.of(Trouble.Kind.COPY_FAILED), wanted);
+    context.state().troubles().forgetGone(context.name(), Set.of(Trouble.Kind.COPY_FAILED), wanted);
     return next;
   }
 
@@ -148,7 +112,7 @@ public final class Replicator {
     for (var snapshot : VolumeSelection.snapshotVolumes(here).toList()) {
       var run = SnapshotTags.run(snapshot.tags()); // none of another installation's
       if (run != null) {
-        for (var holder : VolumeSelection.facts(snapshot, false).holds()) {
+        for (var holder : VolumeSelection.facts(snapshot).holds()) {
           if (CopySettings.isOf(run.policy(), holder) && !wanted.contains(holder)) {
             release(
                 snapshot, holder, "policy %s is no longer copied there".formatted(run.policy()));
@@ -159,9 +123,8 @@ public final class Replicator {
   }
 
   private void release(Volume snapshot, String holder, String reason) throws IOException {
-    changes.attempt(
-        host.system(),
-        Intent.scheduled(actor(holder), "snapshot.release", host.name(), snapshot.uuid()),
+    context.attempt(
+        context.intent(actor(holder), "snapshot.release", snapshot.uuid()),
         new Change.SetTags(
             snapshot.uuid(), new TreeSet<>(), new TreeSet<>(List.of(OwnTags.hold(holder)))),
         "%s is held by %s no longer: %s".formatted(snapshot.name(), holder, reason));
@@ -181,19 +144,19 @@ public final class Replicator {
           && OwnTags.isArriving(copy.tags())
           && !(ids.contains(run.policy())
               && names.stream().anyMatch(name -> SnapshotTags.isFrom(name, copy.tags())))) {
-        remove(host, run.policy(), copy, "nothing more will come of it");
+        remove(context.host(), run.policy(), copy, "nothing more will come of it");
       }
     }
   }
 
   private void remove(HostSetup from, String copies, Volume half, String reason)
       throws IOException {
-    TrashRun.purge(
-        changes,
-        from,
-        actor(copies),
-        half.uuid(),
-        "%s is half a copy, and %s".formatted(half.name(), reason));
+    var intent = Intent.scheduled(actor(copies), "trash.purge", from.name(), half.uuid());
+    var words = "%s is half a copy, and %s".formatted(half.name(), reason);
+    context
+        .state()
+        .changes()
+        .attempt(from.system(), intent, new Change.Purge(half.uuid()), words, Progress.none());
   }
 
   // --- what is missing
@@ -211,7 +174,8 @@ public final class Replicator {
       this.settings = settings;
       this.copies = ResolvedPolicy.of(policy.of(settings));
       this.attempts =
-          Replicator.this.attempts.computeIfAbsent(settings.id(), _ -> new Backoff(time));
+          Replicator.this.attempts.computeIfAbsent(
+              settings.id(), _ -> new Backoff(context.state().time(), LONGEST_PAUSE));
       this.here = here;
     }
 
@@ -222,7 +186,7 @@ public final class Replicator {
         tell();
         return Instant.MAX;
       }
-      if (history.firstSeen(Task.copy(copies.id()), host.name()).isEmpty()) {
+      if (context.history().firstSeen(Task.copy(copies.id()), context.name()).isEmpty()) {
         note(Optional.empty()); // or nobody would hear of a host that is never reached
       }
       var pause = attempts.pause(DESTINATION);
@@ -237,13 +201,13 @@ public final class Replicator {
           tell();
         }
       }
-      return time.instant().plus(attempts.pause(DESTINATION));
+      return context.now().plus(attempts.pause(DESTINATION));
     }
 
     private CopyTarget place() throws StorageFailure {
       var target =
           hosts
-              .named(settings.to())
+              .apply(settings.to())
               .orElseThrow(
                   () -> new Unreachable("%s is not looked after yet".formatted(settings.to())));
       return CopyTarget.on(target, settings.pool());
@@ -251,31 +215,31 @@ public final class Replicator {
 
     /// Copies the oldest missing snapshot of each volume, so that no volume starves.
     private Instant copyOldest(CopyTarget there) throws StorageFailure, IOException {
-      var selected = VolumeSelection.uuids(policy.volumes(host.name(), here));
-      var missing = CopyBacklog.of(policy, copies, here, there, time.instant()).missing();
+      var selected = VolumeSelection.uuids(policy.volumes(context.name(), here));
+      var missing = CopyBacklog.of(policy, copies, here, there, context.now()).missing();
       removeUnwanted(there, missing);
       releaseUnselected(selected, missing.keySet());
       attempts.keepOnly(missing.keySet());
       var next = Instant.MAX;
-      var carried = new ArrayList<String>();
+      var hasCopied = false;
       for (var ofVolume : missing.entrySet()) {
         var volume = ofVolume.getKey();
-        if (!attempts.pause(volume).isPositive() && !stopping.getAsBoolean()) {
-          copy(volume, ofVolume.getValue()).ifPresent(carried::add);
+        if (!attempts.pause(volume).isPositive() && !context.isStopping()) {
+          hasCopied |= copy(volume, ofVolume.getValue());
         }
         if (ofVolume.getValue().size() > 1 || attempts.failures(volume) > 0) {
-          var again = time.instant().plus(attempts.pause(volume));
+          var again = context.now().plus(attempts.pause(volume));
           next = again.isBefore(next) ? again : next;
         }
       }
-      note(CopyBacklog.reached(policy, selected, here, carried.isEmpty() ? there : place()));
+      note(CopyBacklog.reached(policy, selected, here, hasCopied ? place() : there));
       return next;
     }
 
     /// An unreadable snapshot must not block later ones: after some attempts the next is tried.
     ///
-    /// @return what was done, if it was
-    private Optional<String> copy(String volume, List<Volume> missing) throws IOException {
+    /// @return whether it was copied
+    private boolean copy(String volume, List<Volume> missing) throws IOException {
       var turn = attempts.failures(volume) / ATTEMPTS_IN_A_ROW % missing.size();
       var snapshot = missing.get(turn);
       var name = here.nameOf(snapshot);
@@ -287,10 +251,10 @@ public final class Replicator {
         if (stop != null) {
           throw new Refused(stop);
         }
-        var job = job(snapshot, there);
-        var copied = new CopyRun(changes, ledger, author()).copy(job, new CopyProgress());
+        new CopyRun(context.state().changes(), context.state().recorder(), author())
+            .copy(job(snapshot, there), new CopyProgress());
         attempts.succeeded(volume);
-        return Optional.of("%s %s".formatted(name, CopyRun.words(job, copied)));
+        return true;
       } catch (StorageFailure failure) {
         if (!isAbandoned() && !isGone(failure, snapshot)) {
           attempts.failed(volume, "%s: %s".formatted(name, failure.getMessage()));
@@ -300,18 +264,18 @@ public final class Replicator {
         LOG.log(System.Logger.Level.WARNING, () -> "%s was not copied".formatted(name), bug);
         attempts.failed(volume, "%s: the copy ended unexpectedly: %s".formatted(name, bug));
       }
-      return Optional.empty();
+      return false;
     }
 
     private CopyRun.Job job(Volume snapshot, CopyTarget there) throws Refused {
       var run = Objects.requireNonNull(SnapshotTags.run(snapshot.tags()));
       return CopyRun.Job.of(
-          host,
+          context.host(),
           here,
           snapshot,
           there,
-          there.freeName(host.name(), snapshot.name()),
-          SnapshotTags.ofCopy(VolumeSelection.facts(snapshot, false), run, copies.id()),
+          there.freeName(context.name(), snapshot.name()),
+          SnapshotTags.ofCopy(VolumeSelection.facts(snapshot), run, copies.id()),
           copies.id());
     }
 
@@ -326,7 +290,7 @@ public final class Replicator {
     private boolean isGone(StorageFailure failure, Volume snapshot) {
       try {
         return failure instanceof NotFound
-            && host.system().outline().volume(snapshot.uuid()).isEmpty();
+            && context.system().outline().volume(snapshot.uuid()).isEmpty();
       } catch (StorageFailure unknown) {
         return false; // the first failure is told
       }
@@ -334,8 +298,8 @@ public final class Replicator {
 
     /// Whether the copy should stop.
     private boolean isAbandoned() {
-      return stopping.getAsBoolean()
-          || configuration.get().policies().stream()
+      return context.isStopping()
+          || context.configuration().policies().stream()
               .flatMap(any -> any.copies().stream())
               .noneMatch(any -> any.id().equals(copies.id()));
     }
@@ -344,7 +308,7 @@ public final class Replicator {
     private final class CopyProgress implements Progress {
       @Override
       public void report(String what, long done, long total) {
-        alive.run();
+        Heartbeat.progress();
       }
 
       @Override
@@ -366,7 +330,7 @@ public final class Replicator {
         if (run != null
             && run.policy().equals(copies.id())
             && OwnTags.isArriving(half.tags())
-            && SnapshotTags.isFrom(host.name(), half.tags())
+            && SnapshotTags.isFrom(context.name(), half.tags())
             && OwnTags.copiedIn(half.tags()).filter(wanted::contains).isEmpty()) {
           remove(there.host(), copies.id(), half, "would not be kept any more");
         }
@@ -376,7 +340,7 @@ public final class Replicator {
     /// Releases the holds of volumes that the policy no longer selects.
     private void releaseUnselected(Set<String> selected, Set<String> missing) throws IOException {
       for (var snapshot : CopyBacklog.made(policy, here)) {
-        var facts = VolumeSelection.facts(snapshot, false);
+        var facts = VolumeSelection.facts(snapshot);
         if (facts.holds().contains(copies.id())
             && !selected.contains(facts.volume())
             && !missing.contains(facts.volume())) {
@@ -388,11 +352,11 @@ public final class Replicator {
     /// Records the time up to which replication is complete.
     private void note(Optional<Instant> reached) {
       var task = Task.copy(copies.id());
-      var now = time.instant();
-      var known = history.handledUpTo(task, host.name(), now);
+      var now = context.now();
+      var known = context.history().handledUpTo(task, context.name(), now);
       var upTo = reached.orElse(NEVER);
       if (!known.equals(upTo)) {
-        history.settle(task, host.name(), upTo, List.of());
+        context.history().settle(task, context.name(), upTo, List.of());
       }
     }
 
@@ -405,16 +369,8 @@ public final class Replicator {
               reasons.add(
                   "%s is a classic snapshot, and only thin ones can be copied: leave its volume out of this policy"
                       .formatted(here.nameOf(classic))));
-      if (reasons.isEmpty()) {
-        troubles.clear(host.name(), Trouble.Kind.COPY_FAILED, copies.id());
-      } else {
-        troubles.report(
-            host.name(),
-            Trouble.Kind.COPY_FAILED,
-            copies.id(),
-            String.join("; ", reasons),
-            time.instant());
-      }
+      var reason = reasons.isEmpty() ? null : String.join("; ", reasons);
+      context.trouble(Trouble.Kind.COPY_FAILED, copies.id(), reason);
     }
   }
 }

@@ -2,8 +2,8 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.policies.RetentionPlan.Verdict;
 import io.lumeo.policies.SnapshotFacts;
-import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Volume;
 import java.time.Duration;
 import java.time.Instant;
@@ -82,6 +82,6 @@ public record RetentionExplanation(List<Line> lines, List<String> warnings) {
 
   /// A copy names its source volume itself.
   private static Optional<String> volumeElsewhere(Inventory inventory, SnapshotFacts copy) {
-    return inventory.volume(copy.uuid()).map(Volume::tags).map(SnapshotTags::from);
+    return inventory.volume(copy.uuid()).map(Volume::tags).flatMap(OwnTags::copiedFromIn);
   }
 }

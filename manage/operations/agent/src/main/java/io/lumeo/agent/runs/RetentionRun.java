@@ -1,10 +1,7 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ActionResult;
-import io.lumeo.agent.ChangeService;
-import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.Intent;
-import io.lumeo.configuration.TrashSettings;
+import io.lumeo.agent.RunContext;
 import io.lumeo.policies.Retention;
 import io.lumeo.policies.RetentionPlan;
 import io.lumeo.policies.SnapshotFacts;
@@ -22,9 +19,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /// Deletes the snapshots that a policy no longer keeps, following [#plan]. Dry runs and
@@ -32,20 +26,10 @@ import java.util.stream.Collectors;
 public final class RetentionRun {
   private static final Set<SnapshotFacts.State> LOST = Set.of(SnapshotFacts.State.INVALID);
 
-  private final ChangeService changes;
-  private final Supplier<TrashSettings> trash;
-  private final BooleanSupplier stopping;
+  private final RunContext context;
 
-  /// @param trash how long what is deleted can be taken back, as it is configured then
-  public RetentionRun(ChangeService changes, Supplier<TrashSettings> trash) {
-    this(changes, trash, () -> false);
-  }
-
-  /// @param stopping whether the agent is about to end: then the rest is left for the next
-  RetentionRun(ChangeService changes, Supplier<TrashSettings> trash, BooleanSupplier stopping) {
-    this.changes = changes;
-    this.trash = trash;
-    this.stopping = stopping;
+  public RetentionRun(RunContext context) {
+    this.context = context;
   }
 
   /// One policy's verdict on each snapshot of a host, with reasons.
@@ -53,13 +37,13 @@ public final class RetentionRun {
   /// @param inspected the uuids of those that a verification is looking into
   /// @param clockMoved by how much the clock was set lately
   public static RetentionPlan plan(
-      ResolvedPolicy terms,
+      ResolvedPolicy policy,
       Inventory inventory,
       Set<String> inspected,
       Instant now,
       Duration clockMoved) {
     return Retention.plan(
-        VolumeSelection.snapshots(inventory, inspected), terms.retention(), now, clockMoved);
+        VolumeSelection.snapshots(inventory, inspected), policy.retention(), now, clockMoved);
   }
 
   /// Snapshots orphaned by removed policies, by policy id; no retention deletes them. Held ones are
@@ -70,7 +54,7 @@ public final class RetentionRun {
       Inventory inventory, Set<String> known) {
     var left = new TreeMap<String, List<SnapshotFacts>>();
     for (var volume : VolumeSelection.snapshotVolumes(inventory).toList()) {
-      var snapshot = VolumeSelection.facts(volume, false);
+      var snapshot = VolumeSelection.facts(volume);
       var run = SnapshotTags.run(volume.tags()); // none of another installation's
       if (run != null
           && run.policy().equals(snapshot.owner())
@@ -93,104 +77,55 @@ public final class RetentionRun {
   ///
   /// @param left of it, from [#leftBehind]
   /// @throws IOException if it cannot be recorded; nothing more is deleted then
-  public RunReport runLeftBehind(HostSetup host, Inventory inventory, List<SnapshotFacts> left)
-      throws IOException {
-    var report = new RunReport.Builder();
+  public RunReport runLeftBehind(Inventory inventory, List<SnapshotFacts> left) throws IOException {
+    var report = new RunReport();
     for (var snapshot : left) {
       if (LOST.containsAll(snapshot.states())) {
-        report.add(
-            snapshot.name(),
-            delete(host, inventory, snapshot, "policy:" + snapshot.owner(), "its policy is gone"));
+        report.add(snapshot.name(), delete(inventory, snapshot, "its policy is gone"));
       }
     }
-    return report.build();
+    return report;
   }
 
-  /// Applies retention after the snapshots of `made`. They count in a dry run too, so that it shows
-  /// what the real run would delete.
+  /// Reads the host and deletes what is not kept, the oldest first.
   ///
-  /// @param made the results of the policy's snapshots just before
   /// @throws StorageFailure if the host cannot be looked at
-  /// @throws IOException if it cannot be recorded
-  public RunReport runAfter(
-      RunReport made,
-      HostSetup host,
-      ResolvedPolicy terms,
-      Set<String> inspected,
-      Instant now,
-      Duration clockMoved)
-      throws StorageFailure, IOException {
-    var inventory = host.system().outline();
-    var snapshots = new ArrayList<>(VolumeSelection.snapshots(inventory, inspected));
+  /// @throws IOException if it cannot be recorded; nothing more is deleted then
+  public RunReport run(ResolvedPolicy policy) throws StorageFailure, IOException {
+    return runAfter(new RunReport(), policy);
+  }
+
+  /// The same after the snapshots of `made`. They count in a dry run too, so that it shows what the
+  /// real run would delete.
+  RunReport runAfter(RunReport made, ResolvedPolicy policy) throws StorageFailure, IOException {
+    var now = context.now();
+    var inventory = context.system().outline();
+    var snapshots = new ArrayList<>(VolumeSelection.snapshots(inventory, context.inspected()));
     for (var line : made.lines()) {
       if (line.result() instanceof ActionResult.Would(var plan)
           && plan.change() instanceof Change.CreateSnapshot change) {
-        snapshots.add(wouldBe(terms, change, now));
+        snapshots.add(SnapshotFacts.planned(change.name(), change.volume(), now, policy.id()));
       }
     }
-    return run(
-        host, terms, inventory, Retention.plan(snapshots, terms.retention(), now, clockMoved));
-  }
-
-  private static SnapshotFacts wouldBe(
-      ResolvedPolicy terms, Change.CreateSnapshot change, Instant now) {
-    return new SnapshotFacts(
-        change.name(),
-        change.name(),
-        change.volume(),
-        now,
-        terms.id(),
-        new TreeSet<>(),
-        Set.of(),
-        new TreeSet<>());
-  }
-
-  /// Does what the plan says, the oldest first.
-  ///
-  /// @param inventory what the plan was made from
-  /// @throws IOException if it cannot be recorded; nothing more is deleted then
-  public RunReport run(
-      HostSetup host, ResolvedPolicy terms, Inventory inventory, RetentionPlan plan)
-      throws IOException {
-    var report = new RunReport.Builder();
+    var plan = Retention.plan(snapshots, policy.retention(), now, context.clockMoved().get());
+    var report = new RunReport();
     for (var verdict : plan.verdicts().reversed()) {
-      if (!verdict.keep() && !stopping.getAsBoolean()) {
-        report.add(
-            verdict.snapshot().name(),
-            delete(
-                host,
-                inventory,
-                verdict.snapshot(),
-                terms.actor(),
-                String.join("; ", verdict.reasons())));
+      if (!verdict.keep() && !context.isStopping()) {
+        var reason = String.join("; ", verdict.reasons());
+        report.add(verdict.snapshot().name(), delete(inventory, verdict.snapshot(), reason));
       }
     }
-    return report.build();
+    return report;
   }
 
-  private ActionResult delete(
-      HostSetup host, Inventory inventory, SnapshotFacts snapshot, String actor, String reason)
+  private ActionResult delete(Inventory inventory, SnapshotFacts snapshot, String reason)
       throws IOException {
-    var classic =
-        inventory
-            .volume(snapshot.uuid())
-            .map(volume -> volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT)
-            .orElse(false);
-    return changes.attempt(
-        host.system(),
-        Intent.scheduled(actor, "snapshot.delete", host.name(), snapshot.uuid()),
-        new Change.Trash(snapshot.uuid(), classic ? trash.get().classic() : trash.get().thin()),
+    var trash = context.configuration().trash();
+    var kind = inventory.volume(snapshot.uuid()).map(Volume::kind).orElse(null);
+    var timeToLive = kind == Volume.Kind.CLASSIC_SNAPSHOT ? trash.classic() : trash.thin();
+    return context.attempt(
+        context.intent("policy:" + snapshot.owner(), "snapshot.delete", snapshot.uuid()),
+        new Change.Trash(snapshot.uuid(), timeToLive),
         "%s: %s".formatted(snapshot.name(), reason));
-  }
-
-  /// Looks at the host and deletes what is not kept.
-  ///
-  /// @throws StorageFailure if the host cannot be looked at
-  /// @throws IOException if it cannot be recorded
-  public RunReport run(
-      HostSetup host, ResolvedPolicy terms, Set<String> inspected, Instant now, Duration clockMoved)
-      throws StorageFailure, IOException {
-    var inventory = host.system().outline();
-    return run(host, terms, inventory, plan(terms, inventory, inspected, now, clockMoved));
   }
 }

@@ -2,33 +2,28 @@ package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.RunRecord;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
-/// The results of a run, one line per action.
-public record RunReport(List<Line> lines) {
+/// The results of a run, one line per action. For one thread.
+public final class RunReport {
+  private final List<Line> lines = new ArrayList<>();
 
   /// The result of one action.
   ///
   /// @param object what it is about, as people name it
   public record Line(String object, ActionResult result) {}
 
-  public RunReport {
-    lines = List.copyOf(lines);
+  public List<Line> lines() {
+    return Collections.unmodifiableList(lines);
   }
 
-  /// Gathers lines.
-  static final class Builder {
-    private final List<Line> lines = new ArrayList<>();
-
-    ActionResult add(String object, ActionResult result) {
-      lines.add(new Line(object, result));
-      return result;
-    }
-
-    RunReport build() {
-      return new RunReport(lines);
-    }
+  /// Adds a line, and returns its result.
+  ActionResult add(String object, ActionResult result) {
+    lines.add(new Line(object, result));
+    return result;
   }
 
   /// How the run ended. What is unsupported does not count, unless there was nothing else.
@@ -50,6 +45,10 @@ public record RunReport(List<Line> lines) {
     return tried.stream().allMatch(line -> line.result() instanceof ActionResult.Refused)
         ? RunRecord.Result.REFUSED
         : RunRecord.Result.FAILED;
+  }
+
+  RunRecord.End endedAt(Instant at) {
+    return new RunRecord.End(at, result(), detail());
   }
 
   /// Whether anything may be different than before: something was done, or tried.

@@ -1,8 +1,8 @@
 package io.lumeo.agent.runs;
 
+import io.lumeo.agent.RunContext;
 import io.lumeo.alerts.Quantity;
 import io.lumeo.configuration.SnapshotSettings;
-import io.lumeo.configuration.TrashSettings;
 import io.lumeo.policies.Admission;
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.MinimumFree;
@@ -15,14 +15,11 @@ import io.lumeo.policies.StoreSizing;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
-import java.util.OptionalLong;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// The decision whether and how a run snapshots one volume.
@@ -31,40 +28,37 @@ sealed interface SnapshotChoice {
   /// Create the snapshot.
   record Make(Change.CreateSnapshot change, String reason) implements SnapshotChoice {}
 
-  /// The run created it before it was interrupted. One in the trash belongs to an incomplete group
-  /// and is being removed.
-  record Made(Volume snapshot) implements SnapshotChoice {}
-
   /// Do not create it.
   record Refused(String reason) implements SnapshotChoice {}
 
   /// Purge this snapshot, read the inventory, and decide again.
   record DeleteFirst(SnapshotFacts snapshot, String reason) implements SnapshotChoice {}
 
-  /// The inputs of the decision.
+  /// Decides, and changes nothing.
   ///
-  /// @param snapshots of the host, for all questions about the same inventory
-  /// @param promisedBytes the group space that earlier snapshots of the run will take
-  /// @param changedBytesPerHour how much of the volume is overwritten in an hour, if it is known
-  /// @param trash how long what policies delete can be taken back
-  record Question(
-      ResolvedPolicy terms,
+  /// @param promisedBytes the space in the volume's pool that earlier snapshots of the run will
+  ///   take
+  static SnapshotChoice of(
+      RunContext context,
+      ResolvedPolicy policy,
       RunKey key,
-      Inventory inventory,
-      HostSnapshots snapshots,
+      HostSnapshots host,
       Volume volume,
-      long promisedBytes,
-      OptionalLong changedBytesPerHour,
-      TrashSettings trash,
-      Instant now) {}
-
-  /// Chooses. A pure function.
-  static SnapshotChoice of(Question question) {
-    return new Chooser(question).choose();
+      long promisedBytes) {
+    return new Chooser(context, policy, key, host.inventory(), volume, host.of(volume.uuid()))
+        .choose(promisedBytes);
   }
 
   /// The choice for one volume.
-  final class Chooser {
+  ///
+  /// @param snapshots those of the volume
+  record Chooser(
+      RunContext context,
+      ResolvedPolicy policy,
+      RunKey key,
+      Inventory inventory,
+      Volume volume,
+      List<SnapshotFacts> snapshots) {
     /// Store size as a percentage of the expected changes.
     private static final int SAFETY_PERCENT = 200;
 
@@ -74,42 +68,22 @@ sealed interface SnapshotChoice {
     /// What a classic snapshot leaves free in its group.
     private static final Amount GROUP_RESERVE = new Amount.Percent(5);
 
-    private final Question question;
-    private final ResolvedPolicy terms;
-    private final SnapshotSettings settings;
-    private final Volume volume;
-
-    /// Those of the volume.
-    private final List<SnapshotFacts> snapshots;
-
-    Chooser(Question question) {
-      this.question = question;
-      this.terms = question.terms();
-      this.settings = terms.settings().snapshot();
-      this.volume = question.volume();
-      this.snapshots = question.snapshots().of(volume.uuid());
-    }
-
-    SnapshotChoice choose() {
-      var made = question.snapshots().of(volume.uuid(), question.key());
-      if (made.isPresent()) {
-        return new Made(made.get());
-      }
-      var stop = Retention.reasonToStop(snapshots, terms.retention(), volume.uuid());
+    private SnapshotChoice choose(long promisedBytes) {
+      var stop = Retention.reasonToStop(snapshots, policy.retention(), volume.uuid());
       if (stop != null) {
         return new Refused(stop);
       }
-      var pool = question.inventory().pool(volume.pool());
+      var pool = inventory.pool(volume.pool());
       if (pool.isEmpty()) {
         return new Refused("nobody knows what %s draws from".formatted(volume.name()));
       }
-      var noRoom = question.inventory().snapshotNames(volume.pool()).whyNoRoom();
+      var noRoom = inventory.snapshotNames(volume.pool()).whyNoRoom();
       if (noRoom.isPresent()) {
         return new Refused(noRoom.get() + "; give it a shorter name");
       }
       var thin = volume.can(Capability.THIN_SNAPSHOT);
-      return switch (settings.kind()) {
-        case AUTO -> thin ? thin(pool.get()) : classic(pool.get());
+      return switch (settings().kind()) {
+        case AUTO -> thin ? thin(pool.get()) : classic(pool.get(), promisedBytes);
         case THIN ->
             thin
                 ? thin(pool.get())
@@ -121,7 +95,7 @@ sealed interface SnapshotChoice {
                 ? new Refused(
                     "%s is thin, and a classic snapshot of it would slow each of its writes; let the policy take thin ones"
                         .formatted(volume.name()))
-                : classic(pool.get());
+                : classic(pool.get(), promisedBytes);
       };
     }
 
@@ -135,11 +109,11 @@ sealed interface SnapshotChoice {
         return notNow(admission);
       }
       var scarce =
-          terms.settings().minimumFree().isPresent() ? null : overProvisioningRefusal(pool);
+          policy.settings().minimumFree().isPresent() ? null : overProvisioningRefusal(pool);
       if (scarce == null) {
         return make(null, "as configured");
       }
-      return switch (terms.settings().overProvisioning().action()) {
+      return switch (policy.settings().overProvisioning().action()) {
         case WARN -> make(null, "as configured; warning: " + scarce);
         case REFUSE -> new Refused(scarce);
       };
@@ -147,33 +121,41 @@ sealed interface SnapshotChoice {
 
     /// Why the over-provisioning limits forbid another snapshot, or null.
     private @Nullable String overProvisioningRefusal(Pool pool) {
-      var free = new Amount.Percent(terms.settings().overProvisioning().freePercent());
+      var free = new Amount.Percent(policy.settings().overProvisioning().freePercent());
       return SnapshotAdmission.minimumFree(
                   pool.data(),
                   new MinimumFree(free, MinimumFree.Action.REFUSE),
                   List.of(),
                   snapshots,
-                  terms.retention(),
-                  question.now())
+                  policy.retention(),
+                  context.now())
               instanceof Admission.Refused(var reason, _)
           ? "in pool %s %s".formatted(pool.name(), reason)
           : null;
     }
 
-    private SnapshotChoice classic(Pool group) {
+    private SnapshotChoice classic(Pool group, long promisedBytes) {
       if (!volume.can(Capability.CLASSIC_SNAPSHOT)) {
         return new Refused("no snapshot can be taken of %s".formatted(volume.name()));
       }
-      var room = withPromised(group.data());
+      var data = group.data();
+      var room =
+          new Usage(data.sizeBytes(), Math.min(data.sizeBytes(), data.usedBytes() + promisedBytes));
       var minimum = minimumFree(room);
       if (!(minimum instanceof Admission.Admitted)) {
         return notNow(minimum);
       }
       var size = storeSize(group.unitBytes());
-      var existing = question.snapshots().classicOf(volume.uuid());
+      // Including those in the trash, which still slow every write.
+      var existing =
+          inventory.volumes().stream()
+              .filter(one ->
+                  one.kind() == Volume.Kind.CLASSIC_SNAPSHOT && volume.uuid().equals(one.origin()))
+              .toList()
+              .size();
       var admission =
           SnapshotAdmission.classic(
-              volume.name(), existing, settings.perOrigin(), size.bytes(), room, GROUP_RESERVE);
+              volume.name(), existing, settings().perOrigin(), size.bytes(), room, GROUP_RESERVE);
       return admission instanceof Admission.Admitted
           ? make(
               new Change.StoreSize.Bytes(size.bytes()),
@@ -182,29 +164,24 @@ sealed interface SnapshotChoice {
           : notNow(admission);
     }
 
-    private Usage withPromised(Usage group) {
-      var used = Math.min(group.sizeBytes(), group.usedBytes() + question.promisedBytes());
-      return new Usage(group.sizeBytes(), used);
-    }
-
     private Admission minimumFree(Usage room) {
-      return terms
+      return policy
           .settings()
           .minimumFree()
           .map(rule ->
               SnapshotAdmission.minimumFree(
-                  room, rule, trashed(), snapshots, terms.retention(), question.now()))
+                  room, rule, trashed(), snapshots, policy.retention(), context.now()))
           .orElse(new Admission.Admitted());
     }
 
     /// Snapshots of the same pool that policies moved to the trash; they take space until they
     /// expire.
     private List<SnapshotFacts> trashed() {
-      return question.inventory().volumes().stream()
+      return inventory.volumes().stream()
           .filter(other ->
               other.pool().equals(volume.pool())
-                  && TrashRun.isOfPolicy(other, question.trash(), question.now()))
-          .map(other -> VolumeSelection.facts(other, false))
+                  && TrashRun.isOfPolicy(other, context.configuration().trash(), context.now()))
+          .map(VolumeSelection::facts)
           .toList();
     }
 
@@ -220,30 +197,18 @@ sealed interface SnapshotChoice {
     /// The store size that the policy sets, or enough for the changes expected until later
     /// snapshots replace this one.
     private StoreSizing storeSize(long unitBytes) {
-      var life =
-          terms.timetable().period(question.key().scheduledAt()).multipliedBy(settings.perOrigin());
+      var life = policy.timetable().period(key.scheduledAt()).multipliedBy(settings().perOrigin());
+      var store = settings().store();
+      var changed = context.forecasts().changedBytesPerHour(context.name(), volume.uuid());
+      var rate = store.isEmpty() && changed.isPresent() ? Long.valueOf(changed.getAsLong()) : null;
+      var size =
+          StoreSizing.of(
+              volume.sizeBytes(), rate, life, SAFETY_PERCENT, store.orElse(USUAL_STORE), unitBytes);
       var sizing =
-          settings
-              .store()
-              .map(store -> asConfigured(store, life, unitBytes))
-              .orElseGet(() -> foreseen(life, unitBytes));
-      return settings.storeMaximum().map(most -> atMost(sizing, most, unitBytes)).orElse(sizing);
-    }
-
-    private StoreSizing asConfigured(Amount store, Duration life, long unitBytes) {
-      var sizing = StoreSizing.of(volume.sizeBytes(), null, life, SAFETY_PERCENT, store, unitBytes);
-      return new StoreSizing(sizing.bytes(), store.words() + " as configured");
-    }
-
-    private StoreSizing foreseen(Duration life, long unitBytes) {
-      var changed = question.changedBytesPerHour();
-      return StoreSizing.of(
-          volume.sizeBytes(),
-          changed.isPresent() ? Long.valueOf(changed.getAsLong()) : null,
-          life,
-          SAFETY_PERCENT,
-          USUAL_STORE,
-          unitBytes);
+          store.isEmpty()
+              ? size
+              : new StoreSizing(size.bytes(), store.get().words() + " as configured");
+      return settings().storeMaximum().map(most -> atMost(sizing, most, unitBytes)).orElse(sizing);
     }
 
     private StoreSizing atMost(StoreSizing sizing, Amount maximum, long unitBytes) {
@@ -255,22 +220,18 @@ sealed interface SnapshotChoice {
 
     private SnapshotChoice make(Change.@Nullable StoreSize store, String reason) {
       var classes =
-          Retention.classesAt(snapshots, terms.retention(), volume.uuid(), question.now());
-      var tags = new TreeSet<>(SnapshotTags.of(question.key(), volume.uuid(), classes));
-      // The system adds this tag itself and rejects it from callers.
-      tags.remove(SnapshotTags.MANAGED);
+          Retention.classesAt(snapshots, policy.retention(), volume.uuid(), context.now());
+      var tags = SnapshotTags.of(key, volume.uuid(), classes);
+      tags.remove(OwnTags.MANAGED); // the system adds it
+      var name = inventory.snapshotNames(volume.pool()).safe(key.snapshotName(volume.name()));
       return new Make(
           new Change.CreateSnapshot(
-              volume.uuid(),
-              question
-                  .inventory()
-                  .snapshotNames(volume.pool())
-                  .safe(question.key().snapshotName(volume.name())),
-              store,
-              settings.active(),
-              settings.readOnly(),
-              tags),
+              volume.uuid(), name, store, settings().active(), settings().readOnly(), tags),
           reason);
+    }
+
+    private SnapshotSettings settings() {
+      return policy.settings().snapshot();
     }
   }
 }

@@ -1,10 +1,10 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ActionResult;
+import io.lumeo.agent.ChangeRecorder;
 import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Intent;
-import io.lumeo.agent.Ledger;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inspection;
@@ -27,23 +27,13 @@ import java.util.TreeSet;
 
 /// Manual snapshot operations: rollback, clone, file restore and holds. Each is audited under the
 /// caller's name.
-public final class SnapshotOperations {
+///
+/// @param actor who does it: `uid:0`
+/// @param source where they are: `local`, an address
+public record SnapshotOperations(
+    ChangeService changes, ChangeRecorder recorder, String actor, String source) {
   private static final DateTimeFormatter UTC =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
-
-  private final ChangeService changes;
-  private final Ledger ledger;
-  private final String actor;
-  private final String source;
-
-  /// @param actor who does it: `uid:0`
-  /// @param source where they are: `local`, an address
-  public SnapshotOperations(ChangeService changes, Ledger ledger, String actor, String source) {
-    this.changes = changes;
-    this.ledger = ledger;
-    this.actor = actor;
-    this.source = source;
-  }
 
   /// The name of the safety snapshot taken before a rollback.
   public static String safetyName(Inventory inventory, Volume volume, Instant now) {
@@ -66,10 +56,9 @@ public final class SnapshotOperations {
       Instant now,
       Progress progress)
       throws IOException {
-    return act(
-        host,
-        "volume.rollback",
-        List.of(volume.uuid(), snapshot.uuid()),
+    return changes.attempt(
+        host.system(),
+        intent(host, "volume.rollback", List.of(volume.uuid(), snapshot.uuid())),
         new Change.RollBack(
             volume.uuid(), snapshot.uuid(), keepSnapshot, safetyName(inventory, volume, now)),
         "%s becomes what %s is".formatted(volume.name(), snapshot.name()),
@@ -118,19 +107,19 @@ public final class SnapshotOperations {
       throws StorageFailure, IOException {
     var intent = intent(host, "snapshot.copy-out", List.of(request.snapshot()));
     if (changes.isDry()) {
-      ledger.note(intent, AuditResult.DRY_RUN, what);
+      recorder.note(intent, AuditResult.DRY_RUN, what);
       return new Inspection(List.of(), List.of());
     }
-    var pending = ledger.announce(intent, what);
+    var pending = recorder.announce(intent, what);
     try {
       var inspection = host.system().inspect(request, progress);
       var result = inspection.passed() ? AuditResult.DONE : AuditResult.PARTIAL;
       var words = "%s: %d copied".formatted(what, inspection.copied().size());
-      pending.end(List.of(ledger.line(intent, result, words)));
+      pending.end(List.of(recorder.line(intent, result, words)));
       return inspection;
     } catch (StorageFailure | RuntimeException failure) {
       var words = "%s: %s".formatted(what, failure.getMessage());
-      pending.end(List.of(ledger.line(intent, AuditResult.FAILED, words)));
+      pending.end(List.of(recorder.line(intent, AuditResult.FAILED, words)));
       throw failure;
     }
   }
@@ -158,29 +147,13 @@ public final class SnapshotOperations {
       Set<String> remove,
       String name)
       throws IOException {
+    var intent = intent(host, verb, List.of(snapshot.uuid()));
     if (!name.matches("[A-Za-z0-9_+.-]{1,64}")) {
-      return changes.refuse(
-          intent(host, verb, List.of(snapshot.uuid())),
-          "the name of a hold is 1 to 64 letters, digits and _+.-");
+      return changes.refuse(intent, "the name of a hold is 1 to 64 letters, digits and _+.-");
     }
-    return act(
-        host,
-        verb,
-        List.of(snapshot.uuid()),
-        new Change.SetTags(snapshot.uuid(), new TreeSet<>(add), new TreeSet<>(remove)),
-        "%s by %s".formatted(snapshot.name(), name),
-        Progress.none());
-  }
-
-  private ActionResult act(
-      HostSetup host,
-      String verb,
-      List<String> targets,
-      Change change,
-      String reason,
-      Progress progress)
-      throws IOException {
-    return changes.attempt(host.system(), intent(host, verb, targets), change, reason, progress);
+    var change = new Change.SetTags(snapshot.uuid(), new TreeSet<>(add), new TreeSet<>(remove));
+    var reason = "%s by %s".formatted(snapshot.name(), name);
+    return changes.attempt(host.system(), intent, change, reason, Progress.none());
   }
 
   private Intent intent(HostSetup host, String verb, List<String> targets) {

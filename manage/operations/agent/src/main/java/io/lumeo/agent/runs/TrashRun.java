@@ -1,9 +1,7 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ActionResult;
-import io.lumeo.agent.ChangeService;
-import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.Intent;
+import io.lumeo.agent.RunContext;
 import io.lumeo.configuration.TrashSettings;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
@@ -19,8 +17,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -35,9 +32,7 @@ public final class TrashRun {
   /// The usage from which policies' snapshots are purged early.
   private static final double NEARLY_FULL = 0.95;
 
-  private final ChangeService changes;
-  private final Supplier<TrashSettings> given;
-  private final BooleanSupplier stopping;
+  private final RunContext context;
 
   /// What could not be removed, by its uuid.
   private final Map<String, FailedPurge> failedPurges = new HashMap<>();
@@ -49,12 +44,8 @@ public final class TrashRun {
     }
   }
 
-  /// @param given how long policies let things be taken back
-  /// @param stopping whether the agent is about to end: then the rest is left for the next
-  TrashRun(ChangeService changes, Supplier<TrashSettings> given, BooleanSupplier stopping) {
-    this.changes = changes;
-    this.given = given;
-    this.stopping = stopping;
+  TrashRun(RunContext context) {
+    this.context = context;
   }
 
   /// The expired volumes in the trash that have no hold.
@@ -74,7 +65,7 @@ public final class TrashRun {
   List<Volume> purgeableEarly(Inventory inventory, Instant now) {
     return inventory.volumes().stream()
         .filter(volume ->
-            isOfPolicy(volume, given.get(), now)
+            isOfPolicy(volume, context.configuration().trash(), now)
                 && !OwnTags.isHeld(volume.tags())
                 && isNearlyFull(inventory, volume))
         .sorted(Comparator.comparing(volume -> OwnTags.trashedUntilIn(volume.tags()).orElseThrow()))
@@ -108,89 +99,59 @@ public final class TrashRun {
   ///
   /// @throws StorageFailure if the host cannot be looked at
   /// @throws IOException if it cannot be recorded
-  public RunReport run(HostSetup host, Inventory inventory, Instant now)
-      throws StorageFailure, IOException {
-    var report = new RunReport.Builder();
+  RunReport run(Inventory inventory, Instant now) throws StorageFailure, IOException {
+    var report = new RunReport();
     var expired = expired(inventory, now);
     var purgeableEarly = purgeableEarly(inventory, now);
-    failedPurges
-        .keySet()
-        .retainAll(
-            VolumeSelection.uuids(
-                Stream.of(expired, purgeableEarly).flatMap(List::stream).toList()));
+    var due = Stream.concat(expired.stream(), purgeableEarly.stream()).map(Volume::uuid);
+    failedPurges.keySet().retainAll(due.collect(Collectors.toSet()));
     for (var volume : expired) {
-      if (!stopping.getAsBoolean()) {
-        report.add(inventory.nameOf(volume), remove(host, volume, now));
+      if (!context.isStopping()) {
+        report.add(inventory.nameOf(volume), purge(volume, now));
       }
     }
-    var seen = expired.isEmpty() || purgeableEarly.isEmpty() ? inventory : host.system().outline();
+    var seen =
+        expired.isEmpty() || purgeableEarly.isEmpty() ? inventory : context.system().outline();
     for (var volume : purgeableEarly) {
       // Somebody may have restored it while those before it were purged.
-      var current = seen.volume(volume.uuid()).filter(it -> isOfPolicy(it, given.get(), now));
-      if (!stopping.getAsBoolean()
+      var current =
+          seen.volume(volume.uuid())
+              .filter(it -> isOfPolicy(it, context.configuration().trash(), now));
+      if (!context.isStopping()
           && !expired.contains(volume)
           && current.isPresent()
           && isNearlyFull(seen, volume)) {
-        report.add(inventory.nameOf(volume), removeEarly(host, volume, now));
-        seen = host.system().outline();
+        report.add(inventory.nameOf(volume), purgeEarly(volume, now));
+        seen = context.system().outline();
       }
     }
-    return report.build();
+    return report;
   }
 
-  private ActionResult remove(HostSetup host, Volume volume, Instant now) throws IOException {
+  private ActionResult purge(Volume volume, Instant now) throws IOException {
     var known = failedPurges.get(volume.uuid());
-    if (known != null && known.isRecent(now) && known.result().equals(obstacle(host, volume))) {
+    var change = new Change.Purge(volume.uuid());
+    if (known != null && known.isRecent(now) && known.result().equals(obstacle(change))) {
       return known.result();
     }
-    return noted(
-        volume,
-        now,
-        purge(
-            changes,
-            host,
-            "agent",
-            volume.uuid(),
-            volume.name() + " has had its time in the trash"));
+    return attempt(volume, change, volume.name() + " has had its time in the trash", now);
   }
 
-  private ActionResult removeEarly(HostSetup host, Volume volume, Instant now) throws IOException {
+  private ActionResult purgeEarly(Volume volume, Instant now) throws IOException {
     var known = failedPurges.get(volume.uuid());
-    return known != null && known.isRecent(now)
-        ? known.result()
-        : noted(
-            volume,
-            now,
-            removeNow(
-                changes,
-                host,
-                "agent",
-                volume.uuid(),
-                "its pool is nearly full and cannot wait until %s has had its time in the trash"
-                    .formatted(volume.name())));
+    if (known != null && known.isRecent(now)) {
+      return known.result();
+    }
+    var reason =
+        "its pool is nearly full and cannot wait until %s has had its time in the trash"
+            .formatted(volume.name());
+    return attempt(volume, new Change.Delete(volume.uuid(), true), reason, now);
   }
 
-  /// Purges a volume from the trash.
-  static ActionResult purge(
-      ChangeService changes, HostSetup host, String actor, String uuid, String reason)
+  private ActionResult attempt(Volume volume, Change change, String reason, Instant now)
       throws IOException {
-    var intent = Intent.scheduled(actor, "trash.purge", host.name(), uuid);
-    return changes.attempt(host.system(), intent, new Change.Purge(uuid), reason);
-  }
-
-  /// Removes a snapshot for good, through the trash. A dry run says only the first half.
-  static ActionResult removeNow(
-      ChangeService changes, HostSetup host, String actor, String uuid, String reason)
-      throws IOException {
-    var intent = Intent.scheduled(actor, "snapshot.delete", host.name(), uuid);
-    var trashed =
-        changes.attempt(host.system(), intent, new Change.Trash(uuid, Duration.ZERO), reason);
-    return changes.isDry() || !trashed.isGood()
-        ? trashed
-        : purge(changes, host, actor, uuid, reason);
-  }
-
-  private ActionResult noted(Volume volume, Instant now, ActionResult result) {
+    var result =
+        context.attempt(context.intent("agent", "trash.purge", volume.uuid()), change, reason);
     if (result.isGood()) {
       failedPurges.remove(volume.uuid());
     } else {
@@ -200,9 +161,9 @@ public final class TrashRun {
   }
 
   /// Why a purge would still fail, or null. Nothing is changed or recorded.
-  private static @Nullable ActionResult obstacle(HostSetup host, Volume volume) {
+  private @Nullable ActionResult obstacle(Change purge) {
     try {
-      host.system().plan(new Change.Purge(volume.uuid()));
+      context.system().plan(purge);
       return null;
     } catch (StorageFailure failure) {
       return ActionResult.notBegun(failure);

@@ -1,10 +1,7 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ActionResult;
-import io.lumeo.agent.ChangeService;
-import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.Intent;
-import io.lumeo.agent.TimeSource;
+import io.lumeo.agent.RunContext;
 import io.lumeo.configuration.TrimSettings;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Change;
@@ -18,34 +15,11 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.BooleanSupplier;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/// Trims file systems one volume at a time, and reports the bytes returned to their pools.
-public final class TrimRun {
-  private final ChangeService changes;
-  private final TimeSource time;
-  private final BooleanSupplier stopping;
-
-  public TrimRun(ChangeService changes, TimeSource time, BooleanSupplier stopping) {
-    this.changes = changes;
-    this.time = time;
-    this.stopping = stopping;
-  }
-
-  /// The result of a trim run.
-  ///
-  /// @param reclaimedBytes the drop in the trimmed volumes' usage, each at least 0; empty if
-  ///   unknown for all
-  public record Gain(RunReport report, OptionalLong reclaimedBytes) {
-
-    /// In one sentence.
-    public String detail() {
-      return reclaimedBytes.isEmpty()
-          ? report.detail()
-          : "%d bytes given back; %s".formatted(reclaimedBytes.getAsLong(), report.detail());
-    }
-  }
+/// A run that trims file systems one volume at a time, and the bytes it returned to their pools.
+public record TrimRun(RunReport report) {
 
   /// The volumes of a host that a trim is for and that can be trimmed now.
   public static List<Volume> volumes(TrimSettings settings, String host, Inventory inventory) {
@@ -59,30 +33,33 @@ public final class TrimRun {
   /// @param volumes their uuids
   /// @throws StorageFailure if the host cannot be looked at before
   /// @throws IOException if it cannot be recorded
-  public Gain run(HostSetup host, TrimSettings settings, Collection<String> volumes)
+  public static TrimRun run(RunContext context, TrimSettings settings, Collection<String> volumes)
       throws StorageFailure, IOException {
-    var before = host.system().inventory();
-    var report = new RunReport.Builder();
+    var before = context.system().inventory();
+    var report = new RunReport();
     for (var uuid : volumes) {
       var volume = before.volume(uuid);
       if (volume.isPresent()) {
-        var intent = Intent.scheduled("trim:" + settings.name(), "volume.trim", host.name(), uuid);
+        var intent = context.intent("trim:" + settings.name(), "volume.trim", uuid);
         var degraded = degraded(before, volume.get());
         report.add(
             before.nameOf(volume.get()),
             degraded.isPresent()
-                ? changes.refuse(
+                ? context.refuse(
                     intent, "it waits until this is mended: " + degraded.get().reason())
-                : changes.attempt(
-                    host.system(),
-                    intent,
-                    new Change.Trim(uuid),
-                    "as configured",
-                    new Deadline(time, settings.deadline(), stopping)));
+                : context
+                    .state()
+                    .changes()
+                    .attempt(
+                        context.system(),
+                        intent,
+                        new Change.Trim(uuid),
+                        "as configured",
+                        new Deadline(
+                            context.state().time(), settings.deadline(), context.stopping())));
       }
     }
-    var done = report.build();
-    return new Gain(done, reclaimed(done));
+    return new TrimRun(report);
   }
 
   /// A degraded or rebuilding volume gets no extra load: a trim can wait.
@@ -93,17 +70,21 @@ public final class TrimRun {
         .findFirst();
   }
 
-  private static OptionalLong reclaimed(RunReport report) {
-    var known =
-        report.lines().stream()
-            .map(RunReport.Line::result)
-            .flatMap(result ->
-                result instanceof ActionResult.Done(_, var bytes) && bytes.isPresent()
-                    ? Stream.of(bytes.getAsLong())
-                    : Stream.of())
-            .toList();
-    return known.isEmpty()
-        ? OptionalLong.empty()
-        : OptionalLong.of(known.stream().mapToLong(Long::longValue).sum());
+  /// The drop in the trimmed volumes' usage, each at least 0; empty if unknown for all.
+  public OptionalLong reclaimedBytes() {
+    return report.lines().stream()
+        .flatMapToLong(line ->
+            line.result() instanceof ActionResult.Done(_, var bytes)
+                ? bytes.stream()
+                : LongStream.of())
+        .reduce(Long::sum);
+  }
+
+  /// In one sentence.
+  public String detail() {
+    var bytes = reclaimedBytes();
+    return bytes.isEmpty()
+        ? report.detail()
+        : "%d bytes given back; %s".formatted(bytes.getAsLong(), report.detail());
   }
 }

@@ -1,9 +1,7 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.ActionResult;
-import io.lumeo.agent.HostSetup;
-import io.lumeo.agent.Intent;
-import io.lumeo.agent.Ledger;
+import io.lumeo.agent.RunContext;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
@@ -38,21 +36,21 @@ public final class VerificationRun {
   private static final Pattern OWN_FOLDER =
       Pattern.compile("/(?:.+/)?" + FOLDER + "[A-Za-z0-9]{10}");
 
-  private final Ledger ledger;
-  private final Set<String> inspected;
+  private final RunContext context;
+  private final Progress progress;
 
-  /// @param inspected the shared set of uuids under verification, which protects them from deletion
-  public VerificationRun(Ledger ledger, Set<String> inspected) {
-    this.ledger = ledger;
-    this.inspected = inspected;
+  /// @param progress may cancel it
+  public VerificationRun(RunContext context, Progress progress) {
+    this.context = context;
+    this.progress = progress;
   }
 
   /// A policy's newest usable snapshot of a volume.
   public static Optional<SnapshotFacts> newest(
-      Inventory inventory, ResolvedPolicy terms, String volume) {
+      Inventory inventory, ResolvedPolicy policy, String volume) {
     return VolumeSelection.snapshots(inventory, Set.of()).stream()
         .filter(snapshot ->
-            terms.id().equals(snapshot.owner())
+            policy.id().equals(snapshot.owner())
                 && volume.equals(snapshot.volume())
                 && isUsable(snapshot))
         .max(Comparator.comparing(VerificationRun::createdAt));
@@ -72,17 +70,12 @@ public final class VerificationRun {
   ///
   /// @throws StorageFailure if the host cannot be looked at
   /// @throws IOException if it cannot be recorded
-  public RunReport run(
-      HostSetup host,
-      ResolvedPolicy terms,
-      VerificationSettings settings,
-      Set<String> volumes,
-      Progress progress)
+  RunReport run(ResolvedPolicy policy, VerificationSettings settings, Set<String> volumes)
       throws StorageFailure, IOException, InterruptedException {
-    var report = new RunReport.Builder();
-    var inventory = host.system().outline();
+    var report = new RunReport();
+    var inventory = context.system().outline();
     for (var uuid : volumes) {
-      var snapshot = newest(inventory, terms, uuid);
+      var snapshot = newest(inventory, policy, uuid);
       var name =
           inventory
               .volume(uuid)
@@ -90,24 +83,22 @@ public final class VerificationRun {
               .or(() -> snapshot.map(SnapshotFacts::name)) // of a volume that another host has
               .orElse(uuid);
       if (snapshot.isEmpty()) {
-        var intent = Intent.scheduled(terms.actor(), "snapshot.verify", host.name(), uuid);
-        var reason = "policy %s has no snapshot of %s to verify".formatted(terms.id(), name);
-        ledger.note(intent, AuditResult.FAILED, reason);
+        var intent = context.intent(policy.actor(), "snapshot.verify", uuid);
+        var reason = "policy %s has no snapshot of %s to verify".formatted(policy.id(), name);
+        context.state().recorder().note(intent, AuditResult.FAILED, reason);
         report.add(name, new ActionResult.Failed(reason, false));
       } else {
         report.add(
             name,
             verify(
-                host,
-                terms.actor(),
+                policy.actor(),
                 snapshot.get().uuid(),
                 snapshot.get().name(),
                 settings.sentinels().stream().map(Path::toString).toList(),
-                settings.manifest(),
-                progress));
+                settings.manifest()));
       }
     }
-    return report.build();
+    return report;
   }
 
   /// Verifies one snapshot.
@@ -115,48 +106,37 @@ public final class VerificationRun {
   /// @param actor who wants it
   /// @throws IOException if it cannot be recorded
   public ActionResult verify(
-      HostSetup host,
-      String actor,
-      String uuid,
-      String name,
-      List<String> sentinels,
-      Optional<Path> manifest,
-      Progress progress)
+      String actor, String uuid, String name, List<String> sentinels, Optional<Path> manifest)
       throws IOException, InterruptedException {
-    var intent = Intent.scheduled(actor, "snapshot.verify", host.name(), uuid);
-    var look = ledger.beginLook(intent, uuid, "looking into " + name);
-    inspected.add(uuid);
+    var intent = context.intent(actor, "snapshot.verify", uuid);
+    var look = context.state().recorder().beginRead(intent, uuid, "looking into " + name);
+    context.inspected().add(uuid);
     ActionResult result;
     try {
-      result = looked(host, uuid, name, sentinels, manifest, progress);
+      result = looked(uuid, name, sentinels, manifest);
     } catch (StorageFailure.Unsupported cannotLook) {
       result = notVerifiable(name, cannotLook.getMessage());
     } catch (StorageFailure | RuntimeException failure) {
       // Whatever a driver throws, the record says that nothing was proven.
       result = new ActionResult.Failed("%s: %s".formatted(name, failure.getMessage()), false);
     } catch (InterruptedException stopped) {
-      ledger.endLook(look, AuditResult.FAILED, name + ": it was interrupted");
+      context.state().recorder().endRead(look, AuditResult.FAILED, name + ": it was interrupted");
       throw stopped;
     } finally {
-      inspected.remove(uuid);
+      context.inspected().remove(uuid);
     }
-    ledger.endLook(look, result.auditResult(), result.words());
+    context.state().recorder().endRead(look, result.auditResult(), result.words());
     return result;
   }
 
   private ActionResult looked(
-      HostSetup host,
-      String uuid,
-      String name,
-      List<String> sentinels,
-      Optional<Path> manifest,
-      Progress progress)
+      String uuid, String name, List<String> sentinels, Optional<Path> manifest)
       throws StorageFailure, InterruptedException {
     var sums = Map.<String, String>of();
     var findings = new ArrayList<Finding>();
     if (manifest.isPresent()) {
       try {
-        sums = Manifest.read(copiedOut(host, uuid, manifest.get(), progress));
+        sums = Manifest.read(copiedOut(uuid, manifest.get()));
       } catch (StorageFailure.Unsupported cannotLook) {
         findings.add(
             new Finding("read the manifest", Verdict.NOT_VERIFIABLE, cannotLook.getMessage()));
@@ -168,22 +148,21 @@ public final class VerificationRun {
       }
     }
     var request = new InspectionRequest(uuid, true, sentinels, sums, List.of(), null);
-    var inspection = host.system().inspect(request, progress);
+    var inspection = context.system().inspect(request, progress);
     findings.addAll(inspection.findings());
     if (inspection.recognisedNothing() && inspection.verdict() != Verdict.FAILED) {
-      lostSinceEarlier(host, uuid, progress).ifPresent(findings::add);
+      lostSinceEarlier(uuid).ifPresent(findings::add);
     }
     return judged(name, new Inspection(findings, List.of()));
   }
 
   /// Tells a destroyed signature from raw data by earlier snapshots: the previous one, and the
   /// oldest in case several are damaged.
-  private Optional<Finding> lostSinceEarlier(HostSetup host, String uuid, Progress progress)
-      throws StorageFailure {
-    var earlier = earlier(host.system().outline(), uuid);
+  private Optional<Finding> lostSinceEarlier(String uuid) throws StorageFailure {
+    var earlier = earlier(context.system().outline(), uuid);
     var witnesses = earlier.size() > 2 ? List.of(earlier.getFirst(), earlier.getLast()) : earlier;
     for (var witness : witnesses.reversed()) {
-      if (hasSignature(host, witness.uuid(), progress)) {
+      if (hasSignature(witness.uuid())) {
         return Optional.of(
             new Finding(
                 "compare with " + witness.name(),
@@ -211,13 +190,12 @@ public final class VerificationRun {
         .toList();
   }
 
-  private boolean hasSignature(HostSetup host, String uuid, Progress progress)
-      throws StorageFailure {
+  private boolean hasSignature(String uuid) throws StorageFailure {
     // Any path will do: whether it is there or not, the answer says if something was recognised.
     var request = new InspectionRequest(uuid, false, List.of("/etc"), Map.of(), List.of(), null);
-    boolean isNotedHere = inspected.add(uuid);
+    boolean isNotedHere = context.inspected().add(uuid);
     try {
-      return !host.system().inspect(request, progress).recognisedNothing();
+      return !context.system().inspect(request, progress).recognisedNothing();
     } catch (StorageFailure.Unsupported encrypted) {
       return true;
     } catch (StorageFailure.Cancelled e) {
@@ -227,7 +205,7 @@ public final class VerificationRun {
       return false;
     } finally {
       if (isNotedHere) {
-        inspected.remove(uuid);
+        context.inspected().remove(uuid);
       }
     }
   }
@@ -248,8 +226,7 @@ public final class VerificationRun {
                 ? "%s can be read: %d checks passed".formatted(name, passed)
                 : "%s is verified in part: %d checks passed; not verifiable: %s"
                     .formatted(name, passed, unchecked);
-        yield new ActionResult.Done(
-            new Outcome("", Outcome.Result.DONE, List.of(), List.of(effect), List.of()));
+        yield new ActionResult.Done(Outcome.Result.DONE, effect);
       }
     };
   }
@@ -265,18 +242,18 @@ public final class VerificationRun {
   }
 
   /// Reads a file of the snapshot through a temporary folder on the host.
-  private static String copiedOut(HostSetup host, String uuid, Path file, Progress progress)
-      throws StorageFailure, InterruptedException {
-    var folder = answer(host, Command.of("mktemp", "-d", "-t", FOLDER + "XXXXXXXXXX")).strip();
+  private String copiedOut(String uuid, Path file) throws StorageFailure, InterruptedException {
+    var folder = answer(Command.of("mktemp", "-d", "-t", FOLDER + "XXXXXXXXXX")).strip();
     if (!OWN_FOLDER.matcher(folder).matches()) {
       // It is removed afterwards, so it must be the one that was asked for.
       throw new StorageFailure.CommandFailed(
           "mktemp on %s made no folder of its own but says: %s"
-              .formatted(host.name(), Words.printable(folder)));
+              .formatted(context.name(), Words.printable(folder)));
     }
     try {
       var inspection =
-          host.system()
+          context
+              .system()
               .inspect(
                   new InspectionRequest(
                       uuid, false, List.of(), Map.of(), List.of(file.toString()), Path.of(folder)),
@@ -288,19 +265,18 @@ public final class VerificationRun {
         throw new IllegalArgumentException(
             "it could not be copied out: " + words(inspection.findings()));
       }
-      return answer(host, Command.of("cat", "--", inspection.copied().getFirst()));
+      return answer(Command.of("cat", "--", inspection.copied().getFirst()));
     } finally {
-      answer(host, Command.of("rm", "-rf", "--", folder));
+      answer(Command.of("rm", "-rf", "--", folder));
     }
   }
 
-  private static String answer(HostSetup host, Command command)
-      throws StorageFailure, InterruptedException {
+  private String answer(Command command) throws StorageFailure, InterruptedException {
     try {
-      var result = host.commands().run(command);
+      var result = context.host().commands().run(command);
       if (!result.succeeded()) {
         throw new StorageFailure.CommandFailed(
-            "%s failed on %s: %s".formatted(command, host.name(), result.complaint()));
+            "%s failed on %s: %s".formatted(command, context.name(), result.complaint()));
       }
       return result.stdout();
     } catch (CommandFailure failure) {

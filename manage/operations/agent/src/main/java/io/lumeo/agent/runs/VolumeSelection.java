@@ -5,7 +5,6 @@ import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
-import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -26,13 +25,9 @@ public final class VolumeSelection {
     var names = new ArrayList<String>();
     for (var pool = inventory.pool(volume.pool()); pool.isPresent(); ) {
       names.add(pool.get().name());
-      pool = parent(inventory, pool.get());
+      pool = Optional.ofNullable(pool.get().parent()).flatMap(inventory::pool);
     }
     return names;
-  }
-
-  private static Optional<Pool> parent(Inventory inventory, Pool pool) {
-    return pool.parent() == null ? Optional.empty() : inventory.pool(pool.parent());
   }
 
   /// The volumes that match any of `selectors` and none of `except`, by name. Snapshots and Lumeo's
@@ -85,8 +80,12 @@ public final class VolumeSelection {
                 && !volume.tags().contains(OwnTags.VERIFY));
   }
 
+  static SnapshotFacts facts(Volume snapshot) {
+    return facts(snapshot, false);
+  }
+
   /// A snapshot that allows no operation is merging, or in a read-only group.
-  static SnapshotFacts facts(Volume snapshot, boolean inspected) {
+  private static SnapshotFacts facts(Volume snapshot, boolean inspected) {
     return SnapshotTags.read(snapshot, snapshot.capabilities().isEmpty(), inspected);
   }
 }

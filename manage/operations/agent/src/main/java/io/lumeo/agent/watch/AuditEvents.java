@@ -45,7 +45,8 @@ final class AuditEvents {
       case "grow.delegate" -> Optional.empty(); // it only says who is to extend
       case "volume.trim" -> Optional.of(Event.Kind.TRIM);
       case "volume.rollback" -> Optional.of(Event.Kind.RESTORE);
-      case "trash.purge" -> Optional.of(Event.Kind.SNAPSHOT_DELETION);
+      case "trash.purge", "snapshot.purge", "volume.purge" ->
+          Optional.of(Event.Kind.SNAPSHOT_DELETION);
       case "volume.extend", "snapshot.extend", "pool.extend" -> Optional.of(Event.Kind.EXTENSION);
       default -> verb.startsWith("grow.") ? Optional.of(Event.Kind.EXTENSION) : Optional.empty();
     };

@@ -15,7 +15,6 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.Glob;
 import io.lumeo.configuration.ReportSettings;
 import io.lumeo.configuration.TimetableSettings;
-import io.lumeo.policies.RunFacts;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.RunPlanner;
 import io.lumeo.reports.HtmlReport;
@@ -33,9 +32,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -111,15 +108,12 @@ final class ReportRuns implements PeriodicJob {
     var plan =
         RunPlanner.plan(
             report.timetable().of(report.name()),
-            new RunFacts(
-                handled,
-                scheduled -> store.isMade(report.name(), scheduled),
-                new TreeSet<>(),
-                Set.of()),
+            handled,
+            scheduled -> store.isMade(report.name(), scheduled),
             now);
     var due = plan.run();
     if (due != null) {
-      make(current, report, due.key(), plan.handledUpTo(), now);
+      make(current, report, new RunKey(report.name(), due), plan.handledUpTo(), now);
     } else if (!plan.handledUpTo().equals(handled)) {
       store.handled(report.name(), plan.handledUpTo());
     }

@@ -6,7 +6,6 @@ import io.lumeo.agent.Monitoring;
 import io.lumeo.agent.PendingChange;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.Prefetch;
 import io.lumeo.alerts.AddressRule;
 import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.Alerting;
@@ -21,6 +20,7 @@ import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.Verification;
+import io.lumeo.commands.Command;
 import io.lumeo.commands.Commands;
 import io.lumeo.commands.LocalCommands;
 import io.lumeo.configuration.Configuration;
@@ -249,7 +249,7 @@ public final class Watch implements Monitoring {
   }
 
   @Override
-  public Prefetch prefetch(HostSetup host, boolean anew) {
+  public List<Command> prefetch(HostSetup host, boolean anew) {
     return monitors.prefetch(host, anew);
   }
 

@@ -63,7 +63,7 @@ class CopyRunTest {
   }
 
   private CopyRun run() {
-    return new CopyRun(place.changes(), place.ledger(), Author.byHand("uid:0", "anna", "local"));
+    return new CopyRun(place.changes(), place.recorder(), Author.byHand("uid:0", "anna", "local"));
   }
 
   private CopyRun.Job job(Volume snapshot) throws StorageFailure {
@@ -118,8 +118,8 @@ class CopyRunTest {
     assertThat(place.results("copy.begin")).containsExactly(AuditResult.DONE, AuditResult.DONE);
     assertThat(place.records("volume.tag").getFirst().entry().reason())
         .startsWith("alpha: by hand, by anna: ");
-    assertThat(place.ledger().open("alpha")).isEmpty();
-    assertThat(place.ledger().open("backup")).isEmpty();
+    assertThat(place.recorder().open("alpha")).isEmpty();
+    assertThat(place.recorder().open("backup")).isEmpty();
   }
 
   private static boolean isHeld(Volume volume) {

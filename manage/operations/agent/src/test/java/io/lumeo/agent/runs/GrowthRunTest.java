@@ -3,12 +3,11 @@ package io.lumeo.agent.runs;
 import static io.lumeo.agent.Workplace.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.RunContext;
 import io.lumeo.agent.Trouble;
 import io.lumeo.agent.Workplace;
-import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.GrowthSettings;
 import io.lumeo.policies.Amount;
@@ -53,7 +52,7 @@ class GrowthRunTest {
     system = new MemorySystem("host", place.time).group("vg0", 100 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB);
     home = system.thinVolume("thin", "home", 20 * GIB);
-    growth = growth(place.changes());
+    growth = growth(false);
   }
 
   @AfterEach
@@ -61,13 +60,8 @@ class GrowthRunTest {
     place.close();
   }
 
-  private GrowthRun growth(ChangeService changes) {
-    return new GrowthRun(
-        host(),
-        changes,
-        AuditIndex.view(place.state().database()),
-        place.troubles(),
-        new Foreseeing());
+  private GrowthRun growth(boolean isDry) {
+    return new GrowthRun(new RunContext(host(), place.state(isDry), new Foreseeing(), () -> false));
   }
 
   private HostSetup host() {
@@ -84,9 +78,8 @@ class GrowthRunTest {
   }
 
   private RunReport grow(GrowthRun with, String rules) throws Exception {
-    var settings = place.configure("growth:\n" + rules).growth();
-    var inventory = system.inventory();
-    return with.run(settings, inventory, place.time.instant());
+    place.configure("growth:\n" + rules);
+    return with.run(system.inventory());
   }
 
   private List<GrowthItem> items(List<GrowthSettings> settings) throws StorageFailure {
@@ -141,7 +134,8 @@ class GrowthRunTest {
       place.time.pass(Duration.ofMinutes(11));
     }
     assertThat(thin().data().sizeBytes()).isEqualTo(20 * GIB);
-    assertThat(growth.isWaiting(grow(POOLS))).as("for what somebody does on the host").isFalse();
+    grow(POOLS);
+    assertThat(growth.isWaiting()).as("for what somebody does on the host").isFalse();
     assertThat(troubles()).contains(Trouble.Kind.EXTENSION_FAILED);
     assertThat(place.results("grow.pool-data"))
         .contains(AuditResult.REFUSED)
@@ -159,7 +153,8 @@ class GrowthRunTest {
     grow(POOLS.replace("maximum: 20GiB", "maximum: 10GiB"));
     assertThat(troubles()).contains(Trouble.Kind.EXTENSION_FAILED);
 
-    growth.run(List.of(), system.inventory(), place.time.instant());
+    place.configure("");
+    growth.run(system.inventory());
     assertThat(troubles()).isEmpty();
   }
 
@@ -189,7 +184,7 @@ class GrowthRunTest {
     system = new MemorySystem("host", place.time).group("vg0", 15 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     home = system.thinVolume("thin", "home", 20 * GIB);
-    growth = growth(place.changes());
+    growth = growth(false);
     system.useMetadata("thin", GIB * 4 / 10);
     system.write(home, 9 * GIB);
 
@@ -261,7 +256,7 @@ class GrowthRunTest {
     system = new MemorySystem("host", place.time).group("vg0", 13 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     home = system.thinVolume("thin", "home", 20 * GIB);
-    growth = growth(place.changes());
+    growth = growth(false);
     forecasts = dataFullInTwoHours();
     system.write(home, 5 * GIB);
 
@@ -287,7 +282,7 @@ class GrowthRunTest {
     system = new MemorySystem("host", place.time).group("vg0", 13 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     home = system.thinVolume("thin", "home", 20 * GIB);
-    growth = growth(place.changes());
+    growth = growth(false);
     var rules = POOLS + "    spareDevices: [/dev/nothing, /dev/spare]\n";
     system.write(home, 9 * GIB);
 
@@ -312,7 +307,7 @@ class GrowthRunTest {
     system = new MemorySystem("host", place.time).group("vg0", 13 * GIB).deviceInUse("/dev/used");
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     home = system.thinVolume("thin", "home", 20 * GIB);
-    growth = growth(place.changes());
+    growth = growth(false);
     system.write(home, 9 * GIB);
 
     grow(POOLS + "    spareDevices: [/dev/used, /dev/spare]\n");
@@ -325,7 +320,7 @@ class GrowthRunTest {
     system.write(home, 2 * GIB);
     place.time.pass(Duration.ofHours(1));
     var blocked = grow(POOLS + "    spareDevices: [/dev/used, /dev/spare]\n");
-    assertThat(growth.isWaiting(blocked)).as("for room").isTrue();
+    assertThat(growth.isWaiting()).as("for room").isTrue();
     assertThat(place.troubles().of("host").getFirst().reason())
         .contains(
             "are needed; its spare /dev/used cannot be taken: /dev/used holds something; add a")
@@ -338,7 +333,7 @@ class GrowthRunTest {
     for (var name : List.of("one", "other")) {
       system.write(system.thickVolume("vg0", name, 5 * GIB), 4 * GIB + GIB / 2);
     }
-    growth = growth(place.changes());
+    growth = growth(false);
     var rules =
         """
           - {name: all, volume: vg0/*, threshold: 80%, step: 3GiB, reserve: 1GiB}
@@ -416,7 +411,7 @@ class GrowthRunTest {
   void aGroupThatCouldNotPayForTheNextStepIsSaidBeforeItIsNeeded() throws Exception {
     system = new MemorySystem("host", place.time).group("vg0", 12 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
-    growth = growth(place.changes());
+    growth = growth(false);
 
     grow(POOLS);
 
@@ -481,11 +476,11 @@ class GrowthRunTest {
 
   @Test
   void aSystemThatTakesNoOrdersIsTrouble() throws Exception {
-    var settings = place.configure("growth:\n" + DELEGATED).growth();
+    place.configure("growth:\n" + DELEGATED);
 
     var inventory = system.inventory();
     system.unreliable(new Random(1), 1, EnumSet.of(Mishap.FAILS));
-    growth.run(settings, inventory, place.time.instant());
+    growth.run(inventory);
     assertThat(troubles()).containsOnly(Trouble.Kind.AUTOEXTEND_MISCONFIGURED);
     assertThat(place.results("grow.delegate")).containsExactly(AuditResult.FAILED);
 
@@ -572,20 +567,20 @@ class GrowthRunTest {
     system.apply(
         system.plan(new Change.ExtendVolume(raw, 20 * GIB, Change.WithFileSystem.LEAVE)),
         Progress.none());
-    var settings = place.configure("growth:\n" + HOME).growth();
+    place.configure("growth:\n" + HOME);
     var inventory = system.inventory();
 
     system.unreliable(new Random(1), 1, EnumSet.of(Mishap.FAILS));
-    growth.run(settings, inventory, place.time.instant());
+    growth.run(inventory);
     assertThat(troubles()).contains(Trouble.Kind.EXTENSION_FAILED);
     place.time.pass(Duration.ofSeconds(15));
-    growth.run(settings, inventory, place.time.instant());
+    growth.run(inventory);
     assertThat(troubles()).contains(Trouble.Kind.EXTENSION_FAILED);
 
     system.reliable();
     place.time.pass(Duration.ofHours(1));
-    growth.run(settings, inventory, place.time.instant());
-    growth.run(settings, system.inventory(), place.time.instant());
+    growth.run(inventory);
+    growth.run(system.inventory());
     assertThat(troubles()).isEmpty();
   }
 
@@ -626,7 +621,7 @@ class GrowthRunTest {
       assertThat(grow(STORES + "    mode: delegate\n").lines()).isEmpty();
       place.time.pass(Duration.ofHours(1));
     }
-    growth = growth(place.changes()); // as of the next agent
+    growth = growth(false); // as of the next agent
     grow(STORES + "    mode: delegate\n");
 
     assertThat(place.records("grow.delegate"))
@@ -637,19 +632,19 @@ class GrowthRunTest {
         });
     assertThat(place.results("grow.snapshot-store")).isEmpty();
     assertThat(troubles()).isEmpty();
-    grow(growth(place.changes().dryRun(true)), STORES + "    mode: delegate\n");
+    grow(growth(true), STORES + "    mode: delegate\n");
     assertThat(place.results("grow.delegate")).containsExactly(AuditResult.DONE);
   }
 
   @Test
   void whatHasFailedIsTriedAgainAfterAWhileThatDoubles() throws Exception {
     system.write(home, 8 * GIB + 1);
-    var settings = place.configure("growth:\n" + POOLS).growth();
+    place.configure("growth:\n" + POOLS);
 
     var inventory = system.inventory();
     system.unreliable(new Random(1), 1, EnumSet.of(Mishap.FAILS));
     for (var poll = 0; poll < 4 * 60; poll++) {
-      growth.run(settings, inventory, place.time.instant());
+      growth.run(inventory);
       place.time.pass(Duration.ofSeconds(15));
     }
     // In an hour: at 0, 1, 3, 7, 15, 25, 35, 45 and 55 minutes.
@@ -660,7 +655,7 @@ class GrowthRunTest {
 
     system.reliable();
     place.time.pass(Duration.ofMinutes(10));
-    growth.run(settings, inventory, place.time.instant());
+    growth.run(inventory);
     assertThat(troubles()).isEmpty();
   }
 
@@ -670,8 +665,7 @@ class GrowthRunTest {
     system.thinPool("vg0", "thin", 10 * GIB, GIB / 2);
     home = system.thinVolume("thin", "home", 20 * GIB);
     system.write(home, 9 * GIB);
-    var report =
-        grow(growth(place.changes().dryRun(true)), POOLS + "    spareDevices: [/dev/spare]\n");
+    var report = grow(growth(true), POOLS + "    spareDevices: [/dev/spare]\n");
 
     assertThat(report.lines())
         .singleElement()

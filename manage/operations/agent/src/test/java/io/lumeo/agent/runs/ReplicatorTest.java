@@ -3,15 +3,12 @@ package io.lumeo.agent.runs;
 import static io.lumeo.agent.Workplace.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.agent.ClockWatch;
-import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.PlanRecovery;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.Trouble;
 import io.lumeo.agent.Workplace;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.TrashSettings;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Extent;
 import io.lumeo.storage.OwnTags;
@@ -34,7 +31,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -111,32 +107,13 @@ class ReplicatorTest {
 
   private Replicator copying(MemorySystem system) {
     return new Replicator(
-        Workplace.host(system),
-        name -> Optional.of(name).filter("backup"::equals).map(_ -> Workplace.host(backup)),
-        place.changes(),
-        place.ledger(),
-        place.runs(),
-        place.troubles(),
-        place.time,
-        () -> configuration,
-        () -> false,
-        () -> {});
+        place.on(Workplace.host(system)),
+        name -> Optional.of(name).filter("backup"::equals).map(_ -> Workplace.host(backup)));
   }
 
   private SnapshotScheduler protection(MemorySystem system) throws IOException {
-    var clock = ClockWatch.open(place.time, place.state().database());
-    return new SnapshotScheduler(
-        Workplace.host(system),
-        place.changes(),
-        place.ledger(),
-        place.runs(),
-        place.troubles(),
-        ForecastSource.none(),
-        place.time,
-        () -> Duration.ZERO,
-        Set.of(),
-        TrashSettings::standard,
-        () -> false);
+
+    return new SnapshotScheduler(place.on(Workplace.host(system)));
   }
 
   @AfterEach
@@ -180,15 +157,7 @@ class ReplicatorTest {
   @Test
   void copiesAreProvenToBeReadableWhereTheyAre() throws Exception {
     configure(POLICY + COPIES + "        verification: {schedule: 0 4 * * *}\n");
-    var upkeep =
-        new ScheduledMaintenance(
-            Workplace.host(backup),
-            place.changes(),
-            place.ledger(),
-            place.runs(),
-            place.time,
-            ConcurrentHashMap.newKeySet(),
-            () -> false);
+    var upkeep = new ScheduledMaintenance(place.on(Workplace.host(backup)));
     for (int day = 0; day < 3; day++) {
       nextDay();
       copy();
@@ -396,15 +365,7 @@ class ReplicatorTest {
 
   private void settle() throws Exception {
     for (var system : List.of(source, backup)) {
-      assertThat(
-              new PlanRecovery(
-                      Workplace.host(system),
-                      place.changes(),
-                      place.ledger(),
-                      place.troubles(),
-                      place.time)
-                  .settle())
-          .isTrue();
+      assertThat(new PlanRecovery(Workplace.host(system), place.state()).settle()).isTrue();
     }
   }
 

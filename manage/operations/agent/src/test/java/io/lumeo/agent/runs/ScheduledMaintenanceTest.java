@@ -7,13 +7,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.TrimGain;
 import io.lumeo.agent.Workplace;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.TrashSettings;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inspection;
@@ -33,6 +33,7 @@ import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
@@ -88,12 +89,15 @@ class ScheduledMaintenanceTest {
   }
 
   private ScheduledMaintenance upkeep() {
-    return new ScheduledMaintenance(
+    return new ScheduledMaintenance(context());
+  }
+
+  private RunContext context() {
+    return new RunContext(
         host(),
-        place.changes(),
-        place.ledger(),
-        place.runs(),
-        place.time,
+        place.state(),
+        ForecastSource.none(),
+        () -> Duration.ZERO,
         inspected,
         () -> stopping);
   }
@@ -120,19 +124,7 @@ class ScheduledMaintenanceTest {
 
   /// Until four in the morning after the policy has made its snapshot at one.
   private void untilVerification(Configuration configuration) throws Exception {
-    var protection =
-        new SnapshotScheduler(
-            host(),
-            place.changes(),
-            place.ledger(),
-            place.runs(),
-            place.troubles(),
-            ForecastSource.none(),
-            place.time,
-            () -> Duration.ZERO,
-            inspected,
-            TrashSettings::standard,
-            () -> false);
+    var protection = new SnapshotScheduler(context());
     protection.round(terms(configuration));
     upkeep().round(terms(configuration), configuration.trim());
     place.time.passUntil(Instant.parse("2026-03-02T01:00:00Z"));
@@ -225,13 +217,17 @@ class ScheduledMaintenanceTest {
 
   @Test
   void besideWhatIsNotVerifiableTheOtherSnapshotsDecide() {
-    var skipped = new RunReport.Line("windows", new ActionResult.Unsupported("it holds ntfs"));
+
     var good =
         new ActionResult.Done(
             new Outcome("", Outcome.Result.DONE, List.of(), List.of(), List.of()));
     assertThat(List.<ActionResult>of(good, new ActionResult.Failed("damaged", false)))
-        .extracting(
-            other -> new RunReport(List.of(skipped, new RunReport.Line("linux", other))).result())
+        .extracting(other -> {
+          var report = new RunReport();
+          report.add("windows", new ActionResult.Unsupported("it holds ntfs"));
+          report.add("linux", other);
+          return report.result();
+        })
         .containsExactly(RunRecord.Result.DONE, RunRecord.Result.FAILED);
   }
 
@@ -358,18 +354,11 @@ class ScheduledMaintenanceTest {
     var configuration = verified("");
     untilVerification(configuration);
     var snapshot = VolumeSelection.snapshotVolumes(system.inventory()).findFirst().orElseThrow();
-    var run = new VerificationRun(place.ledger(), inspected);
+    var run = new VerificationRun(context(), Progress.none());
     for (var mishap : List.of(Mishap.ANSWERS_GARBAGE, Mishap.IS_NOT_REACHED)) {
       system.unreliable(new Random(1), 1, EnumSet.of(mishap));
       var result =
-          run.verify(
-              host(),
-              "uid:0",
-              snapshot.uuid(),
-              snapshot.name(),
-              List.of(),
-              java.util.Optional.empty(),
-              Progress.none());
+          run.verify("uid:0", snapshot.uuid(), snapshot.name(), List.of(), Optional.empty());
       assertThat(result.isGood()).isFalse();
       system.reliable();
     }
@@ -452,9 +441,7 @@ class ScheduledMaintenanceTest {
         .forEach((Volume volume) -> names.add(volume.name()));
     assertThat(names).containsExactly("home");
     system.setMounted(home, false);
-    var gain =
-        new TrimRun(place.changes(), place.time, () -> false)
-            .run(host(), configuration.trim().getFirst(), List.of(home, "nothing"));
+    var gain = TrimRun.run(context(), configuration.trim().getFirst(), List.of(home, "nothing"));
     assertThat(gain.report().result()).isEqualTo(RunRecord.Result.REFUSED);
     assertThat(gain.detail()).contains("home is not mounted");
   }
@@ -473,12 +460,13 @@ class ScheduledMaintenanceTest {
                 """)
             .trim()
             .getFirst();
-    var trim = new TrimRun(place.changes(), place.time, () -> false);
+
     system.setHealth("thin", new Health(Health.State.DEGRADED, "thin has lost one of its copies"));
-    assertThat(trim.run(host(), weekly, List.of(home)).detail()).contains("lost one of its copies");
+    assertThat(TrimRun.run(context(), weekly, List.of(home)).detail())
+        .contains("lost one of its copies");
     assertThat(place.results("volume.trim")).containsExactly(AuditResult.REFUSED);
     system.setHealth("thin", Health.ok());
-    assertThat(trim.run(host(), weekly, List.of(home)).report().result())
+    assertThat(TrimRun.run(context(), weekly, List.of(home)).report().result())
         .isEqualTo(RunRecord.Result.DONE);
   }
 }

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.AdmissionCheck;
-import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.Trouble;
@@ -16,7 +16,7 @@ import io.lumeo.agent.Workplace;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
-import io.lumeo.configuration.TrashSettings;
+import io.lumeo.policies.GrowthTarget;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Change;
@@ -37,6 +37,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
@@ -84,8 +86,6 @@ class SnapshotSchedulerTest {
         }));
   }
 
-  private TrashSettings trashed = TrashSettings.standard();
-
   /// From the first of March on.
   private void runNightly(SnapshotScheduler protection, List<ResolvedPolicy> terms, int lastDay)
       throws Exception {
@@ -102,17 +102,13 @@ class SnapshotSchedulerTest {
 
   private SnapshotScheduler protection(HostSetup host) {
     return new SnapshotScheduler(
-        host,
-        place.changes(),
-        place.ledger(),
-        place.runs(),
-        place.troubles(),
-        ForecastSource.none(),
-        place.time,
-        () -> clockMoved,
-        inspected,
-        () -> trashed,
-        () -> isStopping);
+        new RunContext(
+            host,
+            place.state(),
+            ForecastSource.none(),
+            () -> clockMoved,
+            inspected,
+            () -> isStopping));
   }
 
   private List<ResolvedPolicy> policies(String policies) {
@@ -170,7 +166,7 @@ class SnapshotSchedulerTest {
         .get()
         .satisfies(run -> {
           assertThat(run.scheduledAt()).isEqualTo("2026-03-02T01:00:00Z");
-          assertThat(run.took()).contains(Duration.ZERO);
+          assertThat(run.end().orElseThrow().at()).isEqualTo(run.begunAt());
           assertThat(run.succeeded()).isTrue();
         });
   }
@@ -204,7 +200,7 @@ class SnapshotSchedulerTest {
   void whatIsDeletedIsInTheTrashForAsLongAsIsConfigured() throws Exception {
     var terms = nightly();
     var protection = protection();
-    trashed = place.configure("trash: {thin: 3h, classic: 0s}").trash();
+    place.configure("trash: {thin: 3h, classic: 0s}");
     runNightly(protection, terms, 5);
     var until =
         system.inventory().volumes().stream()
@@ -276,8 +272,7 @@ class SnapshotSchedulerTest {
     var before = system.inventory();
     system.apply(system.plan(new Change.RestoreFromTrash(uuids.getLast())), Progress.none());
 
-    new TrashRun(place.changes(), () -> trashed, () -> false)
-        .run(host(), before, place.time.instant());
+    new TrashRun(place.on(host())).run(before, place.time.instant());
 
     assertThat(names()).containsExactly("wanted");
   }
@@ -289,15 +284,13 @@ class SnapshotSchedulerTest {
     runNightly(protection, terms, 4);
     at("2026-03-05T01:00:00Z");
     var key = new RunKey("nightly", Instant.parse("2026-03-05T01:00:00Z"));
-    var dry = run(place.changes().dryRun(true), terms.getFirst(), key, Set.of(home));
+    var dry = run(true, terms.getFirst(), key, Set.of(home));
     assertThat(dry.lines())
         .singleElement()
         .satisfies(line ->
             assertThat(line.result().words())
                 .isEqualTo("would take the thin snapshot home-nightly-20260305T010000Z"));
-    var gone =
-        new RetentionRun(place.changes().dryRun(true), TrashSettings::standard)
-            .runAfter(dry, host(), terms.getFirst(), Set.of(), place.time.instant(), Duration.ZERO);
+    var gone = new RetentionRun(place.on(host(), true)).runAfter(dry, terms.getFirst());
     assertThat(gone.lines())
         .as("it goes because of the new one")
         .extracting(RunReport.Line::object)
@@ -308,12 +301,10 @@ class SnapshotSchedulerTest {
     assertThat(names()).hasSize(3).last().isEqualTo("home-nightly-20260305T010000Z");
   }
 
-  private RunReport run(
-      ChangeService changes, ResolvedPolicy terms, RunKey key, Set<String> volumes)
+  private RunReport run(boolean isDry, ResolvedPolicy terms, RunKey key, Set<String> volumes)
       throws Exception {
-    return new SnapshotRun(
-            changes, place.ledger(), ForecastSource.none(), () -> trashed, place.time)
-        .run(host(), terms, key, new TreeSet<>(volumes), system.outline());
+    return new SnapshotRun(place.on(host(), isDry), terms, key.scheduledAt())
+        .run(new TreeSet<>(volumes), system.outline());
   }
 
   @Test
@@ -321,7 +312,7 @@ class SnapshotSchedulerTest {
     var protection = protection();
     var terms = nightly();
     protection.round(terms);
-    var restores = new SnapshotOperations(place.changes(), place.ledger(), "uid:0", "local");
+    var restores = new SnapshotOperations(place.changes(), place.recorder(), "uid:0", "local");
     for (var day = 2; day <= 9; day++) {
       at("2026-03-0%dT01:00:00Z".formatted(day));
       protection.round(terms);
@@ -367,7 +358,7 @@ class SnapshotSchedulerTest {
       at(at);
       protection.round(terms);
     }
-    assertThat(snapshots().stream().map(one -> VolumeSelection.facts(one, false).classes()))
+    assertThat(snapshots().stream().map(one -> VolumeSelection.facts(one).classes()))
         .as("on a Monday at midnight, at noon, and on the next day")
         .containsExactly(
             new TreeSet<>(Set.of("daily", "weekly")),
@@ -531,7 +522,7 @@ class SnapshotSchedulerTest {
     at("2026-03-03T01:00:00Z");
     protection().round(together());
     assertThat(names()).hasSize(2);
-    assertThat(place.records("snapshot.delete").getLast().entry().reason())
+    assertThat(place.records("snapshot.purge").getLast().entry().reason())
         .contains("its group is not complete: vg0/mail failed");
   }
 
@@ -542,8 +533,7 @@ class SnapshotSchedulerTest {
     at("2026-03-02T01:00:00Z");
     var scheduled = place.time.instant();
     place.runs().begin(Task.snapshot("pair"), "host", scheduled, scheduled, scheduled);
-    var changes = place.changes();
-    run(changes, terms.getFirst(), new RunKey("pair", scheduled), Set.of(home));
+    run(false, terms.getFirst(), new RunKey("pair", scheduled), Set.of(home));
     var trash = new Change.Trash(snapshots().getFirst().uuid(), Duration.ZERO);
     system.apply(system.plan(trash), Progress.none());
     place.restart();
@@ -560,8 +550,7 @@ class SnapshotSchedulerTest {
     at("2026-03-02T01:00:00Z");
     var scheduled = place.time.instant();
     place.runs().begin(Task.snapshot("pair"), "host", scheduled, scheduled, scheduled);
-    var changes = place.changes();
-    run(changes, terms.getFirst(), new RunKey("pair", scheduled), Set.of(home, mail));
+    run(false, terms.getFirst(), new RunKey("pair", scheduled), Set.of(home, mail));
     system.apply(
         system.plan(new Change.Trash(snapshots().getLast().uuid(), Duration.ZERO)),
         Progress.none());
@@ -581,8 +570,7 @@ class SnapshotSchedulerTest {
     at("2026-03-02T01:00:00Z");
     var scheduled = place.time.instant();
     place.runs().begin(Task.snapshot("pair"), "host", scheduled, scheduled, scheduled);
-    var changes = place.changes();
-    run(changes, together().getFirst(), new RunKey("pair", scheduled), Set.of(home, mail));
+    run(false, together().getFirst(), new RunKey("pair", scheduled), Set.of(home, mail));
     var made = snapshots();
     place.restart();
     at("2026-03-02T01:20:00Z");
@@ -624,7 +612,7 @@ class SnapshotSchedulerTest {
                 inventory.warnings()),
             volume -> {
               read.incrementAndGet();
-              return VolumeSelection.facts(volume, false);
+              return VolumeSelection.facts(volume);
             });
     for (var volume : inventory.volumes()) {
       assertThat(snapshots.of(volume.uuid())).hasSize(volume.uuid().equals(home) ? 1000 : 0);
@@ -810,17 +798,30 @@ class SnapshotSchedulerTest {
                     .formatted(volume, snapshot, more))
             .getFirst();
     var inventory = system.inventory();
+    var forecasts =
+        new ForecastSource() {
+          @Override
+          public OptionalLong fillBytesPerHour(String host, String uuid, GrowthTarget target) {
+            return OptionalLong.empty();
+          }
+
+          @Override
+          public Optional<Duration> timeToFull(String host, String uuid, GrowthTarget target) {
+            return Optional.empty();
+          }
+
+          @Override
+          public OptionalLong changedBytesPerHour(String host, String uuid) {
+            return OptionalLong.of(GIB / 24);
+          }
+        };
     return SnapshotChoice.of(
-        new SnapshotChoice.Question(
-            terms,
-            new RunKey("p", Instant.parse("2026-03-02T01:00:00Z")),
-            inventory,
-            HostSnapshots.of(inventory),
-            inventory.volume("vg0/" + volume).orElseThrow(),
-            0,
-            java.util.OptionalLong.of(GIB / 24),
-            trashed,
-            place.time.instant()));
+        new RunContext(host(), place.state(), forecasts, () -> false),
+        terms,
+        new RunKey("p", Instant.parse("2026-03-02T01:00:00Z")),
+        HostSnapshots.of(inventory),
+        inventory.volume("vg0/" + volume).orElseThrow(),
+        0);
   }
 
   @Test
@@ -863,13 +864,13 @@ class SnapshotSchedulerTest {
 
     // Nothing became free, so it went on down to the minimum of 2 and then refused.
     assertThat(names()).hasSize(2).first().isEqualTo("home-nightly-20260304T010000Z");
-    assertThat(place.results("trash.purge")).containsExactly(AuditResult.DONE, AuditResult.DONE);
+    assertThat(place.results("snapshot.purge")).containsExactly(AuditResult.DONE, AuditResult.DONE);
     assertThat(place.records("snapshot.create").getLast().entry().reason())
         .contains("it has no snapshot to spare");
 
     var dry =
         run(
-            place.changes().dryRun(true),
+            true,
             terms.getFirst(),
             new RunKey("nightly", Instant.parse("2026-03-07T01:00:00Z")),
             Set.of(home));
@@ -1219,12 +1220,12 @@ class SnapshotSchedulerTest {
     var inventory = system.inventory();
     var volume = inventory.volume(home).orElseThrow();
     var snapshot = snapshots().getFirst();
-    var restores = new SnapshotOperations(place.changes(), place.ledger(), "uid:0", "local");
+    var restores = new SnapshotOperations(place.changes(), place.recorder(), "uid:0", "local");
     var warning =
         place.changes().guardedBy((_, _) -> new AdmissionCheck.Warned("the pool is small"));
 
     assertThat(
-            new SnapshotOperations(warning, place.ledger(), "uid:0", "local")
+            new SnapshotOperations(warning, place.recorder(), "uid:0", "local")
                 .toNewVolume(host(), snapshot, "home-as-it-was", Progress.none())
                 .isGood())
         .isTrue();
@@ -1254,7 +1255,7 @@ class SnapshotSchedulerTest {
     assertThat(place.results("snapshot.copy-out")).containsExactly(AuditResult.DONE);
 
     var dry =
-        new SnapshotOperations(place.changes().dryRun(true), place.ledger(), "uid:0", "local");
+        new SnapshotOperations(place.changes().dryRun(true), place.recorder(), "uid:0", "local");
     assertThat(
             dry.files(host(), snapshot, List.of("/x"), Path.of("/tmp"), Progress.none()).copied())
         .isEmpty();

@@ -7,10 +7,10 @@ import io.lumeo.agent.ActionResult;
 import io.lumeo.agent.ClockWatch;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.Workplace;
-import io.lumeo.configuration.TrashSettings;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Change;
@@ -101,18 +101,12 @@ class TenYearsTest {
     }
 
     private SnapshotScheduler protection() {
-      return new SnapshotScheduler(
-          host,
-          place.changes(),
-          place.ledger(),
-          place.runs(),
-          place.troubles(),
-          ForecastSource.none(),
-          place.time,
-          clock::moved,
-          Set.of(),
-          TrashSettings::standard,
-          () -> false);
+      return new SnapshotScheduler(context(false));
+    }
+
+    RunContext context(boolean isDry) {
+      return new RunContext(
+          host, place.state(isDry), ForecastSource.none(), clock::moved, Set.of(), () -> false);
     }
 
     Instant round() throws Exception {
@@ -234,26 +228,16 @@ class TenYearsTest {
   private static Set<String> foretold(History history) throws Exception {
     var now = history.place.time.instant();
     var due = history.terms.timetable().newestDue(now);
-    var dry = history.place.changes().dryRun(true);
+    var dry = history.context(true);
     var made =
         history.place.runs().isBegun(Task.snapshot("p"), "host", due)
-            ? new RunReport(List.of())
-            : new SnapshotRun(
-                    dry,
-                    history.place.ledger(),
-                    ForecastSource.none(),
-                    TrashSettings::standard,
-                    history.place.time)
+            ? new RunReport()
+            : new SnapshotRun(dry, history.terms, due)
                 .run(
-                    history.host,
-                    history.terms,
-                    new RunKey("p", due),
                     VolumeSelection.uuids(
                         history.terms.volumes("host", history.system.inventory())),
                     history.host.system().outline());
-    var deleted =
-        new RetentionRun(dry, TrashSettings::standard)
-            .runAfter(made, history.host, history.terms, Set.of(), now, history.clock.moved());
+    var deleted = new RetentionRun(dry).runAfter(made, history.terms);
     var foretold = new TreeSet<String>();
     for (var line : made.lines()) {
       if (line.result() instanceof ActionResult.Would(var plan)

@@ -1,8 +1,8 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.agent.AgentState;
+import io.lumeo.agent.ChangeRecorder;
 import io.lumeo.agent.ChangeService;
-import io.lumeo.agent.Ledger;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.TimeSource;
@@ -86,14 +86,14 @@ final class Station implements AutoCloseable {
             Redaction.none());
     runs = RunHistory.open(database);
     troubles = Troubles.open(database);
-    var ledger = Ledger.open(audit, database);
+    var recorder = ChangeRecorder.open(audit, database);
     watch =
         Watch.open(
             new AgentState(
                 database,
                 audit,
-                ledger,
-                new ChangeService(new Clock()).recordedIn(ledger),
+                recorder,
+                new ChangeService(new Clock()).recordedIn(recorder),
                 runs,
                 troubles,
                 new Secrets(name -> Optional.empty()),
@@ -128,7 +128,7 @@ final class Station implements AutoCloseable {
     }
 
     @Override
-    public Bell newBell() {
+    public Wakeup newWakeup() {
       throw new AssertionError("whoever watches waits for nobody");
     }
   }

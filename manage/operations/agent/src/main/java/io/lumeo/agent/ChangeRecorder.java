@@ -7,14 +7,12 @@ import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.audit.Executed;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import io.lumeo.storage.Difference;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.Sha256;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +23,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jdbi.v3.core.Handle;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /// process closes its own changes.
 ///
 /// Safe for use by several threads.
-public final class Ledger {
+public final class ChangeRecorder {
 
   private static final String COMPONENT = "ledger";
   private static final List<String> SCRIPTS =
@@ -92,67 +89,32 @@ public final class Ledger {
   /// @param pool whose sequence was `sequence` before
   public record Open(Intent intent, String plan, String hash, String pool, long sequence) {
     /// Whether it is a read-only inspection.
-    boolean isLook() {
+    boolean isRead() {
       return pool.isEmpty();
     }
-
-    /// The same with more targets, such as the volumes that it has made.
-    Open alsoAbout(List<String> uuids) {
-      var targets = Stream.concat(intent.targets().stream(), uuids.stream()).distinct().toList();
-      var wider =
-          new Intent(intent.actor(), intent.source(), intent.verb(), intent.system(), targets);
-      return new Open(wider, plan, hash, pool, sequence);
-    }
   }
 
-  /// The values before and after a change.
-  ///
-  /// @param before sizes in bytes of what has another size now, beside the pool's sequence
-  /// @param after the same now, and what else was measured
-  /// @param backup where the pool's metadata was kept first, if it was
-  record Delta(
-      SortedMap<String, String> before, SortedMap<String, String> after, Optional<String> backup) {
-    static final Delta NONE = new Delta(new TreeMap<>(), new TreeMap<>(), Optional.empty());
-
-    static Delta of(ActionResult result) {
-      if (!(result instanceof ActionResult.Done(var outcome, var reclaimedBytes))) {
-        return NONE;
-      }
-      var after = words(outcome.difference().after());
-      after.put("volumes", String.join(" ", outcome.volumes()));
-      after.put("result", outcome.result().name());
-      TrimGain.record(reclaimedBytes, after);
-      return new Delta(
-          words(outcome.difference().before()), after, Optional.ofNullable(outcome.backup()));
-    }
-
-    private static SortedMap<String, String> words(SortedMap<String, Long> figures) {
-      var words = new TreeMap<String, String>();
-      figures.forEach((name, figure) -> words.put(name, String.valueOf(figure)));
-      return words;
-    }
-  }
-
-  private Ledger(AuditLog audit, Database database, Set<String> underWay, @Nullable String person) {
+  private ChangeRecorder(
+      AuditLog audit, Database database, Set<String> underWay, @Nullable String person) {
     this.audit = audit;
     this.database = database;
     this.underWay = underWay;
     this.person = person;
   }
 
-  /// Opens an agent's ledger.
+  /// Opens an agent's recorder.
   ///
   /// @throws StateException if a newer program wrote the state file
-  public static Ledger open(AuditLog audit, Database database) throws StateException {
+  public static ChangeRecorder open(AuditLog audit, Database database) throws StateException {
     database.migrate(COMPONENT, SCRIPTS);
-    return new Ledger(audit, database, ConcurrentHashMap.newKeySet(), null);
+    return new ChangeRecorder(audit, database, ConcurrentHashMap.newKeySet(), null);
   }
 
-  /// The same ledger for manual runs: its lines name the person instead of a schedule.
+  /// The same recorder for manual runs: its lines name the person instead of a schedule.
   ///
   /// @param person the actor name: `uid:0`
-  public Ledger askedBy(String person) {
-    return new Ledger(audit, database, underWay, person);
+  public ChangeRecorder askedBy(String person) {
+    return new ChangeRecorder(audit, database, underWay, person);
   }
 
   /// Which disk is too full for the record, if one is.
@@ -171,29 +133,25 @@ public final class Ledger {
     var open = new Open(named(intent), plan.id(), hash(plan), plan.pool(), plan.sequence());
     remember(open);
     try {
-      audit.begin(
-          entry(intent, BEGIN + intent.verb(), AuditResult.DONE, reason)
-              .about(intent.targets(), open.hash())
-              .changed(sequence(plan.sequence()), new TreeMap<>()));
+      audit.begin(intentLine(open, reason).changed(sequence(open), new TreeMap<>()));
     } catch (IOException e) {
-      forget(open);
+      write(handle -> forget(handle, open));
       throw e;
     }
     return open;
   }
 
-  /// Records the start of an inspection, which has no plan since it changes nothing for good.
+  /// Records the start of an inspection or a copy, which has no plan since it changes nothing for
+  /// good.
   ///
-  /// @param object what, in one word; one who looks into it counts
+  /// @param object what, is read, in one word; only one read of it is tracked at a time
   /// @throws IOException if that is not durable; then it must not be done
-  public Open beginLook(Intent intent, String object, String reason) throws IOException {
+  public Open beginRead(Intent intent, String object, String reason) throws IOException {
     var open = new Open(named(intent), "look-" + object, "", "", -1);
     underWay.add(open.plan());
     try {
       remember(open);
-      audit.begin(
-          entry(intent, BEGIN + intent.verb(), AuditResult.DONE, reason)
-              .about(intent.targets(), ""));
+      audit.begin(intentLine(open, reason));
     } catch (IOException e) {
       underWay.remove(open.plan());
       throw e;
@@ -201,13 +159,13 @@ public final class Ledger {
     return open;
   }
 
-  /// Records the outcome of an inspection.
+  /// Records the outcome of an inspection or a copy.
   ///
   /// @throws IOException if that is not durable; then it stays open
-  public void endLook(Open look, AuditResult result, String reason) throws IOException {
+  public void endRead(Open look, AuditResult result, String reason) throws IOException {
     try {
       audit.end(List.of(line(look.intent(), result, reason)));
-      forget(look);
+      write(handle -> forget(handle, look));
     } finally {
       underWay.remove(look.plan());
     }
@@ -222,7 +180,9 @@ public final class Ledger {
 
   /// Builds the audit entry for an intent's outcome. Nothing is written.
   public AuditEntry line(Intent intent, AuditResult result, String reason) {
-    return entry(intent, intent.verb(), result, reason).about(intent.targets(), "");
+    var words = "%s: %s".formatted(intent.system(), reason);
+    return AuditEntry.of(intent.actor(), named(intent).source(), intent.verb(), result, words)
+        .about(intent.targets(), "");
   }
 
   private void remember(Open open) throws IOException {
@@ -250,27 +210,37 @@ public final class Ledger {
     });
   }
 
-  /// Records the outcome of a change.
+  /// Records the outcome of a plan that was applied, with the sizes before and after.
   ///
+  /// @param fields what else to keep of a person's change
   /// @throws IOException if that is not durable; then it stays open
   void end(
-      Open open,
-      AuditResult result,
-      String reason,
-      List<Executed> executed,
-      Duration took,
-      Delta delta)
+      Open open, String reason, ChangeService.Execution execution, @Nullable ChangeFields fields)
       throws IOException {
-    var intent = open.intent();
-    var before = new TreeMap<>(delta.before());
-    before.putAll(sequence(open.sequence()));
-    var line =
-        audit.end(
-            List.of(
-                entry(intent, intent.verb(), result, reason)
-                    .about(intent.targets(), open.hash())
-                    .ran(executed, took, delta.backup())
-                    .changed(before, delta.after())));
+    var line = outcomeLine(open, execution.result().auditResult(), reason);
+    if (!(execution.result() instanceof ActionResult.Done(var outcome, var reclaimedBytes))) {
+      end(open, line.ran(execution.commands(), execution.took(), Optional.empty()));
+      return;
+    }
+    var before = text(outcome.difference().before());
+    before.putAll(line.before());
+    var after = text(outcome.difference().after());
+    after.put("volumes", String.join(" ", outcome.volumes()));
+    after.put("result", outcome.result().name());
+    reclaimedBytes.ifPresent(bytes -> after.put(TrimGain.RECLAIMED, String.valueOf(bytes)));
+    var done =
+        line.ran(execution.commands(), execution.took(), Optional.ofNullable(outcome.backup()))
+            .changed(before, after);
+    end(open, fields == null ? done : fields.addedTo(done, outcome));
+  }
+
+  /// Records the outcome of a plan whose end nobody saw.
+  void end(Open open, AuditResult result, String reason) throws IOException {
+    end(open, outcomeLine(open, result, reason));
+  }
+
+  private void end(Open open, AuditEntry outcome) throws IOException {
+    var line = audit.end(List.of(outcome));
     write(handle -> {
       handle.execute(
           "INSERT INTO ledger_end VALUES (?, ?)"
@@ -298,10 +268,6 @@ public final class Ledger {
         .flatMap(sequence -> audit.find(AuditQuery.only(sequence)).stream().findFirst());
   }
 
-  private void forget(Open open) throws IOException {
-    write(handle -> forget(handle, open));
-  }
-
   private static int forget(Handle handle, Open open) {
     handle.execute("DELETE FROM ledger_holder WHERE plan = ?", open.plan());
     return handle.execute("DELETE FROM ledger_open WHERE plan = ?", open.plan());
@@ -314,13 +280,10 @@ public final class Ledger {
     audit.append(line(intent, result, reason));
   }
 
-  /// The same, with the commands that were run.
-  ///
-  /// @throws IOException if that is not durable
-  public void note(
-      Intent intent, AuditResult result, String reason, List<Executed> executed, Duration took)
-      throws IOException {
-    audit.append(line(intent, result, reason).ran(executed, took, Optional.empty()));
+  /// The same for an attempt that failed, with the commands that were run.
+  void note(Intent intent, String reason, ChangeService.Execution failed) throws IOException {
+    var line = line(intent, AuditResult.FAILED, reason);
+    audit.append(line.ran(failed.commands(), failed.took(), Optional.empty()));
   }
 
   /// The changes of a host whose end is not recorded, those under way included, oldest first.
@@ -389,17 +352,26 @@ public final class Ledger {
     }
   }
 
-  private AuditEntry entry(Intent intent, String verb, AuditResult result, String reason) {
-    return AuditEntry.of(
-        intent.actor(),
-        named(intent).source(),
-        verb,
-        result,
-        "%s: %s".formatted(intent.system(), reason));
+  private AuditEntry intentLine(Open open, String reason) {
+    var intent = open.intent();
+    return line(intent.as(BEGIN + intent.verb()), AuditResult.DONE, reason)
+        .about(intent.targets(), open.hash());
   }
 
-  private static SortedMap<String, String> sequence(long sequence) {
-    return new TreeMap<>(Map.of(Difference.SEQUENCE, String.valueOf(sequence)));
+  private AuditEntry outcomeLine(Open open, AuditResult result, String reason) {
+    return line(open.intent(), result, reason)
+        .about(open.intent().targets(), open.hash())
+        .changed(sequence(open), new TreeMap<>());
+  }
+
+  private static SortedMap<String, String> sequence(Open open) {
+    return text(Map.of(Difference.SEQUENCE, open.sequence()));
+  }
+
+  private static SortedMap<String, String> text(Map<String, Long> figures) {
+    var texts = new TreeMap<String, String>();
+    figures.forEach((name, figure) -> texts.put(name, String.valueOf(figure)));
+    return texts;
   }
 
   /// SHA-256 of the whole plan: equal only for plans that do the same.

@@ -1,0 +1,127 @@
+package io.lumeo.agent;
+
+import io.lumeo.audit.Executed;
+import io.lumeo.commands.Command;
+import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.Commands;
+import io.lumeo.storage.Plan;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The commands of a host as a driver gets them: with a default deadline, reported to the thread's
+/// [Heartbeat], captured for the audit log, and batched with a poll's [Prefetch].
+///
+/// Safe for use by several threads: each captures and prefetches only its own commands.
+public final class InstrumentedCommands implements Commands {
+  private static final ScopedValue<Transcript> TRANSCRIPT = ScopedValue.newInstance();
+  private static final ScopedValue<Prefetch> PREFETCH = ScopedValue.newInstance();
+
+  private final Commands commands;
+  private final Duration deadline;
+  private final TimeSource time;
+
+  /// Captures the commands of a plan and of its undo steps, so that the audit log holds what was
+  /// executed and not what was planned.
+  record Transcript(Plan plan, List<Executed> lines) {
+    Transcript(Plan plan) {
+      this(plan, new CopyOnWriteArrayList<>());
+    }
+
+    <T, X extends Throwable> T during(ScopedValue.CallableOp<T, X> work) throws X {
+      return ScopedValue.where(TRANSCRIPT, this).call(work);
+    }
+
+    private void add(Executed line) {
+      if (plan.steps().stream()
+          .anyMatch(
+              step -> line.argv().equals(step.arguments()) || line.argv().equals(step.undo()))) {
+        lines.add(line);
+      }
+    }
+  }
+
+  /// Commands sent together with a poll because their results are needed right after it. On a
+  /// remote host each would otherwise cost a session and a round trip. For one thread.
+  static final class Prefetch {
+    private final List<Command> wanted;
+
+    /// Has the results; null until the poll has run.
+    private @Nullable Commands results;
+
+    /// @param wanted must be independent of each other
+    Prefetch(List<Command> wanted) {
+      this.wanted = List.copyOf(wanted);
+    }
+
+    /// Polls a host and sends the commands along.
+    <T, X extends Throwable> T during(ScopedValue.CallableOp<T, X> poll) throws X {
+      return ScopedValue.where(PREFETCH, this).call(poll);
+    }
+
+    /// Runs the code that uses the results.
+    void then(Runnable work) {
+      ScopedValue.where(PREFETCH, this).run(work);
+    }
+  }
+
+  /// Wraps the commands of a host that has no timeout of its own.
+  public InstrumentedCommands(Commands commands, TimeSource time) {
+    this(commands, Command.DEFAULT_DEADLINE, time);
+  }
+
+  /// @param deadline for commands that ask for no other
+  public InstrumentedCommands(Commands commands, Duration deadline, TimeSource time) {
+    this.commands = commands;
+    this.deadline = deadline;
+    this.time = time;
+  }
+
+  @Override
+  public String host() {
+    return commands.host();
+  }
+
+  @Override
+  public Commands ahead(List<Command> questions) throws CommandFailure, InterruptedException {
+    var prefetch = PREFETCH.orElse(new Prefetch(List.of()));
+    var all = Stream.concat(questions.stream(), prefetch.wanted.stream()).map(this::timed).toList();
+    Heartbeat.beginCommand(
+        all.stream().map(Command::deadline).reduce(Duration.ZERO, Duration::plus));
+    try {
+      var results = commands.ahead(all);
+      prefetch.results = results;
+      return new InstrumentedCommands(results, deadline, time);
+    } finally {
+      Heartbeat.progress();
+    }
+  }
+
+  @Override
+  public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+    var isPrefetched = PREFETCH.isBound() && PREFETCH.get().wanted.contains(command);
+    var results = isPrefetched ? PREFETCH.get().results : null;
+    var timed = timed(command);
+    var began = time.nanos();
+    var exit = -1;
+    Heartbeat.beginCommand(timed.deadline());
+    try {
+      var result = (results == null ? commands : results).run(timed);
+      exit = result.exit();
+      return result;
+    } finally {
+      Heartbeat.progress();
+      if (TRANSCRIPT.isBound()) {
+        var took = Duration.ofNanos(time.nanos() - began);
+        TRANSCRIPT.get().add(new Executed(command.arguments(), exit, took));
+      }
+    }
+  }
+
+  private Command timed(Command command) {
+    return command.deadline().equals(Command.DEFAULT_DEADLINE) ? command.within(deadline) : command;
+  }
+}

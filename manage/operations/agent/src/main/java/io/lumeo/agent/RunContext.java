@@ -1,0 +1,134 @@
+package io.lumeo.agent;
+
+import io.lumeo.audit.AuditResult;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.policies.RunPlanner;
+import io.lumeo.policies.Timetable;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageSystem;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// The context of the runs on one host: through it they change the host, record what they do, and
+/// report troubles. Safe for use by several threads.
+///
+/// @param clockMoved how far the wall clock has jumped lately
+/// @param inspected the uuids of the snapshots under verification, which nobody may delete
+/// @param stopping whether the process is about to end; what can wait is then left for the next
+public record RunContext(
+    HostSetup host,
+    AgentState state,
+    ForecastSource forecasts,
+    Supplier<Duration> clockMoved,
+    Set<String> inspected,
+    BooleanSupplier stopping) {
+
+  /// For a run by hand, which trusts the clock.
+  public RunContext(
+      HostSetup host, AgentState state, ForecastSource forecasts, BooleanSupplier stopping) {
+    this(host, state, forecasts, () -> Duration.ZERO, ConcurrentHashMap.newKeySet(), stopping);
+  }
+
+  /// The host's name.
+  public String name() {
+    return host.name();
+  }
+
+  public StorageSystem system() {
+    return host.system();
+  }
+
+  public RunHistory history() {
+    return state.runs();
+  }
+
+  public Configuration configuration() {
+    return state.configuration().get();
+  }
+
+  public Instant now() {
+    return state.time().instant();
+  }
+
+  public boolean isDry() {
+    return state.changes().isDry();
+  }
+
+  public boolean isStopping() {
+    return stopping.getAsBoolean();
+  }
+
+  /// The intent of a scheduled run on this host.
+  public Intent intent(String actor, String verb, String target) {
+    return Intent.scheduled(actor, verb, name(), target);
+  }
+
+  /// Changes the host; see [ChangeService#attempt].
+  public ActionResult attempt(Intent intent, Change change, String reason) throws IOException {
+    return state.changes().attempt(system(), intent, change, reason, Progress.none());
+  }
+
+  /// Records that a rule forbids what a run wanted.
+  public ActionResult refuse(Intent intent, String reason) throws IOException {
+    return state.changes().refuse(intent, reason);
+  }
+
+  /// Opens or updates a trouble; a null reason resolves it.
+  public void trouble(Trouble.Kind kind, String object, @Nullable String reason) {
+    if (reason == null) {
+      resolve(kind, object);
+    } else {
+      state.troubles().report(name(), kind, object, reason, now());
+    }
+  }
+
+  /// Resolves a trouble, if it is open.
+  public void resolve(Trouble.Kind kind, String object) {
+    state.troubles().clear(name(), kind, object);
+  }
+
+  /// The schedule's answer for one task.
+  ///
+  /// @param run what has begun and is to be done now
+  /// @param next when the next run is due
+  public record Due(Optional<RunRecord> run, Instant next) {}
+
+  /// Begins the run of a task that is due, at most once: its start is stored first.
+  ///
+  /// @throws IOException if a skipped run cannot be recorded; nothing is begun then
+  public Due beginDue(Task task, String actor, Timetable timetable) throws IOException {
+    var now = now();
+    var handled = history().handledUpTo(task, name(), now);
+    var plan = RunPlanner.plan(timetable, handled, at -> history().isBegun(task, name(), at), now);
+    var verb = task.kind().name().toLowerCase(Locale.ROOT) + ".skip";
+    for (var skip : plan.skips()) {
+      var intent = new Intent(actor, "schedule", verb, name(), List.of());
+      state.recorder().note(intent, AuditResult.REFUSED, skip.reason());
+    }
+    var at = plan.run();
+    if (!plan.skips().isEmpty() || !plan.handledUpTo().equals(handled)) {
+      // The schedule moves past a run only together with its start, so that a crash loses none.
+      var upTo = at != null && handled.isBefore(plan.handledUpTo()) ? handled : plan.handledUpTo();
+      history().settle(task, name(), upTo, plan.skips());
+    }
+    return at != null && history().begin(task, name(), at, now, plan.handledUpTo())
+        ? new Due(
+            Optional.of(new RunRecord(task, name(), at, now, Optional.empty())), plan.lookAgainAt())
+        : new Due(Optional.empty(), plan.lookAgainAt());
+  }
+
+  /// Stores how a run ended.
+  public void end(RunRecord run, RunRecord.Result result, String detail) {
+    history().end(run, new RunRecord.End(now(), result, detail));
+  }
+}
