@@ -128,10 +128,10 @@ class ThirdSystemTest {
         .doesNotContainPattern(FOREIGN);
 
     var found = run("doctor rack").output();
-    assertThat(found).contains("Data of pool upper on rack").doesNotContainPattern(FOREIGN);
+    assertThat(found).contains("Data of shelf upper on rack").doesNotContainPattern(FOREIGN);
     lumeo(match("lumeo (pool extend .*)", found));
 
-    assertThat(run("doctor rack").output()).doesNotContain("CRITICAL", "Data of pool");
+    assertThat(run("doctor rack").output()).doesNotContain("CRITICAL", "Data of shelf");
   }
 
   @Test
@@ -298,12 +298,12 @@ class ThirdSystemTest {
     serve("");
     fill(850);
     var alert = awaitAlert();
-    assertThat((String) alert.get("summary")).isEqualTo("Data of pool upper on rack is 83 % full");
+    assertThat((String) alert.get("summary")).isEqualTo("Data of shelf upper on rack is 83 % full");
     assertThat(alert.toString()).doesNotContainPattern(FOREIGN);
 
     var report = api.ask("POST", "/reports", "{}").get("id");
     assertThat(api.send("GET", "/reports/" + report, "").body())
-        .contains("shelf", "upper", "lower", "books", "Data of pool upper on rack")
+        .contains("shelf", "upper", "lower", "books", "Data of shelf upper on rack")
         .doesNotContainPattern(FOREIGN);
 
     var remedy = object(((List<?>) alert.get("remedies")).getFirst());

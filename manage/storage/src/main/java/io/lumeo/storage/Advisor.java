@@ -81,7 +81,8 @@ public final class Advisor {
   }
 
   /// A fifth more data space for a pool, or as much as fits. Deleting frees nothing by itself, so
-  /// whoever has a full pool or something in its trash is told how to free space at once.
+  /// whoever has a full pool or something in its trash is told how to free space at once, with the
+  /// command that purges the largest thing there.
   public List<Advice> extendData(Pool pool) {
     long size = pool.data().sizeBytes();
     var advice =
@@ -91,11 +92,14 @@ public final class Advisor {
                 size,
                 size / STEP_DIVISOR,
                 bytes -> new Change.ExtendPoolData(pool.uuid(), bytes)));
-    if (pool.health().state() == Health.State.OUT_OF_SPACE || hasTrash(pool)) {
+    var trash = volumesOf(pool).filter(NameResolver::isTrashed).toList();
+    if (pool.health().state() == Health.State.OUT_OF_SPACE || !trash.isEmpty()) {
       advice.add(
           Advice.manual(
               "What is in the trash still holds space: purge it, or delete with --now to free space at once."));
     }
+    best(trash.stream(), this::heldBytes, it -> new Change.Delete(it.uuid(), true))
+        .ifPresent(advice::add);
     return List.copyOf(advice);
   }
 
@@ -103,22 +107,24 @@ public final class Advisor {
   /// delete at once what frees most.
   public List<Advice> makeRoom(Pool pool) {
     var advice = new ArrayList<>(extendData(pool));
-    best(pool, Advisor::trimmableBytes, volume -> new Change.Trim(volume.uuid()))
+    bestOfPool(pool, Advisor::trimmableBytes, it -> new Change.Trim(it.uuid()))
         .ifPresent(advice::add);
-    best(
-            pool,
-            this::expendableBytes,
-            it -> new Change.Delete(it.uuid(), NameResolver.isTrashed(it)))
+    bestOfPool(pool, this::expendableBytes, it -> new Change.Delete(it.uuid()))
         .ifPresent(advice::add);
     return List.copyOf(advice);
   }
 
-  /// The accepted change that gains most, if that is a hundredth of the pool or more.
-  private Optional<Advice> best(
+  /// Leaves out what gains less than a hundredth of the pool.
+  private Optional<Advice> bestOfPool(
       Pool pool, ToLongFunction<Volume> gainBytes, Function<Volume, Change> change) {
-    return inventory.volumes().stream()
-        .filter(volume -> volume.pool().equals(pool.uuid()))
-        .filter(volume -> gainBytes.applyAsLong(volume) > pool.data().sizeBytes() / 100)
+    long least = pool.data().sizeBytes() / 100;
+    return best(volumesOf(pool).filter(it -> gainBytes.applyAsLong(it) > least), gainBytes, change);
+  }
+
+  /// The accepted change that gains most.
+  private Optional<Advice> best(
+      Stream<Volume> volumes, ToLongFunction<Volume> gainBytes, Function<Volume, Change> change) {
+    return volumes
         .sorted(Comparator.comparingLong(gainBytes).reversed())
         .map(change)
         .filter(this::isAccepted)
@@ -135,16 +141,17 @@ public final class Advisor {
         : mapped.usedBytes() - used.usedBytes();
   }
 
-  /// What deleting frees, of the trash and of snapshots. The newest snapshot of a volume is never
-  /// offered.
+  /// What deleting a snapshot frees. The newest snapshot of a volume is never offered.
   private long expendableBytes(Volume volume) {
+    long bytes = volume.isSnapshot() && !NameResolver.isTrashed(volume) ? heldBytes(volume) : 0;
+    return bytes > 0 && hasNewer(volume) ? bytes : 0;
+  }
+
+  /// What a snapshot was counted to hold alone, or what another volume has mapped; 0 if unknown.
+  private long heldBytes(Volume volume) {
     var space = spaces.get(volume.uuid());
-    boolean isTrashed = OwnTags.trashedNameIn(volume.tags()).isPresent();
-    if (space != null) {
-      return isTrashed || (space.uniqueBytes() > 0 && hasNewer(volume)) ? space.uniqueBytes() : 0;
-    }
-    var mapped = volume.data();
-    return isTrashed && !volume.isSnapshot() && mapped != null ? mapped.usedBytes() : 0;
+    var mapped = volume.isSnapshot() ? null : volume.data();
+    return space != null ? space.uniqueBytes() : mapped == null ? 0 : mapped.usedBytes();
   }
 
   private boolean hasNewer(Volume snapshot) {
@@ -280,10 +287,8 @@ public final class Advisor {
     return propose(to.apply(fits * unit));
   }
 
-  private boolean hasTrash(Pool pool) {
-    return inventory.volumes().stream()
-        .filter(volume -> volume.pool().equals(pool.uuid()))
-        .anyMatch(volume -> OwnTags.trashedUntilIn(volume.tags()).isPresent());
+  private Stream<Volume> volumesOf(Pool pool) {
+    return inventory.volumes().stream().filter(volume -> volume.pool().equals(pool.uuid()));
   }
 
   private Advice manual(String template, Pool pool) {

@@ -100,6 +100,8 @@ public enum Trouble {
   RECORD_BROKEN,
   CHANNEL_FAILING;
 
+  private final String ruleName = camelCase(name());
+
   /// Its name for scripts, documents and the configuration: `pool-metadata-full`.
   public String code() {
     return Records.word(this);
@@ -107,8 +109,12 @@ public enum Trouble {
 
   /// The same as alerts and Prometheus write it: `PoolMetadataFull`.
   public String ruleName() {
+    return ruleName;
+  }
+
+  private static String camelCase(String name) {
     var joined = new StringBuilder();
-    for (var word : name().split("_", -1)) {
+    for (var word : name.split("_", -1)) {
       joined.append(word.charAt(0)).append(word.substring(1).toLowerCase(Locale.ROOT));
     }
     return joined.toString();

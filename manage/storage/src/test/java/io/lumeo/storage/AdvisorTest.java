@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -72,6 +73,23 @@ class AdvisorTest {
             new Change.ExtendPoolData("thin", 1200 * MIB),
             new Change.Trim("web"),
             new Change.Delete("b"));
+  }
+
+  @Test
+  void theLargestThingInTheTrashIsPurgedHoweverLittleItHolds() {
+    var volumes =
+        Stream.of("a", "b")
+            .map(name -> thin(name, "web", 1).withTags(new TreeSet<>(Set.of(OwnTags.trash(name)))))
+            .toList();
+    var inventory =
+        new Inventory("here", Instant.EPOCH, List.of(GROUP, THIN), volumes, List.of(), List.of());
+    says(
+        new Advisor(inventory, AdvisorTest::plan, List.of())
+            .withSpaces(Map.of("b", new SnapshotSpace("b", 1, 0)))
+            .makeRoom(THIN),
+        "lumeo pool extend vg/thin --data 1200M",
+        "What is in the trash still holds space: purge it, or delete with --now to free space at once.",
+        "lumeo trash purge vg/b");
   }
 
   private static Volume thin(String name, @Nullable String origin, int second) {

@@ -2,17 +2,16 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.alerts.AddressRule;
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.Alerting;
 import io.lumeo.alerts.AlertmanagerChannel;
+import io.lumeo.alerts.ChannelContext;
 import io.lumeo.alerts.Delivery;
-import io.lumeo.alerts.HttpSender;
 import io.lumeo.alerts.Observation;
-import io.lumeo.alerts.RetryPolicy;
-import io.lumeo.alerts.Route;
+import io.lumeo.alerts.ProgramRunner;
 import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.Rules;
+import io.lumeo.configuration.Secrets;
 import io.lumeo.state.Database;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
@@ -23,6 +22,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,8 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// Our alerts in Debian's Alertmanager: as we mean them, and gone when they are over.
 @Tag("alerts")
 class AlertmanagerTakesOurAlertsIT {
-  private static final HttpSender SENDER =
-      HttpSender.within(Duration.ofSeconds(20), AddressRule.ANY);
 
   @TempDir Path folder;
   private final List<Delivery> log = new ArrayList<>();
@@ -40,32 +38,37 @@ class AlertmanagerTakesOurAlertsIT {
   void anAlertStandsThereUntilItIsOver() throws IOException {
     try (var alertmanager = start();
         var database = Database.open(folder.resolve("state.db"))) {
-      var channel = new AlertmanagerChannel("am", alertmanager.address(), null, SENDER);
+      var channel =
+          new AlertmanagerChannel(
+              "am", alertmanager.address(), Optional.empty(), Duration.ofSeconds(20), 0);
+      var context =
+          new ChannelContext(
+              new Secrets(_ -> Optional.empty())::read,
+              (_, _, _) -> new ProgramRunner.Ending(0, ""),
+              InstantSource.system());
       var alerting =
           new Alerting(
               database,
-              new Alerting.Setup(settings(), List.of(Route.all(channel)), Map.of()),
-              RetryPolicy.defaults(),
-              SENDER,
-              InstantSource.system(),
+              new Alerting.Setup(settings(), List.of(channel), Map.of()),
+              context,
               log::add);
 
-      alerting.look(List.of(up(), snapshot("quote\" and ünicode", 0.75)));
+      alerting.look(List.of(up(), snapshot("quote\" and ünicode", 0.75)), _ -> Optional.empty());
       assertThat(alerting.deliver()).isEmpty();
       assertThat(alertmanager.await("/api/v2/alerts", body -> body.contains("SnapshotFull")))
           .contains("\"severity\":\"warning\"", "\"lv\":\"quote\\\" and ünicode\"", "next_steps");
 
-      alerting.look(List.of(up(), snapshot("quote\" and ünicode", 0.95)));
+      alerting.look(List.of(up(), snapshot("quote\" and ünicode", 0.95)), _ -> Optional.empty());
       assertThat(alerting.deliver()).isEmpty();
       alertmanager.await("/api/v2/alerts", body -> body.contains("\"severity\":\"critical\""));
 
-      alerting.look(List.of(up(), snapshot("quote\" and ünicode", 0.1)));
+      alerting.look(List.of(up(), snapshot("quote\" and ünicode", 0.1)), _ -> Optional.empty());
       assertThat(alerting.deliver()).isEmpty();
       alertmanager.await("/api/v2/alerts", body -> !body.contains("\"severity\":\"critical\""));
       assertThat(log)
           .isNotEmpty()
           .allMatch(delivery -> delivery.result() == Delivery.Result.DELIVERED);
-      assertThat(alerting.test("am").result()).isEqualTo(Delivery.Result.DELIVERED);
+      assertThat(channel.test(context).result()).isEqualTo(Delivery.Result.DELIVERED);
     }
   }
 
@@ -92,7 +95,7 @@ class AlertmanagerTakesOurAlertsIT {
             .orElseThrow();
     var quick =
         new Rule(
-            rule.name(),
+            rule.trouble(),
             rule.measure(),
             rule.direction(),
             rule.steps(),
@@ -102,8 +105,14 @@ class AlertmanagerTakesOurAlertsIT {
             Duration.ZERO,
             rule.title(),
             rule.meaning(),
-            rule.next());
-    return new AlertSettings(List.of(quick), List.of(), Duration.ofHours(4), Duration.ZERO);
+            rule.next(),
+            Map.of());
+    return new AlertSettings(
+        List.of(quick),
+        List.of(),
+        new AlertSettings.Routes(List.of("am"), Map.of()),
+        Duration.ofHours(4),
+        Duration.ZERO);
   }
 
   private static Observation up() {

@@ -10,7 +10,7 @@ import io.lumeo.agent.watch.Watch;
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.AlertState;
 import io.lumeo.alerts.Evaluator;
-import io.lumeo.alerts.MetricFamily;
+import io.lumeo.alerts.Metric;
 import io.lumeo.alerts.MetricsPage;
 import io.lumeo.alerts.Observation;
 import io.lumeo.commands.LocalCommands;
@@ -306,21 +306,20 @@ class PrometheusReadsOurMetricsIT {
   /// One series of every metric there is.
   private static List<Observation> everything() {
     var all = new ArrayList<Observation>();
-    for (var family : MetricFamily.all()) {
+    for (var family : Metric.values()) {
       var labels = new HashMap<String, String>();
       family.labels().forEach(label -> labels.put(label, "x \"y\" ü"));
       labels.replace("scope", "no_snapshots");
       switch (family.type()) {
-        case GAUGE, COUNTER, INFO -> all.add(Observation.of(family.name(), labels, 1));
+        case GAUGE, COUNTER, INFO -> all.add(Observation.of(family.id(), labels, 1));
         case SUMMARY ->
             List.of("0.1", "0.5", "0.9")
                 .forEach(quantile ->
-                    all.add(Observation.of(family.name(), with(labels, "quantile", quantile), 1)));
+                    all.add(Observation.of(family.id(), with(labels, "quantile", quantile), 1)));
         case HISTOGRAM ->
             List.of("1", "+Inf")
                 .forEach(bound ->
-                    all.add(
-                        Observation.of(family.name() + "_bucket", with(labels, "le", bound), 1)));
+                    all.add(Observation.of(family.id() + "_bucket", with(labels, "le", bound), 1)));
       }
     }
     return all;

@@ -7,7 +7,6 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.configuration.ChannelSettings;
 import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.time.Duration;
@@ -190,12 +189,11 @@ record AlertCommands(OperationsSession session) {
           @Nullable String channel)
       throws IOException {
     var configuration = session.configuration(options);
-    var names =
+    var chosen =
         configuration.channels().stream()
-            .map(ChannelSettings::name)
-            .filter(name -> channel == null || name.equals(channel))
+            .filter(any -> channel == null || any.name().equals(channel))
             .toList();
-    if (names.isEmpty()) {
+    if (chosen.isEmpty()) {
       throw new StorageException.NotFound(
           channel == null
               ? "the configuration has no channels"
@@ -203,12 +201,11 @@ record AlertCommands(OperationsSession session) {
     }
     var environment = session.environment();
     var tested = new ArrayList<Tested>();
-    for (var name : names) {
+    for (var one : chosen) {
       tested.add(
           Tested.of(
               OnDemandMonitoring.test(
-                  configuration,
-                  name,
+                  one,
                   environment.secrets(),
                   environment.connections().local(false),
                   environment.time())));

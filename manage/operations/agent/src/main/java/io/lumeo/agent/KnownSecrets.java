@@ -1,10 +1,10 @@
 package io.lumeo.agent;
 
-import io.lumeo.configuration.ChannelSettings;
+import io.lumeo.alerts.Channel;
+import io.lumeo.alerts.SecretSource;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.DatabaseSettings;
 import io.lumeo.configuration.PolicySettings;
-import io.lumeo.configuration.SecretSource;
 import io.lumeo.configuration.Secrets;
 import java.io.IOException;
 import java.util.Optional;
@@ -52,19 +52,7 @@ public final class KnownSecrets {
     return Stream.of(
             configuration.database().flatMap(DatabaseSettings::password).stream(),
             configuration.policies().stream().map(PolicySettings::ping).flatMap(Optional::stream),
-            configuration.channels().stream().flatMap(KnownSecrets::sources))
+            configuration.channels().stream().flatMap(Channel::secrets))
         .flatMap(Function.identity());
-  }
-
-  private static Stream<SecretSource> sources(ChannelSettings channel) {
-    return switch (channel) {
-      case ChannelSettings.Webhook webhook ->
-          Stream.of(
-                  Stream.of(webhook.address()), webhook.secret().stream(), webhook.token().stream())
-              .flatMap(Function.identity());
-      case ChannelSettings.Smtp smtp -> smtp.password().stream();
-      case ChannelSettings.Alertmanager alertmanager -> alertmanager.token().stream();
-      case ChannelSettings.Command _ -> Stream.of();
-    };
   }
 }

@@ -3,7 +3,7 @@ package io.lumeo.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.configuration.ChannelSettings;
+import io.lumeo.alerts.WebhookChannel;
 import io.lumeo.configuration.Secrets;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,8 +23,7 @@ class KnownSecretsTest {
         Workplace.configuration(
             "channels: [{name: c, kind: webhook, url: 'https://example.com/x', secretFile: %s}]"
                 .formatted(folder.resolve("key")));
-    var source =
-        ((ChannelSettings.Webhook) configuration.channels().getFirst()).secret().orElseThrow();
+    var source = ((WebhookChannel) configuration.channels().getFirst()).secret().orElseThrow();
     var known = new KnownSecrets(new Secrets(_ -> Optional.empty()));
 
     known.learn(configuration);

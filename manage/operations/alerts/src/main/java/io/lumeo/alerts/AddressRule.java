@@ -7,7 +7,7 @@ import java.util.Arrays;
 
 /// The SSRF filter for outgoing requests: a webhook must not reach the host's internal network or a
 /// cloud's metadata service, unless the configuration allows it.
-public enum AddressRule {
+enum AddressRule {
   /// Only addresses of the public internet.
   PUBLIC_ONLY,
   /// Private and local ones too.

@@ -1,6 +1,7 @@
 package io.lumeo.alerts;
 
 import io.lumeo.storage.Advice;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.Sha256;
 import java.time.Instant;
 import java.util.Collections;
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// An alert: a rule, the labels of its subject, and the state kept between two evaluations.
 ///
 /// @param subject the uuid of the pool or volume that it is about; empty for anything else
+/// @param term what its driver calls the pool that it is about, or empty: `thin pool`
 /// @param value as it was last seen
 /// @param because why it was so then, or empty
 /// @param level the index of the rule's step that is believed, -1 when none is
@@ -26,6 +28,7 @@ public record Alert(
     String rule,
     SortedMap<String, String> labels,
     String subject,
+    String term,
     double value,
     String because,
     int level,
@@ -57,34 +60,9 @@ public record Alert(
     advice = List.copyOf(advice);
   }
 
-  /// An alert with an unknown cause.
-  public Alert(
-      String rule,
-      SortedMap<String, String> labels,
-      double value,
-      int level,
-      @Nullable Instant risingSince,
-      @Nullable Instant fallingSince,
-      Instant changedAt,
-      List<Instant> firings,
-      @Nullable Announcement announced) {
-    this(
-        rule,
-        labels,
-        "",
-        value,
-        "",
-        level,
-        risingSince,
-        fallingSince,
-        changedAt,
-        firings,
-        announced,
-        List.of());
-  }
-
   static Alert unseen(String rule, SortedMap<String, String> labels, Instant now) {
-    return new Alert(rule, labels, Double.NaN, -1, null, null, now, List.of(), null);
+    return new Alert(
+        rule, labels, "", "", Double.NaN, "", -1, null, null, now, List.of(), null, List.of());
   }
 
   public Phase phase() {
@@ -130,11 +108,12 @@ public record Alert(
   }
 
   /// The same with what was seen of it now.
-  Alert seen(Measure.Reading reading) {
+  Alert seen(Observation reading) {
     return new Alert(
         rule,
         labels,
         reading.subject(),
+        term,
         reading.value(),
         reading.because(),
         level,
@@ -146,35 +125,33 @@ public record Alert(
         advice);
   }
 
-  Alert advised(List<Advice> newAdvice) {
-    return new Alert(
-        rule,
-        labels,
-        subject,
-        value,
-        because,
-        level,
-        risingSince,
-        fallingSince,
-        changedAt,
-        firings,
-        announced,
-        newAdvice);
+  Alert advised(String newTerm, List<Advice> newAdvice) {
+    return Records.with(Records.with(this, "term", newTerm), "advice", newAdvice);
   }
 
   Alert told(@Nullable Announcement what) {
+    return with(level, risingSince, fallingSince, changedAt, firings, what);
+  }
+
+  /// The same at a level that the value has settled at.
+  Alert at(int newLevel, Instant since, List<Instant> recent) {
+    return with(newLevel, null, null, since, recent, announced);
+  }
+
+  /// The same while it waits for a hold time, up or down.
+  Alert waiting(@Nullable Instant rising, @Nullable Instant falling, List<Instant> recent) {
+    return with(level, rising, falling, changedAt, recent, announced);
+  }
+
+  private Alert with(
+      int step,
+      @Nullable Instant rising,
+      @Nullable Instant falling,
+      Instant changed,
+      List<Instant> recent,
+      @Nullable Announcement what) {
     return new Alert(
-        rule,
-        labels,
-        subject,
-        value,
-        because,
-        level,
-        risingSince,
-        fallingSince,
-        changedAt,
-        firings,
-        what,
+        rule, labels, subject, term, value, because, step, rising, falling, changed, recent, what,
         advice);
   }
 }

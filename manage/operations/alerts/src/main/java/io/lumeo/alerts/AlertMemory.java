@@ -2,9 +2,6 @@ package io.lumeo.alerts;
 
 import io.lumeo.alerts.AlertStore.Entry;
 import io.lumeo.alerts.AlertStore.Post;
-import io.lumeo.state.Database;
-import io.lumeo.state.StateException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -28,16 +25,12 @@ final class AlertMemory {
 
   private boolean isBehind;
 
-  private AlertMemory(AlertStore store) {
+  /// Loads the last process's state.
+  AlertMemory(AlertStore store) {
     this.store = store;
     this.state = store.state();
     store.outbox().forEach(entry -> outbox.put(entry.number(), entry));
     this.lastNumber = outbox.isEmpty() ? 0 : outbox.lastKey();
-  }
-
-  /// Loads the last process's state from a state file that is open for writing.
-  static AlertMemory open(Database database) throws StateException {
-    return new AlertMemory(AlertStore.open(database));
   }
 
   /// Whether the state file lacks something that is known here.
@@ -92,8 +85,8 @@ final class AlertMemory {
     writeOutbox();
   }
 
-  synchronized void delay(Entry entry, Duration wait, Instant now) {
-    outbox.computeIfPresent(entry.number(), (_, known) -> known.delayed(now.plus(wait)));
+  synchronized void delay(Entry entry, Instant until) {
+    outbox.computeIfPresent(entry.number(), (_, known) -> known.delayed(until));
     writeOutbox();
   }
 
@@ -132,25 +125,5 @@ final class AlertMemory {
         store.save(state, outbox.values());
       }
     });
-  }
-
-  List<String> failing() {
-    return store.failing();
-  }
-
-  synchronized List<Silence> silences() {
-    return store.silences();
-  }
-
-  void add(Silence silence) {
-    store.add(silence);
-  }
-
-  boolean removeSilence(String id) {
-    return store.removeSilence(id);
-  }
-
-  void forgetSilencesBefore(Instant end) {
-    store.forgetSilencesBefore(end);
   }
 }

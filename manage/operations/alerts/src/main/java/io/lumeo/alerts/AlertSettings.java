@@ -3,6 +3,8 @@ package io.lumeo.alerts;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 
 /// The alerting configuration: what to watch and how often to notify.
 ///
@@ -10,7 +12,23 @@ import java.util.List;
 /// @param groupFor after a message, how long the next one waits for more to tell, at least 0;
 ///   critical alerts do not wait
 public record AlertSettings(
-    List<Rule> rules, List<Silence> silences, Duration repeatAfter, Duration groupFor) {
+    List<Rule> rules,
+    List<Silence> silences,
+    Routes routes,
+    Duration repeatAfter,
+    Duration groupFor) {
+
+  /// Which channels get which alerts, by name.
+  ///
+  /// @param byRule the rules that have channels of their own, which get their alerts instead
+  public record Routes(List<String> channels, Map<String, List<String>> byRule) {
+    public static final Routes NONE = new Routes(List.of(), Map.of());
+
+    /// The channels of a rule's alerts.
+    public List<String> of(String rule) {
+      return byRule.getOrDefault(rule, channels);
+    }
+  }
 
   public AlertSettings {
     rules = List.copyOf(rules);
@@ -31,11 +49,17 @@ public record AlertSettings(
   /// All rules with their defaults, no silences; repeated every four hours, grouped by the minute.
   public static AlertSettings defaults() {
     return new AlertSettings(
-        Rules.defaults(), List.of(), Duration.ofHours(4), Duration.ofMinutes(1));
+        Rules.defaults(), List.of(), Routes.NONE, Duration.ofHours(4), Duration.ofMinutes(1));
   }
 
-  /// The same with these silences.
-  public AlertSettings withSilences(List<Silence> others) {
-    return new AlertSettings(rules, others, repeatAfter, groupFor);
+  /// The same with other rules.
+  public AlertSettings withRules(List<Rule> others) {
+    return new AlertSettings(others, silences, routes, repeatAfter, groupFor);
+  }
+
+  /// The same with these silences too.
+  AlertSettings withSilences(List<Silence> more) {
+    var all = Stream.concat(silences.stream(), more.stream()).toList();
+    return new AlertSettings(rules, all, routes, repeatAfter, groupFor);
   }
 }

@@ -2,7 +2,6 @@ package io.lumeo.alerts;
 
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// The state kept between two evaluations.
@@ -17,10 +16,5 @@ public record AlertState(List<Alert> alerts, @Nullable Instant messagedAt) {
   /// Nothing was ever seen.
   public static AlertState empty() {
     return new AlertState(List.of(), null);
-  }
-
-  /// The alert with this fingerprint.
-  public Optional<Alert> alert(String fingerprint) {
-    return alerts.stream().filter(alert -> alert.fingerprint().equals(fingerprint)).findFirst();
   }
 }

@@ -17,7 +17,7 @@ import org.jdbi.v3.core.Handle;
 /// Stores alerts, silences and pending deliveries in the state file. An evaluation's changes and
 /// its messages are one transaction: after a crash either both exist and the messages are
 /// delivered, or neither does and the next evaluation finds the same again.
-final class AlertStore {
+public final class AlertStore {
   private static final System.Logger LOG = System.getLogger(AlertStore.class.getName());
 
   private static final List<String> SCRIPTS =
@@ -51,6 +51,10 @@ final class AlertStore {
           """
           CREATE TABLE alert_channel_failing (
             receiver TEXT PRIMARY KEY);
+          """,
+          """
+          UPDATE alert SET body = '{"term":"",' || substr(body, 2);
+          UPDATE alert_outbox SET body = replace(body, '"alert":{', '"alert":{"term":"",');
           """);
 
   private final Database database;
@@ -65,9 +69,25 @@ final class AlertStore {
     return new AlertStore(database);
   }
 
-  /// The store in a state file that may be open for reading only.
-  static AlertStore view(Database database) {
+  /// The store in a state file that may be open for reading only, beside the process that writes
+  /// it.
+  public static AlertStore view(Database database) {
     return new AlertStore(database);
+  }
+
+  /// All that fires and is not silenced, gravest first.
+  public List<Notice> standing(AlertSettings settings, Instant now) {
+    return Evaluator.standing(state(), withSilences(settings), now);
+  }
+
+  /// The status of everything, by the alerts that fire.
+  public StatusBoard statuses(AlertSettings settings, Instant now) {
+    return new StatusBoard(settings.rules(), Evaluator.known(state(), settings, now));
+  }
+
+  /// The settings with the stored silences added.
+  AlertSettings withSilences(AlertSettings settings) {
+    return settings.withSilences(silences());
   }
 
   /// Something to be delivered.
@@ -231,7 +251,7 @@ final class AlertStore {
         handle -> handle.execute("DELETE FROM alert_silence WHERE ends < ?", end.toEpochMilli()));
   }
 
-  List<Silence> silences() {
+  private List<Silence> silences() {
     return database.read(handle ->
         handle
             .select("SELECT * FROM alert_silence ORDER BY begins, id")

@@ -21,14 +21,18 @@ public record AlertText(String title, String meaning, List<String> next) {
   private static final Pattern TO_COME = Pattern.compile(" (is|may be) full in \\{value}.*");
   private static final String STOPPED = " was filling, and has stopped";
 
+  public AlertText {
+    title = Words.oneLine(title);
+    meaning = Words.oneLine(meaning);
+    next = next.stream().map(Words::oneLine).toList();
+  }
+
   /// @param now what a time to come is counted from
   static AlertText of(Rule rule, Alert alert, Instant now) {
     return new AlertText(
-        Words.oneLine(Words.fill(title(rule, alert), name -> place(rule, alert, name))),
-        Words.oneLine(rule.meaning() + date(rule, alert, now) + because(alert)),
-        Stream.concat(alert.advice().stream().map(Advice::line), steps(rule, alert))
-            .map(Words::oneLine)
-            .toList());
+        Words.fill(title(rule, alert), name -> place(rule, alert, name)),
+        rule.meaning() + date(rule, alert, now) + because(alert),
+        Stream.concat(alert.advice().stream().map(Advice::line), steps(rule, alert)).toList());
   }
 
   /// Leaves the group out of `{vg}/{pool}` if the pool has none.
@@ -41,8 +45,9 @@ public record AlertText(String title, String meaning, List<String> next) {
   private static String title(Rule rule, Alert alert) {
     var title = withoutMissingGroup(rule.title(), alert);
     if ("pool".equals(alert.labels().get("pool"))) { // not "pool pool"
-      title = title.replace("Pool {pool}", "The pool").replace("pool {pool}", "the pool");
+      title = title.replace("{Term} {pool}", "The {term}").replace("{term} {pool}", "the {term}");
     }
+    title = Words.withTerm(title, alert.term());
     return hasStopped(rule, alert) ? TO_COME.matcher(title).replaceFirst(STOPPED) : title;
   }
 
@@ -82,7 +87,7 @@ public record AlertText(String title, String meaning, List<String> next) {
             .map(label -> label.getKey() + " " + label.getValue())
             .collect(Collectors.joining(", "));
     return new AlertText(
-        Words.oneLine("%s (%s)".formatted(alert.rule(), labels)),
+        "%s (%s)".formatted(alert.rule(), labels),
         "The rule was taken out of the configuration.",
         List.of());
   }

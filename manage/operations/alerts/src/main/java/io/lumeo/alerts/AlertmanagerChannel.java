@@ -6,8 +6,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /// Sends alerts to Prometheus' Alertmanager (API v2), which does its own grouping, repeating,
 /// silencing and routing. It expires alerts that are not resent, so all firing alerts are sent
@@ -15,13 +16,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A change of `severity` is a new alert to Alertmanager; the milder one expires within
 /// [#BELIEVED_FOR].
-public final class AlertmanagerChannel implements Channel {
+///
+/// @param address such as `http://localhost:9093`. It is often on the next machine, so private
+///   addresses are allowed
+/// @param token a bearer token
+public record AlertmanagerChannel(
+    String name, URI address, Optional<SecretSource> token, Duration timeout, int retries)
+    implements Channel {
   static final Duration BELIEVED_FOR = Duration.ofMinutes(5);
-
-  private final String name;
-  private final URI address;
-  private final @Nullable Secret authorization;
-  private final HttpSender sender;
 
   /// An alert in Alertmanager's API.
   private record PostableAlert(
@@ -30,20 +32,9 @@ public final class AlertmanagerChannel implements Channel {
       Instant startsAt,
       Instant endsAt) {}
 
-  /// A channel to the Alertmanager at `address`, such as `http://localhost:9093`.
-  ///
-  /// @param authorization the value of the `Authorization` header, or null
-  public AlertmanagerChannel(
-      String name, URI address, @Nullable Secret authorization, HttpSender sender) {
-    this.name = name;
-    this.address = URI.create(address.toString().replaceAll("/+$", "") + "/api/v2/alerts");
-    this.authorization = authorization;
-    this.sender = sender;
-  }
-
   @Override
-  public String name() {
-    return name;
+  public Stream<SecretSource> secrets() {
+    return token.stream();
   }
 
   @Override
@@ -52,13 +43,11 @@ public final class AlertmanagerChannel implements Channel {
   }
 
   @Override
-  public void deliver(Message message) throws DeliveryFailure {
+  public void deliver(Message message, ChannelContext context) throws DeliveryFailure {
     var alerts = message.notices().stream().map(notice -> alert(notice, message.at())).toList();
-    var headers = new TreeMap<>(Map.of("Content-Type", "application/json"));
-    if (authorization != null) {
-      headers.put("Authorization", authorization.reveal());
-    }
-    sender.post(address, headers, Json.write(alerts));
+    var url = URI.create(address.toString().replaceAll("/+$", "") + "/api/v2/alerts");
+    HttpSender.within(timeout, AddressRule.ANY)
+        .post(url, context.headers(name, token), Json.write(alerts));
   }
 
   private static PostableAlert alert(Notice notice, Instant at) {

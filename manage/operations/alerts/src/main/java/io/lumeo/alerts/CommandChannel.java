@@ -7,41 +7,23 @@ import java.util.List;
 
 /// A channel that passes messages to a local program, as JSON on standard input and never as
 /// arguments.
-public final class CommandChannel implements Channel {
+public record CommandChannel(String name, List<String> command, Duration deadline)
+    implements Channel {
   private static final int COMPLAINT_LIMIT = 200;
 
-  private final String name;
-  private final List<String> arguments;
-  private final Duration deadline;
-  private final ProgramRunner runner;
-
-  /// A channel to the program that `arguments` start with; by its full path, best.
-  public CommandChannel(
-      String name, List<String> arguments, Duration deadline, ProgramRunner runner) {
-    this.name = name;
-    this.arguments = List.copyOf(arguments);
-    this.deadline = deadline;
-    this.runner = runner;
-  }
-
   @Override
-  public String name() {
-    return name;
-  }
-
-  @Override
-  public void deliver(Message message) throws DeliveryFailure {
+  public void deliver(Message message, ChannelContext context) throws DeliveryFailure {
     var input = Json.write(AlertJson.payload(message));
     try {
-      var ending = runner.run(arguments, input, deadline);
+      var ending = context.programs().run(command, input, deadline);
       if (ending.exit() != 0) {
         throw DeliveryFailure.passing(
             "%s ended with %d: %s"
-                .formatted(arguments.getFirst(), ending.exit(), firstOf(ending.stderr())));
+                .formatted(command.getFirst(), ending.exit(), firstOf(ending.stderr())));
       }
     } catch (IOException e) {
       throw DeliveryFailure.passing(
-          "%s could not be run: %s".formatted(arguments.getFirst(), e.getMessage()));
+          "%s could not be run: %s".formatted(command.getFirst(), e.getMessage()));
     }
   }
 

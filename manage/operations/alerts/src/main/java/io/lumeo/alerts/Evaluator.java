@@ -1,7 +1,6 @@
 package io.lumeo.alerts;
 
 import io.lumeo.alerts.Alert.Announcement;
-import io.lumeo.alerts.Measure.Reading;
 import io.lumeo.storage.Advice;
 import io.lumeo.storage.Advisor;
 import java.time.Duration;
@@ -82,8 +81,7 @@ public final class Evaluator {
   public static List<KnownAlert> once(
       List<Observation> observations, Advisor advisor, List<Rule> rules, Instant now) {
     var atOnce = rules.stream().map(rule -> rule.withHold(Duration.ZERO)).toList();
-    var evaluator =
-        new Evaluator(new AlertSettings(atOnce, List.of(), FLAPPING_WINDOW, Duration.ZERO), now);
+    var evaluator = new Evaluator(AlertSettings.defaults().withRules(atOnce), now);
     var alerts =
         evaluator
             .evaluate(AlertState.empty(), observations, new Remedies(_ -> Optional.of(advisor)))
@@ -140,7 +138,7 @@ public final class Evaluator {
       if (!isUnknowable || seen.containsKey(Key.of(alert)) || !rules.containsKey(alert.rule())) {
         var what = seen.get(Key.of(alert));
         var next = step(alert, what, isOfAny(alert, changed));
-        alerts.add(next.advised(advice(next, what, remedies)));
+        alerts.add(next.advised(remedies.term(next), advice(next, what, remedies)));
       } else {
         alerts.add(alert);
       }
@@ -158,7 +156,9 @@ public final class Evaluator {
     if (seen == null || seen.rule().reached(alert.labels(), alert.value(), alert.level()) < 0) {
       return List.of();
     }
-    return seen.rule().isChecked() ? seen.reading().advice() : remedies.of(alert);
+    return seen.rule().isChecked()
+        ? seen.reading().advice()
+        : remedies.of(seen.rule().trouble(), alert);
   }
 
   /// What each rule sees. Of several values for one thing, the worst counts.
@@ -189,13 +189,9 @@ public final class Evaluator {
     }
   }
 
-  private record Seen(Rule rule, Reading reading) {
+  private record Seen(Rule rule, Observation reading) {
     Seen worseOf(Seen other) {
-      var otherIsWorse =
-          switch (rule.direction()) {
-            case ABOVE -> other.reading.value() > reading.value();
-            case BELOW -> other.reading.value() < reading.value();
-          };
+      var otherIsWorse = rule.isWorse(other.reading.value(), reading.value());
       var otherSaysMore = other.reading.value() == reading.value() && reading.because().isEmpty();
       return otherIsWorse || otherSaysMore ? other : this;
     }
@@ -205,17 +201,13 @@ public final class Evaluator {
   private List<Alert> known(AlertState previous, Map<Key, Seen> seen) {
     var known = new ArrayList<>(previous.alerts());
     var before = previous.alerts().stream().map(Key::of).collect(Collectors.toSet());
-    seen.forEach((fingerprint, what) -> {
-      if (!before.contains(fingerprint)
-          && what.rule().reached(labels(what), what.reading().value(), -1) >= 0) {
-        known.add(Alert.unseen(what.rule().name(), labels(what), now));
+    seen.forEach((key, what) -> {
+      if (!before.contains(key)
+          && what.rule().reached(key.labels(), what.reading().value(), -1) >= 0) {
+        known.add(Alert.unseen(key.rule(), key.labels(), now));
       }
     });
     return known;
-  }
-
-  private static SortedMap<String, String> labels(Seen seen) {
-    return seen.reading().labels();
   }
 
   private static boolean isOfAny(Alert alert, Set<SortedMap<String, String>> things) {
@@ -229,7 +221,7 @@ public final class Evaluator {
       Map<String, List<Observation>> observations) {
     return Stream.concat(
             observations.getOrDefault(Observations.UNSEEN, List.of()).stream(),
-            observations.getOrDefault("lumeo_host_up", List.of()).stream()
+            observations.getOrDefault(Metric.HOST_UP.id(), List.of()).stream()
                 .filter(up -> up.value() == 0))
         .map(Observation::labels)
         .collect(Collectors.toSet());
@@ -240,7 +232,7 @@ public final class Evaluator {
     var alert = seen == null ? before : before.seen(seen.reading());
     var rule = rules.get(alert.rule());
     if (rule == null) {
-      return at(alert, -1, alert.level() == -1 ? alert.changedAt() : now, List.of());
+      return alert.at(-1, alert.level() == -1 ? alert.changedAt() : now, List.of());
     }
     var level = Math.min(alert.level(), rule.stepsOf(alert.labels()).size() - 1);
     var asked = seen == null ? -1 : rule.reached(alert.labels(), alert.value(), level);
@@ -249,54 +241,30 @@ public final class Evaluator {
       return rise(alert, rule, asked, firings);
     }
     if (asked < level) {
-      return wasChanged ? at(alert, asked, now, firings) : fall(alert, rule, asked, firings);
+      return wasChanged ? alert.at(asked, now, firings) : fall(alert, rule, asked, firings);
     }
-    return at(alert, level, alert.changedAt(), firings);
+    return alert.at(level, alert.changedAt(), firings);
   }
 
   private Alert rise(Alert alert, Rule rule, int asked, List<Instant> firings) {
     var since = earlier(alert.risingSince());
     if (since.plus(rule.hold()).isAfter(now)) {
-      return new Alert(
-          alert.rule(),
-          alert.labels(),
-          alert.subject(),
-          alert.value(),
-          alert.because(),
-          alert.level(),
-          since,
-          null,
-          alert.changedAt(),
-          firings,
-          alert.announced(),
-          alert.advice());
+      return alert.waiting(since, null, firings);
     }
     var begun = new ArrayList<>(firings);
     if (alert.level() < 0) {
       begun.add(now);
     }
-    return at(alert, asked, now, begun);
+    return alert.at(asked, now, begun);
   }
 
   private Alert fall(Alert alert, Rule rule, int asked, List<Instant> firings) {
     var since = earlier(alert.fallingSince());
     var returns = Math.clamp(firings.size() - 1, 0, MOST_DOUBLINGS);
     if (since.plus(clearAfter(alert, rule, returns)).isAfter(now)) {
-      return new Alert(
-          alert.rule(),
-          alert.labels(),
-          alert.subject(),
-          alert.value(),
-          alert.because(),
-          alert.level(),
-          null,
-          since,
-          alert.changedAt(),
-          firings,
-          alert.announced(),
-          alert.advice());
+      return alert.waiting(null, since, firings);
     }
-    return at(alert, asked, now, firings);
+    return alert.at(asked, now, firings);
   }
 
   /// Doubling is for values that hover near a threshold, not for a burst that is clearly over.
@@ -305,22 +273,6 @@ public final class Evaluator {
       return returns == 0 ? BURST_OVER_AFTER : rule.clearAfter();
     }
     return rule.clearAfter().multipliedBy(1L << returns);
-  }
-
-  private static Alert at(Alert alert, int level, Instant changedAt, List<Instant> firings) {
-    return new Alert(
-        alert.rule(),
-        alert.labels(),
-        alert.subject(),
-        alert.value(),
-        alert.because(),
-        level,
-        null,
-        null,
-        changedAt,
-        firings,
-        alert.announced(),
-        alert.advice());
   }
 
   /// The stored time, or now if there is none or the clock was set back since.

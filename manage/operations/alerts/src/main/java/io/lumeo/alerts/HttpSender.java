@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 /// check and are not followed; proxies are not used.
 ///
 /// Safe for use by several threads.
-public final class HttpSender {
+final class HttpSender {
   private static final int LONGEST_STATUS_LINE = 8192;
 
   private final AddressRule rule;
@@ -58,7 +58,7 @@ public final class HttpSender {
   /// A sender that resolves and trusts as this machine does.
   ///
   /// @param deadline for one exchange, from resolving the name to the status, greater than 0
-  public static HttpSender within(Duration deadline, AddressRule rule) {
+  static HttpSender within(Duration deadline, AddressRule rule) {
     return new HttpSender(
         rule,
         deadline,

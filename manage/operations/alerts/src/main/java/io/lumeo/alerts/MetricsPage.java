@@ -12,9 +12,9 @@ import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPoin
 import io.prometheus.metrics.model.snapshots.InfoSnapshot;
 import io.prometheus.metrics.model.snapshots.InfoSnapshot.InfoDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricMetadata;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
-import io.prometheus.metrics.model.snapshots.Quantile;
 import io.prometheus.metrics.model.snapshots.Quantiles;
 import io.prometheus.metrics.model.snapshots.SummarySnapshot;
 import io.prometheus.metrics.model.snapshots.SummarySnapshot.SummaryDataPointSnapshot;
@@ -29,7 +29,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -37,7 +36,7 @@ import java.util.TreeMap;
 /// The Prometheus metrics page, from the last poll. A scrape never touches storage;
 /// `lumeo_scrape_age_seconds` gives the age of the data.
 ///
-/// What is not in [MetricFamily#all()] is not exposed. Safe for use by several threads.
+/// What is not a [Metric] is not exposed. Safe for use by several threads.
 public final class MetricsPage {
   private static final PrometheusTextFormatWriter WRITER = PrometheusTextFormatWriter.create();
 
@@ -78,10 +77,12 @@ public final class MetricsPage {
   public void write(OutputStream out, Instant now, Set<String> told) throws IOException {
     var byName = series(now);
     byName.keySet().removeAll(told);
-    for (var family : MetricFamily.all()) {
-      var snapshot = snapshot(family, byName);
-      if (snapshot.isPresent()) {
-        WRITER.write(out, MetricSnapshots.of(snapshot.get()), EscapingScheme.DEFAULT);
+    for (var family : Metric.values()) {
+      var series =
+          byName.get(family.id() + (family.type() == Metric.Type.HISTOGRAM ? "_bucket" : ""));
+      if (series != null) {
+        var snapshot = snapshot(family, distinct(series), byName);
+        WRITER.write(out, MetricSnapshots.of(snapshot), EscapingScheme.DEFAULT);
       }
     }
   }
@@ -95,20 +96,10 @@ public final class MetricsPage {
     }
     if (!last.at().equals(Instant.EPOCH)) {
       var age = Math.max(0, Duration.between(last.at(), now).toMillis() / 1000.0);
-      byName.put(
-          "lumeo_scrape_age_seconds",
-          List.of(Observation.of("lumeo_scrape_age_seconds", Map.of(), age)));
+      var metric = Metric.SCRAPE_AGE_SECONDS;
+      byName.put(metric.id(), List.of(metric.of(Map.of(), age)));
     }
     return byName;
-  }
-
-  private static Optional<MetricSnapshot> snapshot(
-      MetricFamily family, Map<String, List<Observation>> byName) {
-    if (family.type() == MetricFamily.Type.HISTOGRAM) {
-      return histogram(family, byName);
-    }
-    var series = byName.getOrDefault(family.name(), List.of());
-    return series.isEmpty() ? Optional.empty() : Optional.of(snapshot(family, distinct(series)));
   }
 
   /// The last observation of each series: Prometheus rejects a page with a duplicate.
@@ -118,81 +109,58 @@ public final class MetricsPage {
     return List.copyOf(byLabels.values());
   }
 
-  private static MetricSnapshot snapshot(MetricFamily family, List<Observation> series) {
-    return switch (family.type()) {
-      case GAUGE -> gauge(family, series);
-      case COUNTER -> counter(family, series);
-      case SUMMARY -> summary(family, series);
-      case INFO -> info(family, series);
-      case HISTOGRAM -> throw new AssertionError("a histogram has three names");
+  private static MetricSnapshot snapshot(
+      Metric metric, List<Observation> series, Map<String, List<Observation>> byName) {
+    // The writer appends these suffixes itself.
+    var about = new MetricMetadata(metric.id().replaceFirst("_(total|info)$", ""), metric.help());
+    return switch (metric.type()) {
+      case GAUGE -> new GaugeSnapshot(about, series.stream().map(MetricsPage::gauge).toList());
+      case COUNTER ->
+          new CounterSnapshot(about, series.stream().map(MetricsPage::counter).toList());
+      case INFO ->
+          new InfoSnapshot(
+              about,
+              series.stream().map(one -> new InfoDataPointSnapshot(labels(one.labels()))).toList());
+      case SUMMARY -> new SummarySnapshot(about, summaries(series));
+      case HISTOGRAM ->
+          new HistogramSnapshot(
+              about, histograms(series, byName.getOrDefault(metric.id() + "_sum", List.of())));
     };
   }
 
-  private static MetricSnapshot gauge(MetricFamily family, List<Observation> series) {
-    var gauge = GaugeSnapshot.builder().name(family.name()).help(family.help());
-    for (var one : series) {
-      gauge.dataPoint(
-          GaugeDataPointSnapshot.builder().labels(labels(one.labels())).value(one.value()).build());
+  private static GaugeDataPointSnapshot gauge(Observation one) {
+    return GaugeDataPointSnapshot.builder().labels(labels(one.labels())).value(one.value()).build();
+  }
+
+  private static CounterDataPointSnapshot counter(Observation one) {
+    var value = Math.max(0, one.value());
+    return CounterDataPointSnapshot.builder().labels(labels(one.labels())).value(value).build();
+  }
+
+  private static List<SummaryDataPointSnapshot> summaries(List<Observation> series) {
+    var points = new ArrayList<SummaryDataPointSnapshot>();
+    for (var one : by(series, QUANTILE).entrySet()) {
+      var quantiles = Quantiles.builder();
+      one.getValue().forEach(quantiles::quantile);
+      var point = SummaryDataPointSnapshot.builder().labels(labels(one.getKey()));
+      points.add(point.quantiles(quantiles.build()).build());
     }
-    return gauge.build();
+    return points;
   }
 
-  private static MetricSnapshot counter(MetricFamily family, List<Observation> series) {
-    var counter = CounterSnapshot.builder().name(without(family, "_total")).help(family.help());
-    for (var one : series) {
-      counter.dataPoint(
-          CounterDataPointSnapshot.builder()
-              .labels(labels(one.labels()))
-              .value(Math.max(0, one.value()))
-              .build());
+  private static List<HistogramDataPointSnapshot> histograms(
+      List<Observation> buckets, List<Observation> sums) {
+    var points = new ArrayList<HistogramDataPointSnapshot>();
+    for (var one : by(buckets, BOUND).entrySet()) {
+      var sum =
+          sums.stream()
+              .filter(any -> any.labels().equals(one.getKey()))
+              .mapToDouble(Observation::value)
+              .sum();
+      var point = HistogramDataPointSnapshot.builder().labels(labels(one.getKey())).sum(sum);
+      points.add(point.classicHistogramBuckets(buckets(one.getValue())).build());
     }
-    return counter.build();
-  }
-
-  private static MetricSnapshot info(MetricFamily family, List<Observation> series) {
-    var info = InfoSnapshot.builder().name(without(family, "_info")).help(family.help());
-    for (var one : series) {
-      info.dataPoint(InfoDataPointSnapshot.builder().labels(labels(one.labels())).build());
-    }
-    return info.build();
-  }
-
-  private static String without(MetricFamily family, String ending) {
-    return family.name().substring(0, family.name().length() - ending.length());
-  }
-
-  private static MetricSnapshot summary(MetricFamily family, List<Observation> series) {
-    var summary = SummarySnapshot.builder().name(family.name()).help(family.help());
-    by(series, QUANTILE)
-        .forEach((labels, values) ->
-            summary.dataPoint(
-                SummaryDataPointSnapshot.builder()
-                    .labels(labels(labels))
-                    .quantiles(
-                        Quantiles.of(
-                            values.entrySet().stream()
-                                .map(value -> new Quantile(value.getKey(), value.getValue()))
-                                .toList()))
-                    .build()));
-    return summary.build();
-  }
-
-  private static Optional<MetricSnapshot> histogram(
-      MetricFamily family, Map<String, List<Observation>> byName) {
-    var buckets = by(byName.getOrDefault(family.name() + "_bucket", List.of()), BOUND);
-    var sums = new HashMap<SortedMap<String, String>, Double>();
-    for (var sum : byName.getOrDefault(family.name() + "_sum", List.of())) {
-      sums.put(sum.labels(), sum.value());
-    }
-    var histogram = HistogramSnapshot.builder().name(family.name()).help(family.help());
-    buckets.forEach((labels, counts) ->
-        histogram.dataPoint(
-            HistogramDataPointSnapshot.builder()
-                .labels(labels(labels))
-                .classicHistogramBuckets(buckets(counts))
-                .sum(sums.getOrDefault(labels, 0.0))
-                .build()));
-    return buckets.isEmpty() ? Optional.empty() : Optional.of(histogram.build());
+    return points;
   }
 
   /// Converts Prometheus' cumulative bucket counts to counts per bucket.

@@ -2,7 +2,8 @@ package io.lumeo.alerts;
 
 import java.time.Instant;
 import java.util.List;
-import java.util.SortedMap;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// A notification about one alert.
@@ -32,16 +33,11 @@ public record Notice(
   ///
   /// @param rule what routes and silences know it by
   /// @param labels of what it has happened to
-  public static Notice info(
-      String rule, SortedMap<String, String> labels, String title, String meaning, Instant at) {
-    var alert = new Alert(rule, labels, 1, 0, null, null, at, List.of(at), null);
-    return new Notice(
-        Kind.FIRING,
-        alert,
-        Severity.INFO,
-        new AlertText(Words.oneLine(title), Words.oneLine(meaning), List.of()),
-        at,
-        null);
+  public static Notice info(String rule, Map<String, String> labels, AlertText text, Instant at) {
+    var sorted = new TreeMap<>(labels);
+    var alert =
+        new Alert(rule, sorted, "", "", 1, "", 0, null, null, at, List.of(at), null, List.of());
+    return new Notice(Kind.FIRING, alert, Severity.INFO, text, at, null);
   }
 
   public boolean isResolved() {

@@ -9,7 +9,7 @@ import java.util.TreeMap;
 
 /// One sample of a metric for one subject: the input of rules and of the metrics page.
 ///
-/// @param metric a name of [MetricFamily#all()], in base units: bytes, seconds, shares of 1
+/// @param metric the id of a [Metric], in base units: bytes, seconds, shares of 1
 /// @param labels what it was seen of: `host`, `vg`, `pool`, `lv`, `policy` and the like
 /// @param because why it is so, in a sentence with neither capital nor full stop, for the people
 ///   who are told of it; empty when nobody knows
@@ -41,6 +41,10 @@ public record Observation(
   /// The same, of the pool or volume with this uuid.
   public Observation about(String uuid) {
     return new Observation(metric, labels, value, because, uuid, advice);
+  }
+
+  Observation withValue(double other) {
+    return new Observation(metric, labels, other, because, subject, advice);
   }
 
   /// Whether it carries all of these labels with these values.

@@ -6,7 +6,6 @@ import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Symptom;
 import io.lumeo.storage.Trouble;
-import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
 import java.time.Duration;
@@ -17,10 +16,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -29,53 +27,48 @@ public final class Observations {
   static final String UNSEEN = "unseen";
   static final String CHANGED = "changed";
   static final String RULED_OUT = "ruled out";
-  static final String TROUBLE = "lumeo_trouble";
 
   private static final List<String> POOL_STATES =
       List.of("rw", "ro", "out_of_data", "needs_check", "failed");
 
   private final Inventory inventory;
-  private final Map<String, UsageSample> fresher;
-  private final Map<String, Pool> pools;
+
   private final List<Observation> seen = new ArrayList<>();
 
   /// The uuid of the pool or volume that is being read.
   private String subject = "";
 
-  private Observations(Inventory inventory, List<UsageSample> fresher) {
+  private Observations(Inventory inventory) {
     this.inventory = inventory;
-    this.fresher =
-        fresher.stream()
-            .collect(Collectors.toMap(UsageSample::uuid, Function.identity(), (a, b) -> b));
-    this.pools =
-        inventory.pools().stream()
-            .collect(Collectors.toMap(Pool::uuid, Function.identity(), (a, b) -> a));
   }
 
   /// All that an inventory says of a host that answers.
   ///
   /// @param fresher what was seen since the inventory; it wins
   public static List<Observation> of(Inventory inventory, List<UsageSample> fresher, Instant now) {
-    var observations = new Observations(inventory, fresher);
-    observations.host(now);
-    inventory.pools().forEach(observations::pool);
-    inventory.volumes().forEach(observations::volume);
+    var current = inventory.withUsage(fresher);
+    var observations = new Observations(current);
+    var host = Map.of("host", inventory.system());
+    observations.see(Metric.HOST_UP, host, 1);
+    observations.see(Metric.INVENTORY_AGE_SECONDS, host, seconds(inventory.takenAt(), now));
+    current.pools().forEach(observations::pool);
+    current.volumes().forEach(observations::volume);
     return List.copyOf(observations.seen);
   }
 
   /// What checks have found in an inventory.
   public static List<Observation> ofSymptoms(Inventory inventory, List<Symptom> symptoms) {
-    var reader = new Observations(inventory, List.of());
+
     var merged = new LinkedHashMap<List<?>, Observation>();
     for (var symptom : symptoms) {
-      var one = reader.observation(symptom);
+      var one = observation(inventory, symptom);
       merged.merge(List.of(one.metric(), one.labels(), one.subject()), one, Observations::both);
     }
     return List.copyOf(merged.values());
   }
 
   /// A symptom sets the flag that its rule looks at.
-  private Observation observation(Symptom symptom) {
+  private static Observation observation(Inventory inventory, Symptom symptom) {
     var rule = Rules.of(symptom.trouble());
     if (symptom.degree() == Symptom.Degree.RULED_OUT) {
       return Observation.of(RULED_OUT, Map.of("host", inventory.system(), "rule", rule.name()), 1)
@@ -89,12 +82,14 @@ public final class Observations {
     if (rule.isChecked()) {
       labels.putAll(Map.of("host", inventory.system(), "object", symptom.object()));
     } else {
-      inventory.pool(symptom.subject()).ifPresent(pool -> labels.putAll(labels(pool)));
-      inventory.volume(symptom.subject()).ifPresent(volume -> labels.putAll(labels(volume)));
+      inventory.pool(symptom.subject()).ifPresent(pool -> labels.putAll(labels(inventory, pool)));
+      inventory
+          .volume(symptom.subject())
+          .ifPresent(volume -> labels.putAll(labels(inventory, volume)));
     }
     var value = rule.isChecked() && symptom.degree() == Symptom.Degree.FULL ? 2 : 1;
     return new Observation(
-        flag.metric(), labels, value, symptom.detail(), symptom.subject(), symptom.advice());
+        flag.metric().id(), labels, value, symptom.detail(), symptom.subject(), symptom.advice());
   }
 
   private static Observation both(Observation one, Observation other) {
@@ -111,8 +106,8 @@ public final class Observations {
 
   /// How much metadata a pool takes when its data are full.
   public static Observation metadataNeeded(Inventory inventory, Pool pool, long bytes) {
-    var labels = new Observations(inventory, List.of()).labels(pool);
-    return Observation.of("lumeo_thin_pool_metadata_needed_bytes", labels, (double) bytes)
+    return Metric.THIN_POOL_METADATA_NEEDED_BYTES
+        .of(labels(inventory, pool), (double) bytes)
         .about(pool.uuid());
   }
 
@@ -130,11 +125,10 @@ public final class Observations {
   public static List<Observation> unreachable(
       String host, @Nullable Instant lastSeen, Instant now) {
     var labels = Map.of("host", host);
-    var up = Observation.of("lumeo_host_up", labels, 0);
+    var up = Metric.HOST_UP.of(labels, 0);
     return lastSeen == null
         ? List.of(up)
-        : List.of(
-            up, Observation.of("lumeo_inventory_age_seconds", labels, seconds(lastSeen, now)));
+        : List.of(up, Metric.INVENTORY_AGE_SECONDS.of(labels, seconds(lastSeen, now)));
   }
 
   /// Marks something as not observed since startup, such as a host not yet polled. It is not
@@ -151,59 +145,29 @@ public final class Observations {
     return Observation.of(CHANGED, Map.of("host", host), 1);
   }
 
-  /// How a policy is doing on a host.
-  ///
-  /// @param begunAt when it was first in force there
-  /// @param lastSuccess null if there was none yet
-  /// @param overdueAt when there should have been another success, by its schedule
-  /// @param lastVerified null if there was none yet; `verified` says whether there should be
-  public static List<Observation> policy(
-      String host,
-      String policy,
-      Instant begunAt,
-      @Nullable Instant lastSuccess,
-      Instant overdueAt,
-      boolean verified,
-      @Nullable Instant lastVerified,
-      Instant now) {
-    var labels = Map.of("host", host, "policy", policy);
-    var seen = new ArrayList<Observation>();
-    seen.add(Observation.of("lumeo_policy_overdue", labels, now.isAfter(overdueAt) ? 1 : 0));
-    if (lastSuccess != null) {
-      seen.add(
-          Observation.of(
-              "lumeo_policy_last_success_timestamp_seconds", labels, seconds(lastSuccess)));
-    }
-    if (verified) {
-      seen.add(
-          Observation.of(
-              "lumeo_verify_last_success_timestamp_seconds",
-              labels,
-              seconds(lastVerified == null ? begunAt : lastVerified)));
-    }
-    return List.copyOf(seen);
+  /// The labels `host`, `vg` and `pool` of a pool.
+  public static SortedMap<String, String> labels(Inventory inventory, Pool pool) {
+    var group = Optional.ofNullable(pool.parent()).flatMap(inventory::pool).map(Pool::name);
+    return with(Map.of("host", inventory.system()), "vg", group.orElse(""), "pool", pool.name());
   }
 
-  /// The time up to which a policy's snapshots are all copied to another host, or when copying
-  /// began.
-  ///
-  /// @param labels `host`, `policy` and `target`, the other host
-  public static Observation copied(Map<String, String> labels, Instant upTo) {
-    return Observation.of("lumeo_copied_up_to_timestamp_seconds", labels, seconds(upTo));
+  /// The labels `host`, `vg`, `pool` and `lv` of a volume.
+  public static SortedMap<String, String> labels(Inventory inventory, Volume volume) {
+    var pool = inventory.pool(volume.pool());
+    var place =
+        pool.isPresent() && pool.get().isThin()
+            ? labels(inventory, pool.get())
+            : Map.of("host", inventory.system(), "vg", pool.map(Pool::name).orElse(""), "pool", "");
+    return with(place, "lv", volume.name());
   }
 
-  private static double seconds(Instant at) {
+  /// An instant as the value of a timestamp metric.
+  public static double seconds(Instant at) {
     return at.toEpochMilli() / 1000.0;
   }
 
   private static double seconds(Instant from, Instant to) {
     return Math.max(0, Duration.between(from, to).toMillis() / 1000.0);
-  }
-
-  private void host(Instant now) {
-    var labels = Map.of("host", inventory.system());
-    see("host_up", labels, 1);
-    see("inventory_age_seconds", labels, seconds(inventory.takenAt(), now));
   }
 
   private void pool(Pool pool) {
@@ -217,22 +181,19 @@ public final class Observations {
 
   private void group(Pool group) {
     var labels = Map.of("host", inventory.system(), "vg", group.name());
-    see("vg_size_bytes", labels, group.data().sizeBytes());
-    see("vg_free_bytes", labels, group.data().freeBytes());
+    see(Metric.VG_SIZE_BYTES, labels, group.data().sizeBytes());
+    see(Metric.VG_FREE_BYTES, labels, group.data().freeBytes());
     // LVM does not always list the device that a partial group misses.
     see(
-        "vg_missing_pvs",
+        Metric.VG_MISSING_PVS,
         labels,
         Math.max(missingDevices(group.uuid()), Status.of(group.health()) == Status.OK ? 0 : 1));
     inventory.pools().stream()
         .filter(pool -> group.uuid().equals(pool.parent()))
         .mapToLong(Observations::nextStepBytes)
+        .filter(step -> step > 0)
         .max()
-        .ifPresent(step -> {
-          if (step > 0) {
-            see("vg_extension_step_bytes", labels, step);
-          }
-        });
+        .ifPresent(step -> see(Metric.VG_EXTENSION_STEP_BYTES, labels, step));
   }
 
   private long missingDevices(String group) {
@@ -247,36 +208,32 @@ public final class Observations {
   }
 
   private void thinPool(Pool pool) {
-    var labels = labels(pool);
-    var fresh = fresher.get(pool.uuid());
-    var data = fresh == null || fresh.data() == null ? pool.data() : fresh.data();
-    var metadata = fresh == null || fresh.metadata() == null ? pool.metadata() : fresh.metadata();
-    var health = fresh == null ? pool.health() : fresh.health();
+    var labels = labels(inventory, pool);
+    var data = pool.data();
+    var metadata = pool.metadata();
     see(
-        "thin_pool_info",
+        Metric.THIN_POOL_INFO,
         with(labels, "uuid", pool.uuid(), "kind", pool.traits().label().replace('-', '_')),
         1);
-    see("thin_pool_data_size_bytes", labels, data.sizeBytes());
-    see("thin_pool_data_used_bytes", labels, data.usedBytes());
+    see(Metric.THIN_POOL_DATA_SIZE_BYTES, labels, data.sizeBytes());
+    see(Metric.THIN_POOL_DATA_USED_BYTES, labels, data.usedBytes());
     if (metadata != null) {
-      see("thin_pool_metadata_size_bytes", labels, metadata.sizeBytes());
-      see("thin_pool_metadata_used_bytes", labels, metadata.usedBytes());
+      see(Metric.THIN_POOL_METADATA_SIZE_BYTES, labels, metadata.sizeBytes());
+      see(Metric.THIN_POOL_METADATA_USED_BYTES, labels, metadata.usedBytes());
     }
-    see("thin_pool_chunk_size_bytes", labels, pool.unitBytes());
-    see("thin_pool_virtual_bytes", with(labels, "scope", "all"), virtualBytes(pool, true));
+    see(Metric.THIN_POOL_CHUNK_SIZE_BYTES, labels, pool.unitBytes());
+    see(Metric.THIN_POOL_VIRTUAL_BYTES, with(labels, "scope", "all"), virtualBytes(pool, true));
     see(
-        "thin_pool_virtual_bytes",
+        Metric.THIN_POOL_VIRTUAL_BYTES,
         with(labels, "scope", "no_snapshots"),
         virtualBytes(pool, false));
-    var state = state(pool, health);
+    var state = state(pool);
     for (var each : POOL_STATES) {
-      var flag =
-          Observation.of(
-              "lumeo_thin_pool_state", with(labels, "state", each), each.equals(state) ? 1 : 0);
-      seen.add(flag.about(subject).because(each.equals(state) ? health.problem() : ""));
+      var flag = Metric.THIN_POOL_STATE.of(with(labels, "state", each), each.equals(state));
+      seen.add(flag.about(subject).because(each.equals(state) ? pool.health().problem() : ""));
     }
     var rule = pool.selfExtension();
-    see("thin_pool_autoextend_misconfigured", labels, rule != null && !rule.watched() ? 1 : 0);
+    see(Metric.THIN_POOL_AUTOEXTEND_MISCONFIGURED, labels, rule != null && !rule.watched() ? 1 : 0);
   }
 
   private double virtualBytes(Pool pool, boolean withSnapshots) {
@@ -289,8 +246,8 @@ public final class Observations {
 
   /// A thin pool is degraded by the needs-check flag, or by a missing device of its group, which
   /// has its own alert.
-  private String state(Pool pool, Health health) {
-    return switch (health.state()) {
+  private String state(Pool pool) {
+    return switch (pool.health().state()) {
       case OK, UNKNOWN -> "rw";
       case DEGRADED -> {
         var parent = pool.parent();
@@ -304,71 +261,41 @@ public final class Observations {
 
   private void volume(Volume volume) {
     subject = volume.uuid();
-    var labels = labels(volume);
-    see(
-        "lv_info",
-        with(
-            labels,
-            "uuid",
-            volume.uuid(),
-            "kind",
-            word(volume.kind()),
-            "origin",
-            Objects.requireNonNullElse(volume.origin(), "")),
-        1);
-    see("lv_size_bytes", labels, volume.sizeBytes());
+    var labels = labels(inventory, volume);
+    var kind = volume.kind().name().toLowerCase(Locale.ROOT);
+    var origin = Objects.requireNonNullElse(volume.origin(), "");
+    see(Metric.LV_INFO, with(labels, "uuid", volume.uuid(), "kind", kind, "origin", origin), 1);
+    see(Metric.LV_SIZE_BYTES, labels, volume.sizeBytes());
     var createdAt = volume.createdAt();
     if (volume.isSnapshot() && createdAt != null) {
-      see("snapshot_created_timestamp_seconds", labels, seconds(createdAt));
+      see(Metric.SNAPSHOT_CREATED_TIMESTAMP_SECONDS, labels, seconds(createdAt));
     }
-    var fresh = fresher.get(volume.uuid());
+
     var isClassic = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT;
-    if (isClassic && OwnTags.trashedNameIn(volume.tags()).isPresent()) {
+    if (isClassic && OwnTags.isInTrash(volume.tags())) {
       return; // that it fills or is lost needs nobody: it was thrown away
     }
-    use(volume, labels, fresh == null || fresh.data() == null ? volume.data() : fresh.data());
+    var data = volume.data();
+    if (data != null) {
+      switch (volume.kind()) {
+        case CLASSIC_SNAPSHOT -> see(Metric.SNAPSHOT_COW_USED_RATIO, labels, data.ratio());
+        case THIN, THIN_SNAPSHOT -> see(Metric.LV_MAPPED_BYTES, labels, data.usedBytes());
+        case THICK, OTHER -> {}
+      }
+    }
     if (isClassic) {
-      var health = fresh == null ? volume.health() : fresh.health();
-      see("snapshot_invalid", labels, health.state() == Health.State.INVALID ? 1 : 0);
+      see(Metric.SNAPSHOT_INVALID, labels, volume.health().state() == Health.State.INVALID ? 1 : 0);
     }
     var fileSystem = volume.fileSystem();
     if (fileSystem != null && fileSystem.usage() != null && fileSystem.mountPoint() != null) {
       var mounted = with(labels, "mountpoint", fileSystem.mountPoint());
-      see("filesystem_size_bytes", mounted, fileSystem.usage().sizeBytes());
-      see("filesystem_avail_bytes", mounted, fileSystem.usage().freeBytes());
+      see(Metric.FILESYSTEM_SIZE_BYTES, mounted, fileSystem.usage().sizeBytes());
+      see(Metric.FILESYSTEM_AVAIL_BYTES, mounted, fileSystem.usage().freeBytes());
     }
   }
 
-  private void use(Volume volume, Map<String, String> labels, @Nullable Usage data) {
-    if (data == null) {
-      return;
-    }
-    switch (volume.kind()) {
-      case CLASSIC_SNAPSHOT -> see("snapshot_cow_used_ratio", labels, data.ratio());
-      case THIN, THIN_SNAPSHOT -> see("lv_mapped_bytes", labels, data.usedBytes());
-      case THICK, OTHER -> {}
-    }
-  }
-
-  /// The names of a pool: its group's, if it has one, and its own.
-  private Map<String, String> labels(Pool pool) {
-    var parent = pool.parent() == null ? null : pools.get(pool.parent());
-    return Map.of(
-        "host", inventory.system(), "vg", parent == null ? "" : parent.name(), "pool", pool.name());
-  }
-
-  private Map<String, String> labels(Volume volume) {
-    var pool = pools.get(volume.pool());
-    if (pool == null) {
-      return with(Map.of("host", inventory.system(), "vg", "", "pool", ""), "lv", volume.name());
-    }
-    return !pool.isThin()
-        ? with(
-            Map.of("host", inventory.system(), "vg", pool.name(), "pool", ""), "lv", volume.name())
-        : with(labels(pool), "lv", volume.name());
-  }
-
-  private static SortedMap<String, String> with(Map<String, String> labels, String... more) {
+  /// The labels with more of them: names and values in turn.
+  public static SortedMap<String, String> with(Map<String, String> labels, String... more) {
     var all = new TreeMap<>(labels);
     for (var i = 0; i < more.length; i += 2) {
       all.put(more[i], more[i + 1]);
@@ -376,15 +303,11 @@ public final class Observations {
     return all;
   }
 
-  private static String word(Enum<?> kind) {
-    return kind.name().toLowerCase(Locale.ROOT);
-  }
-
-  private void see(String metric, Map<String, String> labels, long value) {
+  private void see(Metric metric, Map<String, String> labels, long value) {
     see(metric, labels, (double) value);
   }
 
-  private void see(String metric, Map<String, String> labels, double value) {
-    seen.add(Observation.of("lumeo_" + metric, labels, value).about(subject));
+  private void see(Metric metric, Map<String, String> labels, double value) {
+    seen.add(metric.of(labels, value).about(subject));
   }
 }

@@ -1,6 +1,5 @@
 package io.lumeo.alerts;
 
-import java.net.URI;
 import java.time.Instant;
 import java.util.Locale;
 
@@ -8,13 +7,6 @@ import java.util.Locale;
 ///
 /// @param detail a line for whoever looks there, without secrets
 public record Ping(String policy, Kind kind, Instant at, String detail) {
-
-  /// The URL to ping. It is often a secret, and is looked up each time so that a change needs no
-  /// reload.
-  @FunctionalInterface
-  public interface Address {
-    URI find() throws DeliveryFailure;
-  }
 
   /// What is signalled.
   public enum Kind {

@@ -35,7 +35,9 @@ public final class PrometheusRules {
     yaml.append("          severity: ").append(step.severity().word()).append('\n');
     yaml.append("          threshold: ").append(quoted(number(step.threshold()))).append('\n');
     yaml.append("        annotations:\n");
-    yaml.append("          summary: ").append(quoted(template(rule, rule.title()))).append('\n');
+    yaml.append("          summary: ")
+        .append(quoted(template(rule, rule.plainTitle())))
+        .append('\n');
     yaml.append("          description: ").append(quoted(rule.meaning())).append('\n');
     var next = template(rule, String.join("\n", rule.next()));
     yaml.append("          next_steps: ").append(quoted(next)).append('\n');

@@ -4,6 +4,7 @@ import io.lumeo.storage.Advice;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.Trouble;
 import io.lumeo.storage.Volume;
 import java.util.HashMap;
 import java.util.List;
@@ -23,16 +24,19 @@ final class Remedies {
     this.advisors = advisors;
   }
 
+  /// What its driver calls the pool that an alert is about; what it was before if that is unknown
+  /// now.
+  String term(Alert alert) {
+    return advisor(alert)
+        .flatMap(advisor -> advisor.inventory().pool(alert.subject()))
+        .map(pool -> pool.traits().term())
+        .orElse(alert.term());
+  }
+
   /// Nothing where no change of storage mends it.
-  List<Advice> of(Alert alert) {
-    if (alert.subject().isEmpty()) {
-      return List.of();
-    }
+  List<Advice> of(Trouble trouble, Alert alert) {
     try {
-      return byHost
-          .computeIfAbsent(alert.system(), advisors)
-          .flatMap(advisor -> of(alert, advisor))
-          .orElse(List.of());
+      return advisor(alert).flatMap(advisor -> of(trouble, alert, advisor)).orElse(List.of());
     } catch (RuntimeException e) {
       // The planner sees broken hosts here. Its failure must not silence every alert.
       LOG.log(System.Logger.Level.WARNING, "no advice could be planned for " + alert.rule(), e);
@@ -40,38 +44,44 @@ final class Remedies {
     }
   }
 
-  private static Optional<List<Advice>> of(Alert alert, Advisor advisor) {
+  private Optional<Advisor> advisor(Alert alert) {
+    return alert.subject().isEmpty()
+        ? Optional.empty()
+        : byHost.computeIfAbsent(alert.system(), advisors);
+  }
+
+  private static Optional<List<Advice>> of(Trouble trouble, Alert alert, Advisor advisor) {
     var inventory = advisor.inventory();
     return inventory
         .pool(alert.subject())
-        .map(pool -> ofPool(alert, pool, advisor))
+        .map(pool -> ofPool(trouble, alert, pool, advisor))
         .or(() ->
-            inventory.volume(alert.subject()).map(volume -> ofVolume(alert, volume, advisor)));
+            inventory.volume(alert.subject()).map(volume -> ofVolume(trouble, volume, advisor)));
   }
 
-  private static List<Advice> ofPool(Alert alert, Pool pool, Advisor advisor) {
-    return switch (alert.rule()) {
-      case "PoolDataFull", "PoolFullSoon", "PoolFillingFast" ->
+  private static List<Advice> ofPool(Trouble trouble, Alert alert, Pool pool, Advisor advisor) {
+    return switch (trouble) {
+      case POOL_DATA_FULL, POOL_FULL_SOON, POOL_FILLING_FAST ->
           "metadata".equals(alert.labels().get("resource"))
               ? advisor.extendMetadata(pool)
               : advisor.makeRoom(pool);
-      case "PoolMetadataFull", "PoolMetadataFillsFirst" -> advisor.extendMetadata(pool);
-      case "PoolOutOfSpace", "PoolReadOnly" -> advisor.extendWhatIsFull(pool);
-      case "PoolNeedsCheck" -> advisor.check(pool);
-      case "PoolFailed" -> advisor.repair(pool);
-      case "GroupCannotExtend" -> advisor.addDevice(pool);
-      case "PoolNotWatched" ->
+      case POOL_METADATA_FULL, POOL_METADATA_FILLS_FIRST -> advisor.extendMetadata(pool);
+      case POOL_OUT_OF_SPACE, POOL_READ_ONLY -> advisor.extendWhatIsFull(pool);
+      case POOL_NEEDS_CHECK -> advisor.check(pool);
+      case POOL_FAILED -> advisor.repair(pool);
+      case GROUP_CANNOT_EXTEND -> advisor.addDevice(pool);
+      case POOL_NOT_WATCHED ->
           advisor.propose(new Change.Maintain(pool.uuid(), Change.Maintenance.MONITOR));
       default -> List.of();
     };
   }
 
-  private static List<Advice> ofVolume(Alert alert, Volume volume, Advisor advisor) {
-    return switch (alert.rule()) {
-      case "SnapshotFull", "SnapshotStoreFullSoon", "SnapshotStoreFillingFast" ->
+  private static List<Advice> ofVolume(Trouble trouble, Volume volume, Advisor advisor) {
+    return switch (trouble) {
+      case SNAPSHOT_FULL, SNAPSHOT_STORE_FULL_SOON, SNAPSHOT_STORE_FILLING_FAST ->
           advisor.extendStore(volume);
-      case "SnapshotInvalid" -> advisor.remove(volume);
-      case "FileSystemFull", "FileSystemFullSoon", "FileSystemFillingFast" ->
+      case SNAPSHOT_INVALID -> advisor.remove(volume);
+      case FILE_SYSTEM_FULL, FILE_SYSTEM_FULL_SOON, FILE_SYSTEM_FILLING_FAST ->
           advisor.extendVolume(volume);
       default -> List.of();
     };

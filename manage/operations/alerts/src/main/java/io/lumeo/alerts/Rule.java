@@ -1,15 +1,18 @@
 package io.lumeo.alerts;
 
+import io.lumeo.storage.Records;
+import io.lumeo.storage.Trouble;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.regex.Matcher;
 import java.util.stream.Collectors;
 
 /// An alert rule: its condition, severities and text.
 ///
-/// @param name in the form `PoolDataFull`, unique; part of the alert's identity
 /// @param direction on which side of a step's threshold trouble lies
 /// @param steps from mild to grave: crossing each is announced. Thresholds rise [Direction#ABOVE]
 ///   and fall [Direction#BELOW]
@@ -18,13 +21,13 @@ import java.util.stream.Collectors;
 /// @param hold how long the value must stay over a threshold before it is believed
 /// @param clearAfter how long it must be well before that is believed; doubled for each time the
 ///   alert came back within a day
-/// @param title what and where, with `{label}` and `{value}` to be filled in
+/// @param title what and where, with `{label}`, `{value}` and `{term}` to be filled in
 /// @param meaning what it means for whoever uses the storage
 /// @param next sentences, and commands that only look: `{label}` is filled in quoted for a shell. A
 ///   command that changes something is never written here but planned, see [Alert#advice]
 /// @param exceptions the steps of single things, by all of their labels, in place of `steps`
 public record Rule(
-    String name,
+    Trouble trouble,
     Measure measure,
     Direction direction,
     List<Step> steps,
@@ -54,11 +57,11 @@ public record Rule(
     exceptions = Map.copyOf(exceptions);
     if (hysteresis < 0 || hold.isNegative() || clearAfter.isNegative()) {
       throw new IllegalArgumentException(
-          "rule %s cannot have a negative hysteresis or duration".formatted(name));
+          "rule %s cannot have a negative hysteresis or duration".formatted(trouble.ruleName()));
     }
-    requireOrder(name, direction, steps);
+    requireOrder(trouble.ruleName(), direction, steps);
     for (var own : exceptions.values()) {
-      requireOrder(name, direction, own);
+      requireOrder(trouble.ruleName(), direction, own);
     }
   }
 
@@ -76,47 +79,60 @@ public record Rule(
     }
   }
 
-  /// A rule without exceptions.
-  public Rule(
-      String name,
-      Measure measure,
-      Direction direction,
-      List<Step> steps,
-      double hysteresis,
-      Quantity quantity,
-      Duration hold,
-      Duration clearAfter,
-      String title,
-      String meaning,
-      List<String> next) {
-    this(
-        name,
-        measure,
-        direction,
-        steps,
-        hysteresis,
-        quantity,
-        hold,
-        clearAfter,
-        title,
-        meaning,
-        next,
-        Map.of());
+  /// In the form `PoolDataFull`; part of an alert's identity.
+  public String name() {
+    return trouble.ruleName();
+  }
+
+  /// The title for where no driver is known to say what a pool is called.
+  public String plainTitle() {
+    return Words.withTerm(title, "");
+  }
+
+  /// The mildest step of a severity.
+  public Optional<Step> first(Severity severity) {
+    return steps.stream().filter(step -> step.severity() == severity).findFirst();
+  }
+
+  /// The used share at which a step is reached, also for a rule on what is left.
+  public double usedShare(Step step) {
+    return direction == Direction.ABOVE ? step.threshold() : 1 - step.threshold();
+  }
+
+  /// Whether one value is strictly worse than another.
+  public boolean isWorse(double value, double than) {
+    return direction == Direction.ABOVE ? value > than : value < than;
+  }
+
+  /// The same rule with another first threshold for each of these severities. Further steps stay
+  /// where they still fit between and beyond them. Where both are equal, it is critical.
+  public Rule withLevels(Map<Severity, Double> levels) {
+    var kept = new ArrayList<Step>();
+    for (var step : steps) {
+      if (kept.isEmpty() || kept.getLast().severity() != step.severity()) {
+        double level = levels.getOrDefault(step.severity(), step.threshold());
+        kept.removeIf(milder -> !isWorse(level, milder.threshold()));
+        kept.add(new Step(step.severity(), level));
+      } else if (isWorse(step.threshold(), kept.getLast().threshold())) {
+        kept.add(step);
+      }
+    }
+    return withSteps(kept);
   }
 
   /// The same rule with other thresholds.
   public Rule withSteps(List<Step> others) {
-    return with(others, hold, exceptions);
+    return Records.with(this, "steps", others);
   }
 
   /// The same rule that believes after another time.
   public Rule withHold(Duration other) {
-    return with(steps, other, exceptions);
+    return Records.with(this, "hold", other);
   }
 
   /// The same rule with other thresholds for single things.
   public Rule withExceptions(Map<SortedMap<String, String>, List<Step>> others) {
-    return with(steps, hold, others);
+    return Records.with(this, "exceptions", others);
   }
 
   /// The same rule with these options after each `lumeo` command among its next steps.
@@ -132,43 +148,12 @@ public record Rule(
                     ? step.replaceFirst("(?= # )|$", Matcher.quoteReplacement(words))
                     : step)
             .toList();
-    return new Rule(
-        name,
-        measure,
-        direction,
-        steps,
-        hysteresis,
-        quantity,
-        hold,
-        clearAfter,
-        title,
-        meaning,
-        located,
-        exceptions);
-  }
-
-  private Rule with(
-      List<Step> newSteps,
-      Duration newHold,
-      Map<SortedMap<String, String>, List<Step>> newExceptions) {
-    return new Rule(
-        name,
-        measure,
-        direction,
-        newSteps,
-        hysteresis,
-        quantity,
-        newHold,
-        clearAfter,
-        title,
-        meaning,
-        next,
-        newExceptions);
+    return Records.with(this, "next", located);
   }
 
   /// Whether only a check finds it, and no figure of an inventory.
   public boolean isChecked() {
-    return measure instanceof Measure.Gauge gauge && gauge.metric().equals(Observations.TROUBLE);
+    return measure instanceof Measure.Gauge gauge && gauge.metric() == Metric.TROUBLE;
   }
 
   /// The steps that hold for the thing with these labels.

@@ -1,9 +1,7 @@
 package io.lumeo.alerts;
 
-import jakarta.mail.Authenticator;
 import jakarta.mail.Message.RecipientType;
 import jakarta.mail.MessagingException;
-import jakarta.mail.PasswordAuthentication;
 import jakarta.mail.SendFailedException;
 import jakarta.mail.Session;
 import jakarta.mail.Transport;
@@ -14,130 +12,101 @@ import jakarta.mail.internet.MimeMessage;
 import jakarta.mail.internet.MimeMultipart;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.time.InstantSource;
+import java.time.Instant;
 import java.util.Date;
 import java.util.List;
+import java.util.Optional;
 import java.util.Properties;
-import javax.net.ssl.SSLSocketFactory;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /// A channel that sends email by SMTP (RFC 5321), as plain text and HTML.
-public final class SmtpChannel implements Channel {
-  private final String name;
-  private final Server server;
-  private final InternetAddress from;
-  private final List<InternetAddress> to;
-  private final InstantSource clock;
-  private final @Nullable SSLSocketFactory tls;
+///
+/// @param user empty to send without logging in
+/// @param timeout for each step of the exchange, greater than 0
+public record SmtpChannel(
+    String name,
+    String server,
+    int port,
+    Security security,
+    Optional<String> user,
+    Optional<SecretSource> password,
+    String from,
+    List<String> to,
+    Duration timeout,
+    int retries)
+    implements Channel {
 
-  /// How the way to the server is kept secret.
-  public enum Encryption {
-    /// Not at all; then no password is sent either.
-    NONE,
-    /// Begun in the clear and then made secret, or not sent at all (RFC 3207).
+  /// How the connection is protected.
+  public enum Security {
+    /// Upgraded to TLS, or nothing is sent (RFC 3207).
     STARTTLS,
     /// From the first byte (RFC 8314).
-    TLS
+    TLS,
+    /// Not at all; then no password is sent either.
+    NONE
   }
 
-  /// The server, and who we are to it.
-  ///
-  /// @param user null to send without logging in
-  /// @param timeout for each step of the exchange, greater than 0
-  public record Server(
-      String host,
-      int port,
-      Encryption encryption,
-      @Nullable String user,
-      @Nullable Secret password,
-      Duration timeout) {
-    public Server {
-      if ((user == null) != (password == null)) {
-        throw new IllegalArgumentException(
-            "%s needs both a user and a password, or neither".formatted(host));
-      }
-      if (user != null && encryption == Encryption.NONE) {
-        throw new IllegalArgumentException(
-            "the password for %s would be sent in the clear; use STARTTLS or TLS".formatted(host));
-      }
+  public SmtpChannel {
+    if (user.isPresent() != password.isPresent()) {
+      throw new IllegalArgumentException(
+          "%s needs both a user and a password, or neither".formatted(server));
     }
-  }
-
-  /// A channel through `server`.
-  ///
-  /// @throws IllegalArgumentException if an address is not one, naming it
-  public SmtpChannel(
-      String name, Server server, String from, List<String> to, InstantSource clock) {
-    this(name, server, from, to, clock, null);
-  }
-
-  SmtpChannel(
-      String name,
-      Server server,
-      String from,
-      List<String> to,
-      InstantSource clock,
-      @Nullable SSLSocketFactory tls) {
-    this.name = name;
-    this.server = server;
-    this.from = address(from);
-    this.to = to.stream().map(SmtpChannel::address).toList();
-    this.clock = clock;
-    this.tls = tls;
+    if (user.isPresent() && security == Security.NONE) {
+      throw new IllegalArgumentException(
+          "the password for %s would be sent in the clear; use STARTTLS or TLS".formatted(server));
+    }
     if (to.isEmpty()) {
       throw new IllegalArgumentException("channel %s sends mail to nobody".formatted(name));
     }
   }
 
-  private static InternetAddress address(String text) {
-    try {
-      if (!Words.oneLine(text).equals(text)) {
-        throw new AddressException("it is not one line");
-      }
-      return new InternetAddress(text, true);
-    } catch (AddressException e) {
-      throw new IllegalArgumentException(
-          "'%s' is not a mail address: %s".formatted(Words.oneLine(text), e.getMessage()), e);
-    }
+  @Override
+  public Stream<SecretSource> secrets() {
+    return password.stream();
   }
 
   @Override
-  public String name() {
-    return name;
+  public void deliver(Message message, ChannelContext context) throws DeliveryFailure {
+    send(Mail.of(message), context);
   }
 
-  @Override
-  public void deliver(Message message) throws DeliveryFailure {
-    send(Mail.of(message));
-  }
-
-  /// Sends a letter, such as a report.
+  /// Sends a mail, such as a report.
   ///
   /// @throws DeliveryFailure if the server did not take it
-  public void send(Mail mail) throws DeliveryFailure {
+  public void send(Mail mail, ChannelContext context) throws DeliveryFailure {
+    send(mail, context, new Properties());
+  }
+
+  /// @param properties further ones of the mail session, such as whom TLS trusts
+  void send(Mail mail, ChannelContext context, Properties properties) throws DeliveryFailure {
+    var secret = password.isEmpty() ? Secret.of("") : context.read(name, password.get());
     try {
-      Transport.send(letter(mail));
-    } catch (SendFailedException e) {
-      throw DeliveryFailure.lasting(complaint(e) + "; check the addresses");
+      var letter = letter(session(properties), mail, context.clock().instant());
+      if (user.isPresent()) {
+        Transport.send(letter, user.get(), secret.reveal());
+      } else {
+        Transport.send(letter);
+      }
     } catch (MessagingException e) {
-      throw DeliveryFailure.passing(complaint(e));
+      var why =
+          secret.removeFrom(
+              "mail through %s:%d failed: %s".formatted(server, port, e.getMessage()));
+      throw e instanceof SendFailedException
+          ? DeliveryFailure.lasting(why + "; check the addresses")
+          : DeliveryFailure.passing(why);
     }
   }
 
-  private String complaint(MessagingException e) {
-    var text =
-        "mail through %s:%d failed: %s".formatted(server.host(), server.port(), e.getMessage());
-    return server.password() == null ? text : server.password().removeFrom(text);
-  }
-
-  private MimeMessage letter(Mail mail) throws MessagingException {
-    var letter = new Letter(session(), mail.id(), from.getAddress());
-    letter.setFrom(from);
-    for (var address : to) {
-      letter.addRecipient(RecipientType.TO, address);
+  private MimeMessage letter(Session session, Mail mail, Instant now)
+      throws MessagingException, DeliveryFailure {
+    var sender = address(from);
+    var letter = new Letter(session, mail.id(), sender.getAddress());
+    letter.setFrom(sender);
+    for (var receiver : to) {
+      letter.addRecipient(RecipientType.TO, address(receiver));
     }
     letter.setSubject(mail.subject(), StandardCharsets.UTF_8.name());
-    letter.setSentDate(Date.from(clock.instant()));
+    letter.setSentDate(Date.from(now));
     letter.setHeader("Auto-Submitted", "auto-generated"); // RFC 3834: no holiday replies
     var text = new MimeBodyPart();
     text.setText(mail.text(), StandardCharsets.UTF_8.name());
@@ -147,41 +116,33 @@ public final class SmtpChannel implements Channel {
     return letter;
   }
 
-  private Session session() {
-    var timeout = Long.toString(server.timeout().toMillis());
-    var properties = new Properties();
-    properties.setProperty("mail.transport.protocol", "smtp");
-    properties.setProperty("mail.smtp.host", server.host());
-    properties.setProperty("mail.smtp.port", Integer.toString(server.port()));
-    properties.setProperty("mail.smtp.connectiontimeout", timeout);
-    properties.setProperty("mail.smtp.timeout", timeout);
-    properties.setProperty("mail.smtp.writetimeout", timeout);
-    properties.setProperty("mail.smtp.ssl.checkserveridentity", "true");
-    switch (server.encryption()) {
-      case NONE -> properties.setProperty("mail.smtp.starttls.enable", "false");
-      case STARTTLS -> {
-        properties.setProperty("mail.smtp.starttls.enable", "true");
-        properties.setProperty("mail.smtp.starttls.required", "true");
+  private InternetAddress address(String text) throws DeliveryFailure {
+    try {
+      if (!Words.oneLine(text).equals(text)) {
+        throw new AddressException("it is not one line");
       }
-      case TLS -> properties.setProperty("mail.smtp.ssl.enable", "true");
+      return new InternetAddress(text, true);
+    } catch (AddressException e) {
+      throw ChannelContext.unusable(
+          name, "'%s' is not a mail address: %s".formatted(text, e.getMessage()));
     }
-    if (tls != null) {
-      properties.put("mail.smtp.ssl.socketFactory", tls);
-    }
-    var user = server.user();
-    var password = server.password();
-    if (user == null || password == null) {
-      return Session.getInstance(properties);
-    }
-    properties.setProperty("mail.smtp.auth", "true");
-    return Session.getInstance(
-        properties,
-        new Authenticator() {
-          @Override
-          protected PasswordAuthentication getPasswordAuthentication() {
-            return new PasswordAuthentication(user, password.reveal());
-          }
-        });
+  }
+
+  private Session session(Properties properties) {
+    var millis = Long.toString(timeout.toMillis());
+    var startsTls = Boolean.toString(security == Security.STARTTLS);
+    properties.setProperty("mail.transport.protocol", "smtp");
+    properties.setProperty("mail.smtp.host", server);
+    properties.setProperty("mail.smtp.port", Integer.toString(port));
+    properties.setProperty("mail.smtp.connectiontimeout", millis);
+    properties.setProperty("mail.smtp.timeout", millis);
+    properties.setProperty("mail.smtp.writetimeout", millis);
+    properties.setProperty("mail.smtp.starttls.enable", startsTls);
+    properties.setProperty("mail.smtp.starttls.required", startsTls);
+    properties.setProperty("mail.smtp.ssl.enable", Boolean.toString(security == Security.TLS));
+    properties.setProperty("mail.smtp.ssl.checkserveridentity", "true");
+    properties.setProperty("mail.smtp.auth", Boolean.toString(user.isPresent()));
+    return Session.getInstance(properties);
   }
 
   /// A letter whose identity is that of what it carries.

@@ -1,6 +1,7 @@
 package io.lumeo.alerts;
 
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.Trouble;
 import io.lumeo.storage.Volume;
 import java.util.HashMap;
 import java.util.List;
@@ -52,27 +53,27 @@ public final class StatusBoard {
 
   /// Of the data of a pool that hands out space as it is written.
   public Thresholds poolData() {
-    return thresholds("PoolDataFull");
+    return thresholds(Trouble.POOL_DATA_FULL);
   }
 
   /// Of the metadata of such a pool.
   public Thresholds poolMetadata() {
-    return thresholds("PoolMetadataFull");
+    return thresholds(Trouble.POOL_METADATA_FULL);
   }
 
   /// Of the store of a classic snapshot.
   public Thresholds snapshotStore() {
-    return thresholds("SnapshotFull");
+    return thresholds(Trouble.SNAPSHOT_FULL);
   }
 
   /// Of a mounted file system.
   public Thresholds fileSystem() {
-    return thresholds("FileSystemFull");
+    return thresholds(Trouble.FILE_SYSTEM_FULL);
   }
 
-  private Thresholds thresholds(String name) {
+  private Thresholds thresholds(Trouble trouble) {
     return rules.stream()
-        .filter(rule -> rule.name().equals(name))
+        .filter(rule -> rule.trouble() == trouble)
         .findFirst()
         .map(Thresholds::of)
         .orElse(Thresholds.NONE);

@@ -11,11 +11,6 @@ public record Thresholds(@Nullable Double warning, @Nullable Double critical) {
   }
 
   private static @Nullable Double first(Rule rule, Severity severity) {
-    return rule.steps().stream()
-        .filter(step -> step.severity() == severity)
-        .findFirst()
-        .map(step ->
-            rule.direction() == Rule.Direction.ABOVE ? step.threshold() : 1 - step.threshold())
-        .orElse(null);
+    return rule.first(severity).map(rule::usedShare).orElse(null);
   }
 }

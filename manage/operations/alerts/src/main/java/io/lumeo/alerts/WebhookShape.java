@@ -10,7 +10,7 @@ import java.util.Map;
 /// mention `@everyone`.
 public enum WebhookShape {
   /// All there is, as JSON of our own: see the manual.
-  JSON,
+  GENERIC,
   /// [ntfy](https://docs.ntfy.sh/publish/#publish-as-json); the last part of the address is the
   /// topic.
   NTFY,
@@ -26,7 +26,7 @@ public enum WebhookShape {
   byte[] body(Message message, URI address) {
     return Json.write(
         switch (this) {
-          case JSON -> AlertJson.payload(message);
+          case GENERIC -> AlertJson.payload(message);
           case NTFY -> ntfy(message, address);
           case SLACK -> slack(message);
           case DISCORD -> discord(message);

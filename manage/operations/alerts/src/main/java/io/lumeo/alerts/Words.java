@@ -18,6 +18,18 @@ final class Words {
         .replaceAll(place -> Matcher.quoteReplacement(value.apply(place.group(1))));
   }
 
+  /// Fills in what a driver calls its pool: `{term}`, `{Term}` at the start, or `{Group}` for one
+  /// that others draw from.
+  ///
+  /// @param term empty if no driver is known, as in Prometheus
+  static String withTerm(String text, String term) {
+    var word = term.isEmpty() ? "pool" : term;
+    var capital = Character.toUpperCase(word.charAt(0)) + word.substring(1);
+    return text.replace("{term}", word)
+        .replace("{Term}", capital)
+        .replace("{Group}", term.isEmpty() ? "Volume group" : capital);
+  }
+
   /// On one line and without anything that a terminal or a header would obey.
   static String oneLine(String text) {
     return CONTROL.matcher(text).replaceAll("?");

@@ -3,8 +3,8 @@ package io.lumeo.alerts;
 import static io.lumeo.alerts.Seen.snapshot;
 import static io.lumeo.alerts.Seen.up;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lumeo.alerts.AlertSettings.Routes;
 import io.lumeo.alerts.Alerting.Setup;
 import io.lumeo.alerts.Samples.Kept;
 import io.lumeo.state.Database;
@@ -13,29 +13,29 @@ import io.lumeo.state.StateLocation.SqliteFile;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.SimulatedClock;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class AlertingTest {
-  private static final HttpSender SENDER =
-      HttpSender.within(Duration.ofSeconds(10), AddressRule.ANY);
 
   @TempDir Path folder;
   private final SimulatedClock clock = new SimulatedClock();
+  private final ChannelContext context = Samples.context(Samples.CONTEXT.programs(), clock::now);
   private final Kept mail = new Kept("mail");
   private final List<Delivery> log = new ArrayList<>();
-  private Setup setup = setup(Route.all(mail));
+  private Setup setup = setup(mail);
   private Database database;
   private Alerting alerting;
 
@@ -47,8 +47,7 @@ class AlertingTest {
   @BeforeEach
   void open() throws IOException {
     database = Database.open(place());
-    alerting =
-        new Alerting(database, setup, RetryPolicy.defaults(), SENDER, clock::now, this::note);
+    alerting = new Alerting(database, setup, context, this::note);
   }
 
   private synchronized void note(Delivery delivery) {
@@ -65,13 +64,24 @@ class AlertingTest {
     open();
   }
 
-  private static Setup setup(Route... routes) {
-    return new Setup(AlertSettings.defaults(), List.of(routes), Map.of());
+  private static Setup setup(Channel... channels) {
+    return setup(new Routes(Stream.of(channels).map(Channel::name).toList(), Map.of()), channels);
+  }
+
+  private static Setup setup(Routes routes, Channel... channels) {
+    var settings =
+        new AlertSettings(
+            Rules.defaults(), List.of(), routes, Duration.ofHours(4), Duration.ofMinutes(1));
+    return new Setup(settings, List.of(channels), Map.of());
+  }
+
+  private void look(List<Observation> observations) {
+    alerting.look(observations, _ -> Optional.empty());
   }
 
   @Test
   void whatIsFoundIsDeliveredAndReported() {
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    look(List.of(up("db1"), snapshot(0.95)));
     assertThat(mail.messages).isEmpty();
     assertThat(alerting.deliver()).isEmpty();
     assertThat(mail.subjects())
@@ -89,7 +99,10 @@ class AlertingTest {
   @Test
   void newsIsDeliveredOnceAndIsNoAlert() throws IOException {
     var labels = new TreeMap<>(Map.of("host", "db1"));
-    alerting.inform(List.of(Notice.info("Extended", labels, "It grew", "Fine.", clock.now())));
+    alerting.inform(
+        List.of(
+            Notice.info(
+                "Extended", labels, new AlertText("It grew", "Fine.", List.of()), clock.now())));
     restart();
     alerting.deliver();
     alerting.deliver();
@@ -99,25 +112,25 @@ class AlertingTest {
 
   @Test
   void aRestartRepeatsNothing() throws IOException {
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    look(List.of(up("db1"), snapshot(0.95)));
     alerting.deliver();
     restart();
     clock.advance(Duration.ofMinutes(5));
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    look(List.of(up("db1"), snapshot(0.95)));
     alerting.deliver();
     assertThat(mail.messages).hasSize(1);
   }
 
   @Test
   void aRestartLosesNothing() throws IOException {
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    look(List.of(up("db1"), snapshot(0.95)));
     restart();
     alerting.deliver();
     assertThat(mail.messages).hasSize(1);
-    alerting.look(List.of(up("db1"), snapshot(0.1)));
+    look(List.of(up("db1"), snapshot(0.1)));
     restart();
     clock.advance(Duration.ofMinutes(5));
-    alerting.look(List.of(up("db1"), snapshot(0.1)));
+    look(List.of(up("db1"), snapshot(0.1)));
     restart();
     alerting.deliver();
     assertThat(mail.subjects()).hasSize(2).last().asString().startsWith("[resolved]");
@@ -125,7 +138,7 @@ class AlertingTest {
 
   @Test
   void whatAnotherVersionStoredIsDroppedAndRaisedAgain() throws IOException {
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    look(List.of(up("db1"), snapshot(0.95)));
     for (var table : List.of("alert", "alert_outbox")) {
       database.write(handle -> handle.execute("UPDATE " + table + " SET body = '[]'"));
     }
@@ -134,7 +147,7 @@ class AlertingTest {
     assertThat(mail.messages).isEmpty();
 
     clock.advance(Duration.ofMinutes(5));
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    look(List.of(up("db1"), snapshot(0.95)));
     alerting.deliver();
     assertThat(mail.messages).hasSize(1);
   }
@@ -163,13 +176,13 @@ class AlertingTest {
 
   @Test
   void whatTheStateFileDoesNotTakeIsToldAllTheSameAndOnce() throws IOException {
-    alerting.look(List.of(up("db1"), snapshot(0.75)));
+    look(List.of(up("db1"), snapshot(0.75)));
     letStateTakeWrites(false);
     alerting.deliver();
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    look(List.of(up("db1"), snapshot(0.95)));
     alerting.deliver();
     clock.advance(Duration.ofMinutes(1));
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    look(List.of(up("db1"), snapshot(0.95)));
     alerting.deliver();
 
     assertThat(mail.subjects()).hasSize(2);
@@ -179,11 +192,11 @@ class AlertingTest {
 
     letStateTakeWrites(true);
     clock.advance(Duration.ofMinutes(1));
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    look(List.of(up("db1"), snapshot(0.95)));
     alerting.deliver();
     assertThat(alerting.isStateBehind()).isFalse();
     restart();
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    look(List.of(up("db1"), snapshot(0.95)));
     alerting.deliver();
     assertThat(mail.messages).hasSize(2);
   }
@@ -191,11 +204,11 @@ class AlertingTest {
   @Test
   void whatIsNotTakenIsTriedAgainLaterAndInOrder() {
     mail.refusals = 2;
-    alerting.look(List.of(up("db1"), snapshot(0.75)));
+    look(List.of(up("db1"), snapshot(0.75)));
     assertThat(alerting.deliver()).contains(clock.now().plusSeconds(10));
     clock.advance(Duration.ofSeconds(10));
     assertThat(alerting.deliver()).contains(clock.now().plusSeconds(20));
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    look(List.of(up("db1"), snapshot(0.95)));
     assertThat(alerting.deliver()).contains(clock.now().plusSeconds(20));
     assertThat(mail.messages).isEmpty();
     clock.advance(Duration.ofSeconds(20));
@@ -213,7 +226,7 @@ class AlertingTest {
   @Test
   void aReceiverThatNeverTakesItIsGivenUpAfterItsRetries() throws IOException {
     mail.refusals = Integer.MAX_VALUE;
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    look(List.of(up("db1"), snapshot(0.95)));
     for (var due = alerting.deliver(); due.isPresent(); due = alerting.deliver()) {
       clock.advance(Duration.between(clock.now(), due.get()));
     }
@@ -239,7 +252,7 @@ class AlertingTest {
   @Test
   void aReceiverThatSaysNoIsNotAskedAgain() {
     mail.refusesForGood = true;
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    look(List.of(up("db1"), snapshot(0.95)));
     assertThat(alerting.deliver()).isEmpty();
     assertThat(log)
         .singleElement()
@@ -251,41 +264,29 @@ class AlertingTest {
   void oneDeadReceiverDelaysNoOther() {
     var chat = new Kept("chat");
     mail.refusals = 1;
-    alerting.use(setup(Route.all(mail), Route.all(chat)));
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    alerting.use(setup(mail, chat));
+    look(List.of(up("db1"), snapshot(0.95)));
     alerting.deliver();
     assertThat(chat.messages).hasSize(1);
     assertThat(mail.messages).isEmpty();
-  }
-
-  @Test
-  void aChannelForPagesHearsOfPagesOnly() {
-    alerting.use(setup(Route.all(mail).from(Severity.CRITICAL)));
-    alerting.look(List.of(up("db1"), snapshot("db1", "a", 0.75), snapshot("db1", "b", 0.95)));
-    alerting.deliver();
-    assertThat(mail.messages)
-        .singleElement()
-        .satisfies(message -> assertThat(message.notices()).hasSize(1));
   }
 
   @Test
   void aChannelHearsOfTheRulesThatAreRoutedToIt() {
     var chat = new Kept("chat");
     alerting.use(
-        setup(
-            Route.all(mail).of(rule -> !rule.equals("SnapshotFull")),
-            Route.all(chat).of("SnapshotFull"::equals)));
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+        setup(new Routes(List.of("mail"), Map.of("SnapshotFull", List.of("chat"))), mail, chat));
+    look(List.of(up("db1"), snapshot(0.95)));
     alerting.deliver();
     assertThat(chat.messages).hasSize(1);
     assertThat(mail.messages).isEmpty();
   }
 
   @Test
-  void aChannelIsTriedAgainAsOftenAsItsRouteSays() {
+  void aChannelIsTriedAgainAsOftenAsItSays() {
     mail.refusals = 100;
-    alerting.use(setup(Route.all(mail).retrying(RetryPolicy.defaults().withAttempts(2))));
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    mail.retries = 1;
+    look(List.of(up("db1"), snapshot(0.95)));
     assertThat(alerting.deliver()).isPresent();
     clock.advance(Duration.ofMinutes(1));
     assertThat(alerting.deliver()).isEmpty();
@@ -297,19 +298,19 @@ class AlertingTest {
   @Test
   void aChannelThatForgetsIsToldEachMinuteOfAllThatStands() {
     var forgetful = new Kept("am", true);
-    alerting.use(setup(Route.all(forgetful)));
+    alerting.use(setup(forgetful));
     for (var second = 0; second < 300; second += 15) {
-      alerting.look(List.of(up("db1"), snapshot(0.95)));
+      look(List.of(up("db1"), snapshot(0.95)));
       alerting.deliver();
       clock.advance(Duration.ofSeconds(15));
     }
     assertThat(forgetful.messages).hasSize(1 + 5);
     forgetful.refusals = 1;
     clock.advance(Duration.ofMinutes(1));
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    look(List.of(up("db1"), snapshot(0.95)));
     alerting.deliver();
     clock.advance(Duration.ofMinutes(1));
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    look(List.of(up("db1"), snapshot(0.95)));
     assertThat(alerting.deliver()).isEmpty();
     assertThat(forgetful.messages.getLast().at()).isEqualTo(clock.now());
   }
@@ -317,7 +318,7 @@ class AlertingTest {
   @Test
   void whatWaitsForAChannelThatIsNoMoreIsDropped() {
     mail.refusals = 1;
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    look(List.of(up("db1"), snapshot(0.95)));
     alerting.deliver();
     alerting.use(setup());
     clock.advance(Duration.ofMinutes(1));
@@ -333,7 +334,7 @@ class AlertingTest {
   @Test
   void whatWaitedForADayIsOfNoUse() {
     mail.refusals = 1;
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    look(List.of(up("db1"), snapshot(0.95)));
     alerting.deliver();
     clock.advance(Duration.ofHours(25));
     assertThat(alerting.deliver()).isEmpty();
@@ -343,14 +344,11 @@ class AlertingTest {
 
   @Test
   void aTestGoesOutAtOnceAndSaysHowItWent() {
-    var delivery = alerting.test("mail");
+    var delivery = mail.test(context);
     assertThat(delivery.result()).isEqualTo(Delivery.Result.DELIVERED);
     assertThat(mail.messages.getFirst().text()).contains("Nothing is wrong");
     mail.refusesForGood = true;
-    assertThat(alerting.test("mail").reason()).isEqualTo("never");
-    assertThat(log).hasSize(2);
-    assertThatThrownBy(() -> alerting.test("post"))
-        .hasMessage("there is no channel 'post'; there are: mail");
+    assertThat(mail.test(context).reason()).isEqualTo("never");
   }
 
   @Test
@@ -366,12 +364,12 @@ class AlertingTest {
     alerting.silence(silence);
     restart();
     assertThat(alerting.silences()).containsExactly(silence);
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    look(List.of(up("db1"), snapshot(0.95)));
     alerting.deliver();
     assertThat(mail.messages).isEmpty();
     assertThat(alerting.endSilence("s1")).isTrue();
     assertThat(alerting.endSilence("s1")).isFalse();
-    alerting.look(List.of(up("db1"), snapshot(0.95)));
+    look(List.of(up("db1"), snapshot(0.95)));
     alerting.deliver();
     assertThat(mail.messages).hasSize(1);
   }
@@ -383,7 +381,7 @@ class AlertingTest {
           new Setup(
               AlertSettings.defaults(),
               List.of(),
-              Map.of("nightly", () -> receiver.at("/ping/abc"))));
+              Map.of("nightly", Samples.written(receiver.at("/ping/abc")))));
       alerting.ping(new Ping("nightly", Ping.Kind.START, clock.now(), ""));
       alerting.ping(new Ping("nightly", Ping.Kind.FAIL, clock.now(), "the group is full"));
       alerting.ping(new Ping("nightly", Ping.Kind.SUCCESS, clock.now(), ""));
@@ -398,7 +396,7 @@ class AlertingTest {
 
   @Test
   void aPingForAPolicyThatLostItsAddressIsDropped() {
-    Map<String, Ping.Address> lost = Map.of("nightly", () -> URI.create("http://127.0.0.1:1/"));
+    var lost = Map.of("nightly", Samples.written("http://127.0.0.1:1/"));
     alerting.use(new Setup(AlertSettings.defaults(), List.of(), lost));
     alerting.ping(new Ping("nightly", Ping.Kind.START, clock.now(), ""));
     alerting.use(setup());
@@ -414,7 +412,7 @@ class AlertingTest {
   void noRestartAndNoRefusalBreaksTheStory(Random random) throws IOException {
     for (var look = 0; look < 60; look++) {
       mail.refusals = random.nextInt(3) == 0 ? random.nextInt(4) : 0;
-      alerting.look(List.of(up("db1"), snapshot(random.nextBoolean() ? 0.95 : 0.1)));
+      look(List.of(up("db1"), snapshot(random.nextBoolean() ? 0.95 : 0.1)));
       if (random.nextInt(8) == 0) {
         restart();
       }
@@ -423,9 +421,9 @@ class AlertingTest {
     }
     mail.refusals = 0;
     clock.advance(Duration.ofHours(10));
-    alerting.look(List.of(up("db1"), snapshot(0.1)));
+    look(List.of(up("db1"), snapshot(0.1)));
     clock.advance(Duration.ofHours(10));
-    alerting.look(List.of(up("db1"), snapshot(0.1)));
+    look(List.of(up("db1"), snapshot(0.1)));
     assertThat(alerting.deliver()).isEmpty();
     var firing = false;
     for (var message : mail.messages) {
@@ -446,12 +444,30 @@ class AlertingTest {
 
   @Test
   void theWaitDoublesUpToItsLimit() {
-    var policy = new RetryPolicy(40, Duration.ofSeconds(10), Duration.ofMinutes(1));
-    assertThat(policy.waitAfter(1)).contains(Duration.ofSeconds(10));
-    assertThat(policy.waitAfter(3)).contains(Duration.ofSeconds(40));
-    assertThat(policy.waitAfter(39)).contains(Duration.ofMinutes(1));
-    assertThat(policy.waitAfter(40)).isEmpty();
-    assertThatThrownBy(() -> new RetryPolicy(0, Duration.ZERO, Duration.ZERO))
-        .hasMessageContaining("are not a retry");
+    var now = clock.now();
+    Map.of(1, 10, 3, 40, 39, 1800)
+        .forEach((attempt, seconds) ->
+            assertThat(new Delivery("c", "m", attempt, now, Delivery.Result.DELAYED, "").retryAt())
+                .contains(now.plusSeconds(seconds)));
+    assertThat(new Delivery("c", "m", 12, now, Delivery.Result.GIVEN_UP, "").retryAt()).isEmpty();
+  }
+
+  @Test
+  void whatWasStoredBeforeAlertsHadTermsIsKept() throws IOException {
+    look(List.of(up("db1"), snapshot(0.95)));
+    database.write(handle -> {
+      for (var table : List.of("alert", "alert_outbox")) {
+        assertThat(
+                handle.execute(
+                    "UPDATE " + table + " SET body = replace(body, ?, '') WHERE body LIKE '%term%'",
+                    "\"term\":\"\","))
+            .isOne();
+      }
+      return handle.execute("UPDATE component_version SET version = 2 WHERE component = 'alerts'");
+    });
+    restart();
+    alerting.deliver();
+    assertThat(alerting.alerts()).hasSize(1);
+    assertThat(mail.messages).hasSize(1);
   }
 }

@@ -217,7 +217,7 @@ class EvaluatorTest {
   void aRuleThatIsTakenAwayEndsItsAlerts() {
     seen.look(up("db1"), snapshot(0.95));
     seen.told();
-    seen.settings = new AlertSettings(List.of(), List.of(), Duration.ofHours(4), Duration.ZERO);
+    seen.settings = seen.settings.withRules(List.of());
     seen.afterMinutes(1).look(down("db1"));
     assertThat(seen.told()).containsExactly("RESOLVED critical SnapshotFull");
     seen.after(Duration.ofDays(2)).look(up("db1"));
@@ -229,16 +229,13 @@ class EvaluatorTest {
     seen.look(up("db1"), snapshot(0.95));
     seen.told();
     seen.settings =
-        new AlertSettings(
+        seen.settings.withRules(
             seen.settings.rules().stream()
                 .map(rule ->
                     rule.name().equals("SnapshotFull")
                         ? rule.withSteps(List.of(new Step(Severity.WARNING, 0.5)))
                         : rule)
-                .toList(),
-            List.of(),
-            Duration.ofHours(4),
-            Duration.ZERO);
+                .toList());
     seen.afterMinutes(1).look(up("db1"), snapshot(0.95));
     assertThat(seen.told()).isEmpty();
     assertThat(seen.last.standing())

@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /// The channels to Alertmanager and to a program of this machine.
@@ -21,14 +22,16 @@ class LocalChannelsTest {
           new AlertmanagerChannel(
               "am",
               receiver.at("/prefix/"),
-              Secret.of("Bearer t0ken"),
-              HttpSender.within(Duration.ofSeconds(20), AddressRule.ANY));
+              Optional.of(Samples.written("t0ken")),
+              Duration.ofSeconds(20),
+              0);
       assertThat(channel.name()).isEqualTo("am");
       assertThat(channel.wantsWhatStands()).isTrue();
       channel.deliver(
           Samples.message(
               Samples.notice(Notice.Kind.STILL_FIRING, "a"),
-              Samples.notice(Notice.Kind.RESOLVED, "b")));
+              Samples.notice(Notice.Kind.RESOLVED, "b")),
+          Samples.CONTEXT);
       var request = receiver.only();
       assertThat(request.path()).isEqualTo("/prefix/api/v2/alerts");
       assertThat(request.header("Authorization")).isEqualTo("Bearer t0ken");
@@ -50,16 +53,15 @@ class LocalChannelsTest {
     var given = new ArrayList<String>();
     var channel =
         new CommandChannel(
-            "script",
-            List.of("/usr/local/bin/tell", "--ops"),
-            Duration.ofSeconds(30),
-            (arguments, input, deadline) -> {
-              assertThat(deadline).hasSeconds(30);
-              given.addAll(arguments);
-              given.add(new String(input, StandardCharsets.UTF_8));
-              return new Ending(0, "");
-            });
-    channel.deliver(Samples.firing("$(reboot)"));
+            "script", List.of("/usr/local/bin/tell", "--ops"), Duration.ofSeconds(30));
+    ProgramRunner programs =
+        (arguments, input, deadline) -> {
+          assertThat(deadline).hasSeconds(30);
+          given.addAll(arguments);
+          given.add(new String(input, StandardCharsets.UTF_8));
+          return new Ending(0, "");
+        };
+    channel.deliver(Samples.firing("$(reboot)"), Samples.context(programs, () -> Samples.AT));
     assertThat(channel.name()).isEqualTo("script");
     assertThat(given.subList(0, 2)).containsExactly("/usr/local/bin/tell", "--ops");
     assertThat(Samples.json(given.get(2)).at("/alerts/0/labels/lv").stringValue())
@@ -78,17 +80,15 @@ class LocalChannelsTest {
   }
 
   private static void told(Ending ending) throws DeliveryFailure {
-    new CommandChannel(
-            "script",
-            List.of("/bin/tell"),
-            Duration.ofSeconds(30),
-            (arguments, input, deadline) -> {
-              if (ending == null) {
-                throw new IOException("it did not end in time");
-              }
-              return ending;
-            })
-        .deliver(Samples.firing("snap"));
+    ProgramRunner programs =
+        (arguments, input, deadline) -> {
+          if (ending == null) {
+            throw new IOException("it did not end in time");
+          }
+          return ending;
+        };
+    new CommandChannel("script", List.of("/bin/tell"), Duration.ofSeconds(30))
+        .deliver(Samples.firing("snap"), Samples.context(programs, () -> Samples.AT));
   }
 
   @Test

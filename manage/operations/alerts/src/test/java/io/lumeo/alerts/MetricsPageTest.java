@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
@@ -52,11 +53,11 @@ class MetricsPageTest {
         | metric | type | labels | meaning |
         | --- | --- | --- | --- |
         """);
-    for (var family : MetricFamily.all()) {
+    for (var family : Metric.values()) {
       text.append(
           "| `%s` | %s | %s | %s |\n"
               .formatted(
-                  family.name(),
+                  family.id(),
                   family.type().name().toLowerCase(Locale.ROOT),
                   family.labels().stream()
                       .map(label -> "`" + label + "`")
@@ -104,7 +105,7 @@ class MetricsPageTest {
 
   @Test
   void whatOthersCallSomethingElseIsThereUnderOurName() {
-    var names = MetricFamily.all().stream().map(MetricFamily::name).toList();
+    var names = Stream.of(Metric.values()).map(Metric::id).toList();
     assertThat(Pattern.compile("lumeo_\\w+").matcher(COMING_FROM_OTHERS).results())
         .isNotEmpty()
         .allMatch(name -> names.contains(name.group()));
@@ -112,7 +113,7 @@ class MetricsPageTest {
 
   @Test
   void theNamesThatWerePromisedAreThere() {
-    assertThat(MetricFamily.all().stream().map(MetricFamily::name))
+    assertThat(Stream.of(Metric.values()).map(Metric::id))
         .doesNotHaveDuplicates()
         .contains(
             "lumeo_host_up",
@@ -194,7 +195,7 @@ class MetricsPageTest {
 
   @Test
   void theDashboardsUseMetricsThatExistAndPanelsThatEveryoneHas() throws IOException {
-    var names = MetricFamily.all().stream().map(MetricFamily::name).collect(Collectors.toSet());
+    var names = Stream.of(Metric.values()).map(Metric::id).collect(Collectors.toSet());
     var metric = Pattern.compile("lumeo_[a-z_]+");
     var uids = new ArrayList<String>();
     for (var board : List.of("fleet", "pool", "policy")) {
@@ -275,8 +276,8 @@ class MetricsPageTest {
   /// The labels of all metrics in an expression.
   private static Set<String> labels(String expression) {
     var labels = new HashSet<>(Set.of("quantile", "le"));
-    for (var family : MetricFamily.all()) {
-      if (expression.contains(family.name())) {
+    for (var family : Metric.values()) {
+      if (expression.contains(family.id())) {
         labels.addAll(family.labels());
       }
     }

@@ -9,7 +9,6 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Volume;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -27,8 +26,7 @@ class ObservationsTest {
 
   @Test
   void everythingSeenIsAMetricThatExistsWithItsLabels() {
-    var families =
-        MetricFamily.all().stream().collect(Collectors.toMap(MetricFamily::name, f -> f));
+    var families = Stream.of(Metric.values()).collect(Collectors.toMap(Metric::id, f -> f));
     for (var seen : Observations.of(Inventories.db1(), List.of(), NOW)) {
       assertThat(families).containsKey(seen.metric());
       assertThat(families.get(seen.metric()).labels())
@@ -174,49 +172,5 @@ class ObservationsTest {
         .containsExactly(Observation.of("lumeo_host_up", Map.of("host", "db1"), 0));
     assertThat(Observations.unreachable("db1", NOW.minusSeconds(100), NOW))
         .contains(Observation.of("lumeo_inventory_age_seconds", Map.of("host", "db1"), 100));
-  }
-
-  @Test
-  void aPolicyIsOverdueWhenItsScheduleSaysSo() {
-    assertThat(overdue(NOW)).isEqualTo(0);
-    assertThat(overdue(NOW.minusSeconds(1))).isEqualTo(1);
-  }
-
-  private static double overdue(Instant overdueAt) {
-    var seen =
-        Observations.policy(
-            "db1",
-            "nightly",
-            NOW.minus(Duration.ofDays(300)),
-            NOW.minus(Duration.ofDays(1)),
-            overdueAt,
-            true,
-            null,
-            NOW);
-    assertThat(seen).hasSize(3);
-    return seen.getFirst().value();
-  }
-
-  @Test
-  void aNewPolicyIsOverdueAndUnverifiedFromItsBeginning() {
-    var begun = NOW.minus(Duration.ofDays(9));
-    var seen =
-        Observations.policy(
-            "db1", "nightly", begun, null, begun.plus(Duration.ofDays(1)), true, null, NOW);
-    var evaluation =
-        Evaluator.evaluate(
-            AlertState.empty(),
-            Stream.concat(seen.stream(), Stream.of(Seen.up("db1"))).toList(),
-            AlertSettings.defaults(),
-            NOW);
-    assertThat(evaluation.standing())
-        .extracting(notice -> notice.text().title())
-        .containsExactly(
-            "Policy nightly on db1 has not succeeded for more than one and a half of its periods",
-            "No snapshot of policy nightly on db1 has been verified for 9 d 0 h");
-    assertThat(
-            Observations.policy(
-                "db1", "nightly", begun, NOW, NOW.plus(Duration.ofDays(1)), false, null, NOW))
-        .hasSize(2);
   }
 }

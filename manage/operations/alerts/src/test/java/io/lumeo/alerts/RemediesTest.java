@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -60,12 +61,15 @@ class RemediesTest {
         label.equals("lv")
             ? inventory.volume("vg0/" + name).orElseThrow().uuid()
             : inventory.pool(name.isEmpty() ? "vg0" : name).orElseThrow().uuid();
-    assertThat(Rules.defaults()).extracting(Rule::name).contains(rule);
+
     assertThat(
             new Remedies(RemediesTest::advisor)
                 .of(
-                    Alert.unseen(rule, labels, NOW)
-                        .seen(new Measure.Reading(labels, 1, "", uuid, List.of())))
+                    Stream.of(Trouble.values())
+                        .filter(any -> any.ruleName().equals(rule))
+                        .findFirst()
+                        .orElseThrow(),
+                    Alert.unseen(rule, labels, NOW).seen(Observation.of("", labels, 1).about(uuid)))
                 .getFirst()
                 .text())
         .contains(advice);

@@ -53,14 +53,14 @@ class RulesTest {
     var labels = new TreeMap<>(Map.of("host", "db1", "vg", "vg0", "pool", "thin"));
     var alert =
         Alert.unseen("PoolFillingFast", labels, NOW)
-            .seen(new Measure.Reading(labels, Double.POSITIVE_INFINITY));
+            .seen(Observation.of("", labels, Double.POSITIVE_INFINITY));
     assertThat(AlertText.of(rule("PoolFillingFast"), alert, NOW).title())
         .isEqualTo("Pool vg0/thin on db1 was filling, and has stopped");
   }
 
   @Test
   void everyRuleLooksAtMetricsThatExist() {
-    var names = MetricFamily.all().stream().map(MetricFamily::name).collect(Collectors.toSet());
+    var names = Stream.of(Metric.values()).map(Metric::id).collect(Collectors.toSet());
     for (var rule : Rules.defaults()) {
       var metrics = METRIC.matcher(rule.measure().expression());
       assertThat(metrics.results().map(found -> found.group()))
@@ -82,14 +82,12 @@ class RulesTest {
   /// A place that no label fills would be told as a question mark.
   @Test
   void everyPlaceInATextIsALabelOfTheRulesMetrics() {
-    var labels =
-        MetricFamily.all().stream()
-            .collect(Collectors.toMap(MetricFamily::name, MetricFamily::labels));
+    var labels = Stream.of(Metric.values()).collect(Collectors.toMap(Metric::id, Metric::labels));
     for (var rule : Rules.defaults()) {
       var metric = METRIC.matcher(rule.measure().expression()).results().findFirst().orElseThrow();
       var seen = new TreeMap<String, String>(Map.of("value", "v"));
       labels.get(metric.group()).forEach(label -> seen.put(label, "x"));
-      for (var text : List.of(rule.title(), String.join("\n", rule.next()))) {
+      for (var text : List.of(rule.plainTitle(), String.join("\n", rule.next()))) {
         Words.fill(
             text,
             name -> {
@@ -103,7 +101,7 @@ class RulesTest {
   @Test
   void aPoolWithoutAGroupIsNamedWithoutOne() {
     var labels = new TreeMap<>(Map.of("host", "local", "vg", "", "pool", "pool"));
-    var alert = new Alert("PoolDataFull", labels, 0.914, 2, null, null, NOW, List.of(NOW), null);
+    var alert = Samples.alert("PoolDataFull", labels, 0.914, NOW);
     var text = AlertText.of(rule("PoolDataFull"), alert, NOW);
     assertThat(text.title()).isEqualTo("Data of the pool on local is 91.4 % full");
     assertThat(AlertText.of(rule("PoolReadOnly"), alert, NOW).next())
@@ -111,6 +109,16 @@ class RulesTest {
         .noneMatch(step -> step.contains("lvs"));
     assertThat(AlertText.of(rule("PoolFullSoon"), alert, NOW).next())
         .contains("lumeo forecast pool --host local # only looks");
+  }
+
+  @Test
+  void aTitleUsesTheWordOfTheDriver() {
+    var labels = new TreeMap<>(Map.of("host", "rack", "vg", "", "pool", "upper"));
+    var alert = Samples.alert("PoolDataFull", labels, 0.9, NOW).advised("shelf", List.of());
+    assertThat(AlertText.of(rule("PoolDataFull"), alert, NOW).title())
+        .isEqualTo("Data of shelf upper on rack is 90 % full");
+    assertThat(AlertText.of(rule("PoolFailed"), alert, NOW).title())
+        .isEqualTo("Shelf upper on rack has failed");
   }
 
   /// A rule knows no host, so a command of its own would go around the planner.
@@ -131,11 +139,11 @@ class RulesTest {
   void theTextIsOneLineAndItsCommandsAreQuotedWhateverTheNames() {
     var labels =
         new TreeMap<>(Map.of("host", "db\n1", "vg", "vg0", "pool", "p; rm -rf '/'", "lv", ""));
-    var alert = new Alert("PoolDataFull", labels, 0.914, 2, null, null, NOW, List.of(NOW), null);
+    var alert = Samples.alert("PoolDataFull", labels, 0.914, NOW);
     var text =
         AlertText.of(
             rule("PoolDataFull"),
-            alert.seen(new Measure.Reading(labels, 0.914, "it is\nso", "", List.of())),
+            alert.seen(Observation.of("", labels, 0.914).because("it is\nso")),
             NOW);
     assertThat(text.title()).isEqualTo("Data of pool vg0/p; rm -rf '/' on db?1 is 91.4 % full");
     assertThat(text.meaning()).endsWith("look as if they had room. Why: it is?so.");
@@ -149,21 +157,23 @@ class RulesTest {
     var b = Map.of("host", "b");
     var observations =
         Stream.of(
-                Observation.of("used", a, 3),
-                Observation.of("size", a, 4),
-                Observation.of("used", b, 3),
-                Observation.of("size", b, 0),
-                Observation.of("at", a, (double) NOW.minusSeconds(90).getEpochSecond()))
+                Metric.VG_FREE_BYTES.of(a, 3),
+                Metric.VG_SIZE_BYTES.of(a, 4),
+                Metric.VG_FREE_BYTES.of(b, 3),
+                Metric.VG_SIZE_BYTES.of(b, 0),
+                Metric.HOST_UP.of(a, (double) NOW.minusSeconds(90).getEpochSecond()))
             .collect(Collectors.groupingBy(Observation::metric));
-    assertThat(new Measure.Ratio("used", "size").read(observations, NOW))
-        .containsExactly(new Measure.Reading(new TreeMap<>(a), 0.75));
-    assertThat(new Measure.Age("at").read(observations, NOW))
-        .containsExactly(new Measure.Reading(new TreeMap<>(a), 90));
-    assertThat(new Gauge("used", Map.of("host", "b")).read(observations, NOW)).hasSize(1);
-    assertThat(new Measure.Absent("used").read(observations, NOW)).isEmpty();
-    assertThat(new Measure.Absent("other").read(observations, NOW)).hasSize(1);
-    assertThat(new Gauge("m", Map.of("b", "2", "a", "1")).expression())
-        .isEqualTo("m{a=\"1\",b=\"2\"}");
+    assertThat(
+            new Measure.Ratio(Metric.VG_FREE_BYTES, Metric.VG_SIZE_BYTES).read(observations, NOW))
+        .containsExactly(Metric.VG_FREE_BYTES.of(a, 0.75));
+    assertThat(new Measure.Age(Metric.HOST_UP).read(observations, NOW))
+        .containsExactly(Metric.HOST_UP.of(a, 90));
+    assertThat(new Gauge(Metric.VG_FREE_BYTES, Map.of("host", "b")).read(observations, NOW))
+        .hasSize(1);
+    assertThat(new Measure.Absent(Metric.VG_FREE_BYTES).read(observations, NOW)).isEmpty();
+    assertThat(new Measure.Absent(Metric.BUILD_INFO).read(observations, NOW)).hasSize(1);
+    assertThat(new Gauge(Metric.HOST_UP, Map.of("b", "2", "a", "1")).expression())
+        .isEqualTo("lumeo_host_up{a=\"1\",b=\"2\"}");
   }
 
   @Test
@@ -178,9 +188,7 @@ class RulesTest {
     var rule = rule("LatencyHigh").withHold(Duration.ZERO);
     var own = Map.of(Seen.latency(0).labels(), List.of(new Step(Severity.CRITICAL, 0.5)));
     var seen = new Seen();
-    seen.settings =
-        new AlertSettings(
-            List.of(rule.withExceptions(own)), List.of(), Duration.ofHours(4), Duration.ZERO);
+    seen.settings = seen.settings.withRules(List.of(rule.withExceptions(own)));
     seen.look(Seen.up("db1"), Seen.latency(0.4));
     assertThat(seen.told()).isEmpty();
     seen.look(Seen.up("db1"), Seen.latency(0.5));
@@ -197,11 +205,15 @@ class RulesTest {
                 List.of(new Step(Severity.WARNING, 0.9), new Step(Severity.CRITICAL, 0.8))))
         .hasMessageContaining("from mild to grave");
     assertThatThrownBy(() -> rule.withSteps(List.of())).hasMessageContaining("at least one step");
-    assertThatThrownBy(() ->
-            new AlertSettings(List.of(rule, rule), List.of(), Duration.ofHours(1), Duration.ZERO))
+    assertThatThrownBy(() -> AlertSettings.defaults().withRules(List.of(rule, rule)))
         .hasMessageContaining("two rules named PoolDataFull");
-    assertThatThrownBy(
-            () -> new AlertSettings(List.of(), List.of(), Duration.ofSeconds(1), Duration.ZERO))
+    assertThatThrownBy(() ->
+            new AlertSettings(
+                List.of(),
+                List.of(),
+                AlertSettings.Routes.NONE,
+                Duration.ofSeconds(1),
+                Duration.ZERO))
         .hasMessageContaining("after a minute");
     assertThat(rule.withHold(Duration.ofMinutes(3)).hold()).hasMinutes(3);
   }
@@ -235,7 +247,9 @@ class RulesTest {
     for (var trouble : Trouble.values()) {
       var rule = Rules.of(trouble);
       var what =
-          rule.isChecked() ? rule.title().substring(0, rule.title().lastIndexOf(':')) + ". " : "";
+          rule.isChecked()
+              ? rule.plainTitle().substring(0, rule.plainTitle().lastIndexOf(':')) + ". "
+              : "";
       var steps =
           rule.steps().stream()
               .map(step -> step.severity().word() + threshold(rule, step))

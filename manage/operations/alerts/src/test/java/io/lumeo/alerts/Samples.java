@@ -7,9 +7,11 @@ import io.lumeo.storage.Json;
 import io.lumeo.storage.Trouble;
 import java.io.UncheckedIOException;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -17,6 +19,9 @@ import tools.jackson.databind.json.JsonMapper;
 /// Messages to be sent, and channels that take them.
 final class Samples {
   static final Instant AT = Instant.parse("2026-03-01T12:00:00Z");
+
+  static final ChannelContext CONTEXT =
+      context((_, _, _) -> new ProgramRunner.Ending(0, ""), () -> AT);
 
   private Samples() {}
 
@@ -34,9 +39,7 @@ final class Samples {
 
   static Notice notice(Notice.Kind kind, String lv) {
     var labels = new TreeMap<>(Map.of("host", "db1", "vg", "vg0", "pool", "", "lv", lv));
-    var alert =
-        new Alert(
-            "SnapshotFull", labels, 0.95, 2, null, null, AT, List.of(AT.minusSeconds(90)), null);
+    var alert = alert("SnapshotFull", labels, 0.95, AT.minusSeconds(90));
     var extension =
         new Advice(
             Advice.Kind.CHANGE,
@@ -47,9 +50,25 @@ final class Samples {
         kind,
         alert,
         Severity.CRITICAL,
-        AlertText.of(rule, alert.advised(List.of(extension)), AT),
+        AlertText.of(rule, alert.advised("", List.of(extension)), AT),
         AT.minusSeconds(90),
         kind == Notice.Kind.RESOLVED ? AT : null);
+  }
+
+  /// An alert that has fired at its third step since a moment.
+  static Alert alert(String rule, SortedMap<String, String> labels, double value, Instant since) {
+    return Alert.unseen(rule, labels, since)
+        .seen(Observation.of("", labels, value))
+        .at(2, since, List.of(since));
+  }
+
+  static SecretSource written(Object secret) {
+    return new SecretSource.Written(Secret.of(secret.toString()));
+  }
+
+  /// Reads the secrets that are written out.
+  static ChannelContext context(ProgramRunner programs, InstantSource clock) {
+    return new ChannelContext(source -> ((SecretSource.Written) source).secret(), programs, clock);
   }
 
   /// A channel that keeps what it is given, or refuses it.
@@ -58,6 +77,7 @@ final class Samples {
     private final String name;
     private final boolean wantsWhatStands;
     int refusals;
+    int retries = DEFAULT_RETRIES;
     boolean refusesForGood;
 
     Kept(String name) {
@@ -80,7 +100,7 @@ final class Samples {
     }
 
     @Override
-    public void deliver(Message message) throws DeliveryFailure {
+    public void deliver(Message message, ChannelContext context) throws DeliveryFailure {
       if (refusesForGood) {
         throw DeliveryFailure.lasting("never");
       }
@@ -89,6 +109,11 @@ final class Samples {
         throw DeliveryFailure.passing("not now");
       }
       messages.add(message);
+    }
+
+    @Override
+    public int retries() {
+      return retries;
     }
 
     List<String> subjects() {

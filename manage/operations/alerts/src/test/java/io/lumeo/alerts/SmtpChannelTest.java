@@ -6,8 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.icegreen.greenmail.util.GreenMail;
 import com.icegreen.greenmail.util.GreenMailUtil;
 import com.icegreen.greenmail.util.ServerSetup;
-import io.lumeo.alerts.SmtpChannel.Encryption;
-import io.lumeo.alerts.SmtpChannel.Server;
+import io.lumeo.alerts.SmtpChannel.Security;
 import jakarta.mail.Message.RecipientType;
 import jakarta.mail.internet.MimeMessage;
 import jakarta.mail.internet.MimeMultipart;
@@ -21,6 +20,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.Properties;
 import java.util.concurrent.FutureTask;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterAll;
@@ -37,6 +38,9 @@ class SmtpChannelTest {
   @TempDir static Path folder;
   private static Certificate certificate;
 
+  private static final List<String> RECEIVERS =
+      List.of("ops@example.org", "\"On Call\" <call@example.org>");
+
   private GreenMail server;
 
   @BeforeAll
@@ -52,18 +56,12 @@ class SmtpChannelTest {
     System.clearProperty("greenmail.tls.keystore.password");
   }
 
-  private Server start(String protocol, Encryption encryption, String user, String password) {
+  private SmtpChannel start(String protocol, Security encryption, String user, String password) {
     server = new GreenMail(new ServerSetup(0, "127.0.0.1", protocol));
     server.start();
     server.setUser("lumeo@example.org", "lumeo", PASSWORD);
     var smtp = protocol.equals(ServerSetup.PROTOCOL_SMTPS) ? server.getSmtps() : server.getSmtp();
-    return new Server(
-        "127.0.0.1",
-        smtp.getPort(),
-        encryption,
-        user,
-        password == null ? null : Secret.of(password),
-        Duration.ofSeconds(20));
+    return channel(smtp.getPort(), encryption, user, password, RECEIVERS);
   }
 
   @AfterEach
@@ -73,19 +71,31 @@ class SmtpChannelTest {
     }
   }
 
-  private static SmtpChannel channel(Server server) {
+  private static SmtpChannel channel(
+      int port, Security security, String user, String password, List<String> to) {
     return new SmtpChannel(
         "mail",
-        server,
+        "127.0.0.1",
+        port,
+        security,
+        Optional.ofNullable(user),
+        Optional.ofNullable(password).map(Samples::written),
         "Lumeo <lumeo@example.org>",
-        List.of("ops@example.org", "\"On Call\" <call@example.org>"),
-        () -> Samples.AT,
-        certificate.context().getSocketFactory());
+        to,
+        Duration.ofSeconds(20),
+        0);
+  }
+
+  /// Sends, and trusts the certificate of these tests.
+  private static void send(SmtpChannel channel, Message message) throws DeliveryFailure {
+    var trusting = new Properties();
+    trusting.put("mail.smtp.ssl.socketFactory", certificate.context().getSocketFactory());
+    channel.send(Mail.of(message), Samples.CONTEXT, trusting);
   }
 
   @Test
   void aLetterSaysItInPlainTextAndInHtml() throws Exception {
-    channel(start("smtp", Encryption.NONE, null, null)).deliver(Samples.firing("snäp<b>"));
+    send(start("smtp", Security.NONE, null, null), Samples.firing("snäp<b>"));
     var letters = server.getReceivedMessages();
     assertThat(letters).hasSize(2);
     var letter = letters[0];
@@ -109,7 +119,7 @@ class SmtpChannelTest {
 
   @Test
   void anEndIsALetterToo() throws Exception {
-    channel(start("smtp", Encryption.NONE, null, null)).deliver(Samples.resolved("snap"));
+    send(start("smtp", Security.NONE, null, null), Samples.resolved("snap"));
     var letter = server.getReceivedMessages()[0];
     assertThat(letter.getSubject()).startsWith("[resolved] ");
     assertThat(part(letter, 0)).contains("It is over since 2026-03-01T12:00:00Z.");
@@ -119,9 +129,10 @@ class SmtpChannelTest {
   @Test
   void aNameCannotAddAHeader() throws Exception {
     var hostile = "x\r\nBcc: all@example.org\r\n\r\nbody";
-    var channel = channel(start("smtp", Encryption.NONE, null, null));
-    channel.deliver(Samples.firing(hostile));
-    channel.send(new Mail("id\r\nX: y", "re\nBcc: all@example.org", "t", "<p>h</p>"));
+    var channel = start("smtp", Security.NONE, null, null);
+    send(channel, Samples.firing(hostile));
+    channel.send(
+        new Mail("id\r\nX: y", "re\nBcc: all@example.org", "t", "<p>h</p>"), Samples.CONTEXT);
     for (var letter : server.getReceivedMessages()) {
       assertThat(letter.getHeader("Bcc")).isNull();
       assertThat(letter.getHeader("X")).isNull();
@@ -132,8 +143,8 @@ class SmtpChannelTest {
 
   @Test
   void aLetterGoesThroughTlsWithAPassword() throws Exception {
-    var channel = channel(start("smtps", Encryption.TLS, "lumeo", PASSWORD));
-    channel.deliver(Samples.firing("snap"));
+    var channel = start("smtps", Security.TLS, "lumeo", PASSWORD);
+    send(channel, Samples.firing("snap"));
     assertThat(server.getReceivedMessages()).hasSize(2);
   }
 
@@ -143,15 +154,9 @@ class SmtpChannelTest {
     try (var script = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
       var heard = new FutureTask<>(() -> conversation(script));
       Thread.ofVirtual().start(heard);
-      channel(
-              new Server(
-                  "127.0.0.1",
-                  script.getLocalPort(),
-                  Encryption.STARTTLS,
-                  "lumeo",
-                  Secret.of(PASSWORD),
-                  Duration.ofSeconds(20)))
-          .deliver(Samples.firing("snap"));
+      send(
+          channel(script.getLocalPort(), Security.STARTTLS, "lumeo", PASSWORD, RECEIVERS),
+          Samples.firing("snap"));
       assertThat(heard.get())
           .containsSubsequence("STARTTLS", "(secret)", "AUTH", "MAIL", "RCPT", "DATA", "QUIT");
     }
@@ -217,8 +222,8 @@ class SmtpChannelTest {
 
   @Test
   void aServerWithoutStarttlsGetsNeitherLetterNorPassword() {
-    var channel = channel(start("smtp", Encryption.STARTTLS, "lumeo", PASSWORD));
-    assertThatThrownBy(() -> channel.deliver(Samples.firing("snap")))
+    var channel = start("smtp", Security.STARTTLS, "lumeo", PASSWORD);
+    assertThatThrownBy(() -> send(channel, Samples.firing("snap")))
         .isInstanceOf(DeliveryFailure.class)
         .hasMessageContaining("STARTTLS is required")
         .hasMessageNotContaining(PASSWORD);
@@ -227,26 +232,20 @@ class SmtpChannelTest {
 
   @Test
   void aWrongPasswordIsNotTold() {
-    var channel = channel(start("smtps", Encryption.TLS, "lumeo", "wr0ng-w0rd"));
-    assertThatThrownBy(() -> channel.deliver(Samples.firing("snap")))
+    var channel = start("smtps", Security.TLS, "lumeo", "wr0ng-w0rd");
+    assertThatThrownBy(() -> send(channel, Samples.firing("snap")))
         .isInstanceOf(DeliveryFailure.class)
         .hasMessageContaining("mail through 127.0.0.1:")
         .hasMessageNotContaining("wr0ng-w0rd");
-    assertThat(start("smtp", Encryption.TLS, "lumeo", PASSWORD).toString())
+    assertThat(start("smtp", Security.TLS, "lumeo", PASSWORD).toString())
         .doesNotContain(PASSWORD)
         .contains("***");
   }
 
   @Test
   void aServerThatIsNotTrustedGetsNothing() {
-    var untrusting =
-        new SmtpChannel(
-            "mail",
-            start("smtps", Encryption.TLS, "lumeo", PASSWORD),
-            "lumeo@example.org",
-            List.of("ops@example.org"),
-            () -> Samples.AT);
-    assertThatThrownBy(() -> untrusting.deliver(Samples.firing("snap")))
+    var untrusting = start("smtps", Security.TLS, "lumeo", PASSWORD);
+    assertThatThrownBy(() -> untrusting.deliver(Samples.firing("snap"), Samples.CONTEXT))
         .isInstanceOf(DeliveryFailure.class);
     assertThat(server.getReceivedMessages()).isEmpty();
   }
@@ -257,10 +256,9 @@ class SmtpChannelTest {
     try (var closed = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = closed.getLocalPort();
     }
-    var channel =
-        channel(new Server("127.0.0.1", port, Encryption.NONE, null, null, Duration.ofSeconds(20)));
+    var channel = channel(port, Security.NONE, null, null, RECEIVERS);
     assertThat(channel.name()).isEqualTo("mail");
-    assertThatThrownBy(() -> channel.deliver(Samples.firing("snap")))
+    assertThatThrownBy(() -> send(channel, Samples.firing("snap")))
         .isInstanceOf(DeliveryFailure.class)
         .satisfies(failure -> assertThat(((DeliveryFailure) failure).isPermanent()).isFalse());
   }
@@ -268,22 +266,19 @@ class SmtpChannelTest {
   @ParameterizedTest
   @ValueSource(strings = {"nobody", "a@b\r\nBcc: c@d", "", "a b@c.d"})
   void whatIsNotAnAddressIsRefused(String address) {
-    var server = new Server("h", 25, Encryption.NONE, null, null, Duration.ofSeconds(1));
-    assertThatThrownBy(
-            () -> new SmtpChannel("mail", server, "a@b.c", List.of(address), () -> Samples.AT))
-        .isInstanceOf(IllegalArgumentException.class)
+    var channel = channel(25, Security.NONE, null, null, List.of(address));
+    assertThatThrownBy(() -> send(channel, Samples.firing("snap")))
+        .isInstanceOf(DeliveryFailure.class)
         .hasMessageContaining("is not a mail address");
   }
 
   @Test
   void aPasswordIsNeverSentInTheClear() {
-    assertThatThrownBy(
-            () -> new Server("h", 25, Encryption.NONE, "u", Secret.of("p"), Duration.ofSeconds(1)))
+    assertThatThrownBy(() -> channel(25, Security.NONE, "u", "p", RECEIVERS))
         .hasMessageContaining("in the clear");
-    assertThatThrownBy(() -> new Server("h", 25, Encryption.TLS, "u", null, Duration.ofSeconds(1)))
+    assertThatThrownBy(() -> channel(25, Security.TLS, "u", null, RECEIVERS))
         .hasMessageContaining("both a user and a password");
-    var server = new Server("h", 25, Encryption.NONE, null, null, Duration.ofSeconds(1));
-    assertThatThrownBy(() -> new SmtpChannel("m", server, "a@b.c", List.of(), () -> Samples.AT))
+    assertThatThrownBy(() -> channel(25, Security.NONE, null, null, List.of()))
         .hasMessageContaining("to nobody");
   }
 }

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterEach;
@@ -20,8 +20,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class WebhookChannelTest {
   private static final String HOSTILE = "a\"}\n<!everyone> @everyone & \\ \u202e";
-  private static final HttpSender SENDER =
-      HttpSender.within(Duration.ofSeconds(10), AddressRule.ANY);
 
   private Receiver receiver;
 
@@ -38,17 +36,18 @@ class WebhookChannelTest {
   private WebhookChannel channel(String path, WebhookShape shape) {
     return new WebhookChannel(
         "hook",
-        receiver.at(path),
+        Samples.written(receiver.at(path)),
+        Optional.of(Samples.written("sesame")),
+        Optional.of(Samples.written("t0ken")),
         shape,
-        Secret.of("sesame"),
-        Secret.of("Bearer t0ken"),
-        SENDER,
-        () -> Samples.AT);
+        true,
+        Duration.ofSeconds(10),
+        0);
   }
 
   @Test
   void theSignatureIsTheOneThatTheReceiverComputes() throws Exception {
-    channel("/hook?x=1", WebhookShape.JSON).deliver(Samples.firing("snap"));
+    channel("/hook?x=1", WebhookShape.GENERIC).deliver(Samples.firing("snap"), Samples.CONTEXT);
     var request = receiver.only();
     assertThat(request.method()).isEqualTo("POST");
     assertThat(request.path()).isEqualTo("/hook?x=1");
@@ -67,18 +66,26 @@ class WebhookChannelTest {
   @Test
   void withoutAKeyNothingIsSigned() throws Exception {
     new WebhookChannel(
-            "hook", receiver.at("/"), WebhookShape.JSON, null, null, SENDER, Instant::now)
-        .deliver(Samples.firing("snap"));
+            "hook",
+            Samples.written(receiver.at("/")),
+            Optional.empty(),
+            Optional.empty(),
+            WebhookShape.GENERIC,
+            true,
+            Duration.ofSeconds(10),
+            0)
+        .deliver(Samples.firing("snap"), Samples.CONTEXT);
     assertThat(receiver.only().headers()).doesNotContainKeys("Lumeo-signature", "Authorization");
   }
 
   @Test
   void ourOwnJsonSaysEverything() throws Exception {
-    channel("/", WebhookShape.JSON)
+    channel("/", WebhookShape.GENERIC)
         .deliver(
             Samples.message(
                 Samples.notice(Notice.Kind.FIRING, HOSTILE),
-                Samples.notice(Notice.Kind.RESOLVED, "b")));
+                Samples.notice(Notice.Kind.RESOLVED, "b")),
+            Samples.CONTEXT);
     var json = Samples.json(receiver.only().body());
     assertThat(json.at("/alerts/0/labels/lv").stringValue()).isEqualTo(HOSTILE);
     assertThat(json.at("/alerts/0/status").stringValue()).isEqualTo("firing");
@@ -91,8 +98,8 @@ class WebhookChannelTest {
 
   @Test
   void ntfyGetsItsTopicFromTheAddress() throws Exception {
-    channel("/my-topic", WebhookShape.NTFY).deliver(Samples.firing("snap"));
-    channel("/my-topic", WebhookShape.NTFY).deliver(Samples.resolved("snap"));
+    channel("/my-topic", WebhookShape.NTFY).deliver(Samples.firing("snap"), Samples.CONTEXT);
+    channel("/my-topic", WebhookShape.NTFY).deliver(Samples.resolved("snap"), Samples.CONTEXT);
     assertThat(receiver.requests.getFirst().path()).isEqualTo("/");
     var json = Samples.json(receiver.requests.getFirst().body());
     assertThat(json.get("topic").stringValue()).isEqualTo("my-topic");
@@ -105,8 +112,8 @@ class WebhookChannelTest {
 
   @Test
   void namesCallNobodyInAChat() throws Exception {
-    channel("/", WebhookShape.SLACK).deliver(Samples.firing(HOSTILE));
-    channel("/", WebhookShape.DISCORD).deliver(Samples.firing(HOSTILE));
+    channel("/", WebhookShape.SLACK).deliver(Samples.firing(HOSTILE), Samples.CONTEXT);
+    channel("/", WebhookShape.DISCORD).deliver(Samples.firing(HOSTILE), Samples.CONTEXT);
     var slack = Samples.json(receiver.requests.getFirst().body()).get("text").stringValue();
     assertThat(slack).contains("&lt;!everyone&gt; @everyone &amp;").doesNotContain("<");
     var discord = Samples.json(receiver.requests.getLast().body());
@@ -121,7 +128,7 @@ class WebhookChannelTest {
     for (var i = 0; i < notices.length; i++) {
       notices[i] = Samples.notice(Notice.Kind.WORSE, HOSTILE + "\ud83d\ude00".repeat(50) + i);
     }
-    channel("/t", shape).deliver(Samples.message(notices));
+    channel("/t", shape).deliver(Samples.message(notices), Samples.CONTEXT);
     var json = Samples.json(receiver.only().body());
     assertThat(json.isObject()).isTrue();
     if (shape == WebhookShape.DISCORD) {
@@ -141,12 +148,12 @@ class WebhookChannelTest {
   void theAnswerDecidesWhetherItIsTriedAgain(int status, Boolean permanent, String reason)
       throws Exception {
     receiver.status = status;
-    var channel = channel("/secret-part", WebhookShape.JSON);
+    var channel = channel("/secret-part", WebhookShape.GENERIC);
     if (permanent == null) {
-      channel.deliver(Samples.firing("snap"));
+      channel.deliver(Samples.firing("snap"), Samples.CONTEXT);
       return;
     }
-    assertThatThrownBy(() -> channel.deliver(Samples.firing("snap")))
+    assertThatThrownBy(() -> channel.deliver(Samples.firing("snap"), Samples.CONTEXT))
         .isInstanceOf(DeliveryFailure.class)
         .hasMessageContaining(reason)
         .hasMessageContaining("127.0.0.1:" + receiver.port())

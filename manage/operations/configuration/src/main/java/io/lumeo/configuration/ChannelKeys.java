@@ -1,19 +1,20 @@
 package io.lumeo.configuration;
 
-import io.lumeo.configuration.ChannelSettings.Alertmanager;
-import io.lumeo.configuration.ChannelSettings.Command;
-import io.lumeo.configuration.ChannelSettings.Security;
-import io.lumeo.configuration.ChannelSettings.Smtp;
-import io.lumeo.configuration.ChannelSettings.Template;
-import io.lumeo.configuration.ChannelSettings.Webhook;
+import io.lumeo.alerts.AlertmanagerChannel;
+import io.lumeo.alerts.Channel;
+import io.lumeo.alerts.CommandChannel;
+import io.lumeo.alerts.SmtpChannel;
+import io.lumeo.alerts.SmtpChannel.Security;
+import io.lumeo.alerts.WebhookChannel;
+import io.lumeo.alerts.WebhookShape;
 import java.net.URI;
 import java.util.LinkedHashMap;
 
 /// The keys of `channels:`.
 final class ChannelKeys {
-  private static final Section<Webhook> WEBHOOK =
+  private static final Section<WebhookChannel> WEBHOOK =
       withRetries(
-          section(Webhook.class, "webhook", "webhook", "An HTTP POST")
+          section(WebhookChannel.class, "webhook", "webhook", "An HTTP POST")
               .optional("url", Scalars.SECRET_ADDRESS, "where to POST")
               .optional("urlFile", Scalars.SECRET_FILE, "a file with the address to POST to")
               .exactlyOneOf("url", "urlFile")
@@ -24,7 +25,10 @@ final class ChannelKeys {
                   "a file with what signs the messages")
               .secret("token", Scalars.SECRET, "a bearer token", "a file with a bearer token")
               .defaulting(
-                  "template", Scalars.oneOf(Template.class), "generic", "the form of the message")
+                  "template",
+                  Scalars.oneOf(WebhookShape.class),
+                  "generic",
+                  "the form of the message")
               .defaulting(
                   "allowPrivate",
                   Scalars.TRUTH,
@@ -32,9 +36,9 @@ final class ChannelKeys {
                   "whether the address may be one of this machine or a private network")
               .computed("address", values -> values.secret("url").orElseThrow()));
 
-  private static final Section<Smtp> SMTP =
+  private static final Section<SmtpChannel> SMTP =
       withRetries(
-          section(Smtp.class, "smtp", "smtp", "Mail")
+          section(SmtpChannel.class, "smtp", "smtp", "Mail")
               .required("server", Scalars.HOST_NAME, "the mail server")
               .optional(
                   "port",
@@ -52,9 +56,13 @@ final class ChannelKeys {
               .computed("port", ChannelKeys::port)
               .checked(ChannelKeys::checkPassword));
 
-  private static final Section<Alertmanager> ALERTMANAGER =
+  private static final Section<AlertmanagerChannel> ALERTMANAGER =
       withRetries(
-          section(Alertmanager.class, "alertmanager", "alertmanager", "Prometheus Alertmanager")
+          section(
+                  AlertmanagerChannel.class,
+                  "alertmanager",
+                  "alertmanager",
+                  "Prometheus Alertmanager")
               .required("url", Scalars.ADDRESS, "its address, without /api")
               .secret("token", Scalars.SECRET, "a bearer token", "a file with a bearer token")
               .computed("address", values -> values.get("url", URI.class))
@@ -63,20 +71,20 @@ final class ChannelKeys {
                       .find("name", String.class)
                       .ifPresent(values.reading().alertmanagers::add)));
 
-  private static final Section<Command> COMMAND =
+  private static final Section<CommandChannel> COMMAND =
       section(
-              Command.class,
+              CommandChannel.class,
               "commandChannel",
               "command",
               "A command that is given the message as JSON")
           .inline("hook", Hook.SECTION);
 
-  static final Shape<ChannelSettings> SHAPE = choice();
+  static final Shape<Channel> SHAPE = choice();
 
   private ChannelKeys() {}
 
-  private static Choice<ChannelSettings> choice() {
-    var sections = new LinkedHashMap<String, Section<? extends ChannelSettings>>();
+  private static Choice<Channel> choice() {
+    var sections = new LinkedHashMap<String, Section<? extends Channel>>();
     sections.put("webhook", WEBHOOK);
     sections.put("smtp", SMTP);
     sections.put("alertmanager", ALERTMANAGER);

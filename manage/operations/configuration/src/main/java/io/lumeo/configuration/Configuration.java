@@ -1,5 +1,7 @@
 package io.lumeo.configuration;
 
+import io.lumeo.alerts.AlertSettings;
+import io.lumeo.alerts.Channel;
 import io.lumeo.state.StateLocation;
 import io.lumeo.state.StateLocation.PostgresDatabase;
 import io.lumeo.state.StateLocation.SqliteFile;
@@ -30,7 +32,7 @@ public record Configuration(
     List<TrimSettings> trim,
     MonitorSettings monitors,
     AlertSettings alerts,
-    List<ChannelSettings> channels,
+    List<Channel> channels,
     List<ReportSettings> reports,
     MetricsSettings metrics,
     ServerSettings server) {

@@ -1,5 +1,6 @@
 package io.lumeo.configuration;
 
+import io.lumeo.alerts.SecretSource;
 import io.lumeo.state.PostgresAddress;
 import java.util.List;
 import java.util.Map;

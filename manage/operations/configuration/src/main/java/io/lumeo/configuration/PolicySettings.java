@@ -1,5 +1,6 @@
 package io.lumeo.configuration;
 
+import io.lumeo.alerts.SecretSource;
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.MinimumFree;
 import io.lumeo.policies.RetentionPolicy;

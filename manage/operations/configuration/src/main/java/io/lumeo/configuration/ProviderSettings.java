@@ -1,5 +1,6 @@
 package io.lumeo.configuration;
 
+import io.lumeo.alerts.SecretSource;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,6 +1,7 @@
 package io.lumeo.configuration;
 
 import io.lumeo.alerts.Secret;
+import io.lumeo.alerts.SecretSource;
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.CronSchedule;
 import io.lumeo.policies.CronSyntaxException;

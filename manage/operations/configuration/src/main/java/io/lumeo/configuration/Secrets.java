@@ -1,6 +1,7 @@
 package io.lumeo.configuration;
 
 import io.lumeo.alerts.Secret;
+import io.lumeo.alerts.SecretSource;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;

@@ -1,5 +1,6 @@
 package io.lumeo.configuration;
 
+import io.lumeo.alerts.SecretSource;
 import io.lumeo.storage.Records;
 import java.util.HashMap;
 import java.util.List;

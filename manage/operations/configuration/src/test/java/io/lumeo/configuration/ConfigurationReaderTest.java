@@ -2,8 +2,13 @@ package io.lumeo.configuration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.alerts.AlertSettings;
+import io.lumeo.alerts.Channel;
 import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.Rules;
+import io.lumeo.alerts.SecretSource;
+import io.lumeo.alerts.Severity;
+import io.lumeo.alerts.SmtpChannel;
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.Bucket;
 import io.lumeo.policies.GrowthRule;
@@ -24,6 +29,7 @@ import java.time.ZoneId;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ConfigurationReaderTest {
@@ -160,20 +166,16 @@ class ConfigurationReaderTest {
 
     assertThat(read.trim().getFirst().timetable().jitter()).isEqualTo(Duration.ofMinutes(30));
     assertThat(read.monitors().limits().getFirst().latency()).contains(Duration.ofMillis(20));
-    assertThat(read.alerts().rules().get(new AlertRule(Trouble.POOL_FULL_SOON)))
-        .isEqualTo(
-            new AlertSettings.Rule(
-                true,
-                Optional.of(new AlertRule.Level.Time(Duration.ofDays(14))),
-                Optional.empty(),
-                Optional.empty(),
-                List.of()));
+    assertThat(read.alerts().rules())
+        .contains(
+            Rules.of(Trouble.POOL_FULL_SOON)
+                .withSteps(List.of(new Rule.Step(Severity.WARNING, 14 * 86_400))));
     assertThat(read.alerts().silences().getFirst().until())
         .isEqualTo(Instant.parse("2026-12-27T06:00:00Z"));
     assertThat(read.channels())
-        .extracting(ChannelSettings::name)
+        .extracting(Channel::name)
         .containsExactly("team", "on-call", "prometheus", "pager");
-    assertThat(((ChannelSettings.Smtp) read.channels().getFirst()).port()).isEqualTo(587);
+    assertThat(((SmtpChannel) read.channels().getFirst()).port()).isEqualTo(587);
     assertThat(read.reports().getFirst().content())
         .containsExactly(
             ReportSettings.Content.ATTENTION,
@@ -184,18 +186,11 @@ class ConfigurationReaderTest {
   }
 
   @Test
-  void everyRuleOfTheFileIsARuleOfTheTableAndTheOtherWayRound() {
-    assertThat(AlertRule.all())
-        .extracting(rule -> rule.trouble().ruleName())
-        .containsExactlyElementsOf(Rules.defaults().stream().map(Rule::name).toList());
-    assertThat(new AlertRule(Trouble.POOL_METADATA_FULL).critical())
-        .contains(new AlertRule.Level.Percent(85));
-    assertThat(new AlertRule(Trouble.FILE_SYSTEM_FULL).warning().orElseThrow().threshold())
-        .isEqualTo(0.1);
-    assertThat(new AlertRule(Trouble.POOL_FULL_SOON).warning().orElseThrow().threshold())
-        .isEqualTo(604_800);
-    assertThat(new AlertRule(Trouble.POOL_FULL_SOON).critical()).isEmpty();
-    assertThat(new AlertRule(Trouble.LATENCY_HIGH).warning()).isEmpty();
+  void everyRuleOfTheTableCanBeNamedAndKeepsItsDefaults() {
+    var all =
+        Stream.of(Trouble.values()).map(trouble -> trouble.code() + ": {enabled: true}").toList();
+    assertThat(Sample.valid("alerts: {rules: {%s}}".formatted(String.join(", ", all))).alerts())
+        .isEqualTo(AlertSettings.defaults());
   }
 
   @Test
@@ -207,8 +202,7 @@ class ConfigurationReaderTest {
       assertThat(read.monitors().iopsDropPercent()).isEqualTo(50);
       assertThat(read.monitors().latency()).isEqualTo(Duration.ofMillis(100));
       assertThat(read.metrics().port()).isEqualTo(9846);
-      assertThat(read.alerts().rules()).isEmpty();
-      assertThat(read.alerts().repeat()).isEqualTo(Duration.ofHours(4));
+      assertThat(read.alerts()).isEqualTo(AlertSettings.defaults());
     }
     var policy =
         Sample.valid("policies: [{id: p, volumes: [{name: home}], schedule: '@daily'}]")

@@ -36,7 +36,7 @@ public record Finding(
     var alert = known.alert();
     var trouble =
         Stream.of(Trouble.values())
-            .filter(any -> Rules.of(any).name().equals(alert.rule()))
+            .filter(any -> any.ruleName().equals(alert.rule()))
             .findFirst()
             .orElseThrow();
     var rule = Rules.of(trouble);

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 /// An examination as text: worst first, each finding with its consequence and fix.
 ///
 /// ```text
-/// CRITICAL  main/pool  Metadata of pool main/pool on db1 is 91 % full
+/// CRITICAL  main/pool  Metadata of thin pool main/pool on db1 is 91 % full
 ///     When it is full, the whole pool turns read-only and needs a repair, …
 ///     $ lumeo pool extend main/pool --metadata 8M
 ///

@@ -173,14 +173,14 @@ class DoctorTest {
             WARNING,
             "vg/pool",
             host -> host.poolMetadata(0.70),
-            "Metadata of pool vg/pool on here is 70 % full",
+            "Metadata of thin pool vg/pool on here is 70 % full",
             "lumeo pool extend vg/pool --metadata 256M"),
         row(
             Trouble.POOL_METADATA_FULL,
             CRITICAL,
             "vg/pool",
             host -> host.poolMetadata(0.90),
-            "Metadata of pool vg/pool on here is 90 % full",
+            "Metadata of thin pool vg/pool on here is 90 % full",
             "lumeo pool extend vg/pool --metadata 256M"),
         row(
             Trouble.POOL_METADATA_FILLS_FIRST,

@@ -52,7 +52,7 @@ class NagiosAnswerTest {
     var critical = NagiosAnswer.of(new SampleHost().groupFacts(0).poolData(0.95).examine());
     assertThat(critical.exit()).isEqualTo(2);
     assertThat(critical.lines().getFirst())
-        .startsWith("LUMEO CRITICAL: Data of pool vg/pool on here is 95 % full (1 critical");
+        .startsWith("LUMEO CRITICAL: Data of thin pool vg/pool on here is 95 % full (1 critical");
     assertThat(critical.lines().subList(1, critical.lines().size()))
         .contains("WARNING: group vg has no spare for the metadata of pool vg/pool");
   }

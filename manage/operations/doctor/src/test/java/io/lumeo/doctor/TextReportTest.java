@@ -12,7 +12,7 @@ class TextReportTest {
     assertThat(String.join("\n", TextReport.lines(examined)))
         .isEqualTo(
             """
-            CRITICAL  vg/pool  Metadata of pool vg/pool on here is 90 % full
+            CRITICAL  vg/pool  Metadata of thin pool vg/pool on here is 90 % full
                 When it is full, the whole pool turns read-only and needs a repair, however much data space is
                 free.
                 $ lumeo pool extend vg/pool --metadata 256M

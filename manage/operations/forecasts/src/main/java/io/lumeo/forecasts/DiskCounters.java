@@ -1,11 +1,10 @@
 package io.lumeo.forecasts;
 
-import java.util.ArrayList;
 import java.util.List;
-import java.util.StringTokenizer;
+import java.util.regex.Pattern;
 
-/// The kernel's cumulative I/O counters of a block device: the fields of `/sys/block/*/stat`, and
-/// of a `/proc/diskstats` line after its first three.
+/// The kernel's cumulative I/O counters of a block device: the fields of a `/proc/diskstats` line
+/// after its first three.
 ///
 /// Source: the kernel's Documentation/admin-guide/iostats.rst. Sectors are of 512 bytes whatever
 /// the device's are. Times are milliseconds in 32 bits: they begin anew after 49 days of work.
@@ -26,6 +25,7 @@ public record DiskCounters(
     long queueMillis) {
   private static final int FEWEST_FIELDS = 11;
   private static final int NAME_FIELDS = 3;
+  private static final Pattern SPACES = Pattern.compile("\\s+");
 
   /// The counters of one line of `/proc/diskstats`.
   ///
@@ -33,18 +33,11 @@ public record DiskCounters(
   /// @param name the kernel's: `dm-3`, `nvme0n1`
   public record Named(String device, String name, DiskCounters counters) {}
 
-  /// Reads the text of a `/sys/block/*/stat`. Fields that newer kernels add are not needed.
-  ///
-  /// @throws IllegalArgumentException if it is not such a text
-  public static DiskCounters parseStat(String text) {
-    return of(fields(text), text);
-  }
-
   /// Reads one line of `/proc/diskstats`.
   ///
   /// @throws IllegalArgumentException if it is not such a line
   public static Named parseDiskstats(String line) {
-    var fields = fields(line);
+    var fields = List.of(SPACES.split(line.strip()));
     if (fields.size() < NAME_FIELDS + FEWEST_FIELDS) {
       throw notCounters(line);
     }
@@ -54,18 +47,8 @@ public record DiskCounters(
         of(fields.subList(NAME_FIELDS, fields.size()), line));
   }
 
-  private static List<String> fields(String text) {
-    var fields = new ArrayList<String>();
-    for (var words = new StringTokenizer(text); words.hasMoreTokens(); ) {
-      fields.add(words.nextToken());
-    }
-    return fields;
-  }
-
   private static DiskCounters of(List<String> fields, String text) {
-    if (fields.size() < FEWEST_FIELDS) {
-      throw notCounters(text);
-    }
+
     var values = new long[FEWEST_FIELDS];
     try {
       for (var i = 0; i < values.length; i++) {

@@ -14,21 +14,20 @@ public final class Forecast implements Outlook {
   private final double current;
   private final Extrapolation extrapolation;
   private final BackTest test;
-  private final double explained;
+
   private final List<Adjustment> adjustments;
 
   Forecast(
       EvenSeries series,
       double current,
       Extrapolation extrapolation,
-      double explained,
       BackTest test,
       List<Adjustment> adjustments) {
     this.series = series;
     this.current = current;
     this.extrapolation = extrapolation;
     this.test = test;
-    this.explained = explained;
+
     this.adjustments = adjustments;
   }
 
@@ -59,11 +58,6 @@ public final class Forecast implements Outlook {
   /// How far ahead the back-test looked: seven days, or less when the history is short.
   public Duration horizon() {
     return series.step().multipliedBy(test.horizonSteps());
-  }
-
-  /// How straight the growth is: the share of the variance that a line explains (R²), 0 to 1.
-  public double explained() {
-    return explained;
   }
 
   /// The growth to expect for a day, over the horizon, in the series' unit; negative when it

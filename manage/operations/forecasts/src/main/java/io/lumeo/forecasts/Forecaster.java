@@ -40,7 +40,6 @@ public final class Forecaster {
         series,
         samples.getLast().value(),
         Extrapolation.of(Fit.of(test.method(), values), line, test.horizonSteps()),
-        line.explained(values),
         test,
         cleaned.adjustments());
   }

@@ -1,6 +1,8 @@
 package io.lumeo.forecasts;
 
+import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 
 /// One value at one moment, in the unit of its measure.
 public record Sample(Instant at, double value) {
@@ -9,5 +11,14 @@ public record Sample(Instant at, double value) {
     if (!Double.isFinite(value)) {
       throw new IllegalArgumentException("%s at %s is not a sample".formatted(value, at));
     }
+  }
+
+  /// The change per `unit` of time from the first sample to the last; 0 if no time lies between
+  /// them.
+  public static double meanRate(List<Sample> samples, Duration unit) {
+    var first = samples.getFirst();
+    var last = samples.getLast();
+    var millis = Duration.between(first.at(), last.at()).toMillis();
+    return millis <= 0 ? 0 : (last.value() - first.value()) * unit.toMillis() / millis;
   }
 }

@@ -387,6 +387,11 @@ public final class Samples {
     });
   }
 
+  /// The same for one series.
+  public List<Sample> history(SeriesKey key, Instant from, Instant now) {
+    return database.read(handle -> history(handle, id(handle, key), from, now));
+  }
+
   private static List<Sample> history(Handle handle, long series, Instant earliest, Instant now) {
     var from = later(earliest, first(handle, series, now));
     var resolution = Resolution.fitting(from, now);

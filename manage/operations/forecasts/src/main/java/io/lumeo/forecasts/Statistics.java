@@ -39,10 +39,6 @@ final class Statistics {
     return NORMAL * median(distances);
   }
 
-  static double mean(double[] values) {
-    return Arrays.stream(values).average().orElse(0);
-  }
-
   /// The differences of neighbours: one fewer than the values.
   static double[] differences(double[] values) {
     var differences = new double[Math.max(values.length - 1, 0)];

@@ -48,22 +48,4 @@ record TheilSenLine(double level, double slope) implements Fit {
   public double trend(double steps) {
     return level + slope * steps;
   }
-
-  /// The share of the values' variance that the line explains, 0 to 1; 1 for values that are all
-  /// the same, which a line describes perfectly.
-  double explained(double[] values) {
-    var mean = Statistics.mean(values);
-    var last = values.length - 1;
-    var residual = 0.0;
-    var total = 0.0;
-    for (var i = 0; i <= last; i++) {
-      residual += square(values[i] - trend(i - last));
-      total += square(values[i] - mean);
-    }
-    return total == 0 ? 1 : Math.clamp(1 - residual / total, 0, 1);
-  }
-
-  private static double square(double value) {
-    return value * value;
-  }
 }

@@ -3,7 +3,6 @@ package io.lumeo.forecasts;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -86,46 +85,30 @@ public final class TuningResults {
 
   /// All results of one kind on one machine, newest first.
   public List<TuningResult> find(String kind, String machine) {
-    return database.read(handle -> {
-      var results = new ArrayList<TuningResult>();
-      var rows =
-          handle
-              .select(
-                  "SELECT id, at FROM tuning_result WHERE kind = ? AND machine = ?"
-                      + " ORDER BY at DESC, id DESC",
-                  kind,
-                  machine)
-              .map((row, context) -> Map.entry(row.getLong(1), row.getLong(2)))
-              .list();
-      for (var row : rows) {
-        results.add(
-            new TuningResult(
+    return database.read(handle ->
+        handle
+            .select(
+                "SELECT id, at FROM tuning_result WHERE kind = ? AND machine = ? ORDER BY at DESC, id DESC",
                 kind,
-                parameters(handle, row.getKey()),
-                figures(handle, row.getKey()),
-                machine,
-                Instant.ofEpochMilli(row.getValue())));
-      }
-      return results;
-    });
+                machine)
+            .map((row, context) ->
+                new TuningResult(
+                    kind,
+                    values(handle, "tuning_parameter", row.getLong("id"), String.class),
+                    values(handle, "tuning_figure", row.getLong("id"), Double.class),
+                    machine,
+                    Instant.ofEpochMilli(row.getLong("at"))))
+            .list());
   }
 
-  private static SortedMap<String, String> parameters(Handle handle, long id) {
-    var parameters = new TreeMap<String, String>();
+  private static <T> SortedMap<String, T> values(
+      Handle handle, String table, long id, Class<T> type) {
+    var values = new TreeMap<String, T>();
     handle
-        .select("SELECT name, value FROM tuning_parameter WHERE result = ?", id)
-        .map((row, context) -> Map.entry(row.getString(1), row.getString(2)))
-        .forEach(entry -> parameters.put(entry.getKey(), entry.getValue()));
-    return parameters;
-  }
-
-  private static SortedMap<String, Double> figures(Handle handle, long id) {
-    var figures = new TreeMap<String, Double>();
-    handle
-        .select("SELECT name, value FROM tuning_figure WHERE result = ?", id)
-        .map((row, context) -> Map.entry(row.getString(1), row.getDouble(2)))
-        .forEach(entry -> figures.put(entry.getKey(), entry.getValue()));
-    return figures;
+        .select("SELECT name, value FROM %s WHERE result = ?".formatted(table), id)
+        .map(row -> Map.entry(row.getColumn(1, String.class), row.getColumn(2, type)))
+        .forEach(entry -> values.put(entry.getKey(), entry.getValue()));
+    return values;
   }
 
   /// The newest result for each set of parameters, newest first: the baseline to compare with.

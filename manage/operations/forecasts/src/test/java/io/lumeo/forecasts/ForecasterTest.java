@@ -29,7 +29,7 @@ class ForecasterTest {
     var forecast = forecast(Shape.LINEAR, random.nextInt(1000), 60);
     assertThat(forecast.method()).isEqualTo(Method.THEIL_SEN_LINE);
     assertThat(forecast.growthPerDay()).isCloseTo(2, within(0.05));
-    assertThat(forecast.explained()).isGreaterThan(0.99);
+
     assertThat(forecast.horizon()).isEqualTo(Duration.ofDays(7));
     assertThat(forecast.window()).isEqualTo(Duration.ofDays(60));
     assertThat(forecast.meanAbsoluteError()).isLessThan(1.5);

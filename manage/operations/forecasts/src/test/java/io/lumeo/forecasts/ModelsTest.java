@@ -25,7 +25,6 @@ class ModelsTest {
       assertThat(Fit.of(method, values).at(7)).as("%s", method).isCloseTo(298, within(4.0));
     }
     assertThat(TheilSenLine.fit(values)).isEqualTo(new TheilSenLine(277, 3));
-    assertThat(TheilSenLine.fit(values).explained(values)).isEqualTo(1);
   }
 
   @SeededTest(seeds = 20)
@@ -43,14 +42,6 @@ class ModelsTest {
   @Test
   void aLongSeriesIsThinnedAndGivesTheSameLine() {
     assertThat(TheilSenLine.fit(line(5000, 7, 0.25)).slope()).isCloseTo(0.25, within(1e-9));
-  }
-
-  @Test
-  void aLineExplainsWhatDoesNotMove() {
-    var flat = line(20, 5, 0);
-    assertThat(TheilSenLine.fit(flat).explained(flat)).isEqualTo(1);
-    var alternating = new double[] {0, 10, 0, 10, 0, 10, 0, 10};
-    assertThat(TheilSenLine.fit(alternating).explained(alternating)).isLessThan(0.2);
   }
 
   @Test

@@ -34,8 +34,11 @@ class PerformanceTest {
   @Test
   void theKernelsCountersAreReadOfEveryAge() {
     var expected = new DiskCounters(4526, 361026, 1510, 9120, 1200456, 8800, 3, 7040, 10400);
-    assertThat(DiskCounters.parseStat(STAT)).isEqualTo(expected);
-    assertThat(DiskCounters.parseStat("4526 12 361026 1510 9120 3011 1200456 8800 3 7040 10400"))
+
+    assertThat(
+            DiskCounters.parseDiskstats(
+                    "8 0 sda 4526 12 361026 1510 9120 3011 1200456 8800 3 7040 10400")
+                .counters())
         .isEqualTo(expected);
     assertThat(DiskCounters.parseDiskstats(" 253       3 dm-3 " + STAT))
         .isEqualTo(new DiskCounters.Named("253:3", "dm-3", expected));
@@ -44,7 +47,7 @@ class PerformanceTest {
   @Test
   void whatIsNotCountersIsRefused() {
     for (var text : List.of("", "1 2 3", "a b c d e f g h i j k", "1 2 3 4 5 6 7 8 9 10")) {
-      assertThatThrownBy(() -> DiskCounters.parseStat(text))
+      assertThatThrownBy(() -> DiskCounters.parseDiskstats("8 0 sda " + text))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("does not hold the counters of a block device");
     }

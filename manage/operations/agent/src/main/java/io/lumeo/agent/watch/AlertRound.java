@@ -1,28 +1,30 @@
 package io.lumeo.agent.watch;
 
+import io.lumeo.agent.AgentState;
+import io.lumeo.agent.PendingChange;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
-import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.Trouble;
-import io.lumeo.agent.Troubles;
 import io.lumeo.alerts.Alerting;
+import io.lumeo.alerts.Metric;
 import io.lumeo.alerts.MetricsPage;
 import io.lumeo.alerts.Observation;
 import io.lumeo.alerts.Observations;
-import io.lumeo.audit.Reserve;
+import io.lumeo.alerts.SecretSource;
+import io.lumeo.audit.Verification;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
+import io.lumeo.state.StateException;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Inventory;
+import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// Evaluates the alert rules at the poll interval with the current configuration, sends
@@ -31,46 +33,52 @@ import java.util.stream.Stream;
 ///
 /// Safe for use by several threads, of which one at a time performs.
 final class AlertRound implements PeriodicJob {
+  private final AgentState state;
   private final Inputs inputs;
   private final Alerting alerting;
-  private final ChannelMapping channels;
+  private final MetricsPage page;
   private final OperationCounts operations;
   private final PolicyPings pings;
-  private final AuditLogCheck record;
-  private final MetricsPage page;
-  private final String version;
-  private final Supplier<Configuration> configuration;
   private final ReentrantLock evaluating = new ReentrantLock();
+  private volatile boolean isAuditLogAltered;
 
-  /// The inputs of a round besides the configuration.
+  /// What a round reads besides the agent's state.
+  ///
+  /// @param version of this program
   record Inputs(
       Monitors monitors,
       ForecastRound forecasts,
       DiagnosisRound checks,
       Baselines baselines,
-      RunHistory runs,
-      Troubles troubles,
-      Reserve reserve) {}
+      String version) {}
 
-  AlertRound(
-      Inputs inputs,
-      Alerting alerting,
-      ChannelMapping channels,
-      PolicyPings pings,
-      OperationCounts operations,
-      AuditLogCheck record,
-      MetricsPage page,
-      String version,
-      Supplier<Configuration> configuration) {
+  AlertRound(AgentState state, Inputs inputs, Alerting alerting, MetricsPage page)
+      throws StateException {
+    this.state = state;
     this.inputs = inputs;
     this.alerting = alerting;
-    this.channels = channels;
-    this.operations = operations;
-    this.pings = pings;
-    this.record = record;
     this.page = page;
-    this.version = version;
-    this.configuration = configuration;
+    this.operations = new OperationCounts(state.audit()::find, state.time().instant());
+    this.pings = PolicyPings.open(state.database(), state.runs(), alerting::ping);
+  }
+
+  /// The rules, channels and ping addresses of a configuration.
+  static Alerting.Setup setup(Configuration configuration, List<Inventory> inventories) {
+    var pings = new HashMap<String, SecretSource>();
+    for (var policy : configuration.policies()) {
+      policy.ping().ifPresent(address -> pings.put(policy.id(), address));
+    }
+    return new Alerting.Setup(
+        AlertMapping.settings(configuration, inventories), configuration.channels(), pings);
+  }
+
+  /// Verifies the audit log's hash chain, and settles the changes that it shows were cut short.
+  void verifyAuditLog() throws IOException {
+    var found = state.audit().verify();
+    if (found instanceof Verification.Intact intact) {
+      PendingChange.settle(state.audit(), intact.withoutOutcome());
+    }
+    isAuditLogAltered = found instanceof Verification.Broken;
   }
 
   @Override
@@ -94,9 +102,9 @@ final class AlertRound implements PeriodicJob {
   private Configuration evaluate(Instant now, List<Observation> news) {
     evaluating.lock();
     try {
-      var current = configuration.get();
+      var current = state.configuration().get();
       inputs.monitors().retain(current);
-      alerting.use(setup(current));
+      alerting.use(setup(current, HostStatus.inventories(inputs.monitors().watched())));
       var observations = observations(current, now);
       page.update(observations, now);
       alerting.look(Stream.concat(observations.stream(), news.stream()).toList(), this::advisor);
@@ -113,7 +121,7 @@ final class AlertRound implements PeriodicJob {
       return Optional.empty();
     }
     var options = new ArrayList<>(List.of("--host", host));
-    options.addAll(AlertMapping.commandOptions(configuration.get()));
+    options.addAll(AlertMapping.commandOptions(state.configuration().get()));
     return Optional.of(
         seen.host()
             .advisor(seen.inventory().withUsage(seen.usage()), options)
@@ -121,21 +129,9 @@ final class AlertRound implements PeriodicJob {
                 inputs.forecasts().outlook(host).map(HostForecast::spaces).orElse(Map.of())));
   }
 
-  private Alerting.Setup setup(Configuration current) {
-    var inventories =
-        inputs.monitors().watched().stream()
-            .map(HostStatus::inventory)
-            .filter(Objects::nonNull)
-            .toList();
-    return new Alerting.Setup(
-        AlertMapping.settings(current, inventories),
-        channels.routes(current),
-        channels.pings(current));
-  }
-
   private List<Observation> observations(Configuration current, Instant now) {
     var seen = new ArrayList<Observation>();
-    var policies = new PolicyObservations(inputs.runs(), current.policies());
+    var policies = new PolicyObservations(state.runs(), current.policies());
     var inventories = new HashMap<String, Inventory>();
     for (var host : inputs.monitors().watched()) {
       var inventory = host.inventory();
@@ -150,7 +146,7 @@ final class AlertRound implements PeriodicJob {
               host,
               inputs.forecasts().outlook(host.host()),
               inputs.baselines(),
-              inputs.troubles().of(host.host()),
+              state.troubles().of(host.host()),
               current.growth(),
               now));
     }
@@ -160,29 +156,25 @@ final class AlertRound implements PeriodicJob {
       }
       seen.addAll(
           policies.of(
-              host.name(), inventories.get(host.name()), inputs.troubles().of(host.name()), now));
+              host.name(), inventories.get(host.name()), state.troubles().of(host.name()), now));
     }
     seen.addAll(policies.selections(current.hosts()));
-    seen.addAll(
-        new GrowthTerms(current.growth())
-            .selections(current.hosts().stream().map(HostSettings::name).toList(), inventories));
-    var shortage = inputs.reserve().shortage();
-    var isBroken = shortage.isPresent() || isRecordBroken(current);
-    seen.add(
-        Observation.of("lumeo_record_broken", Map.of(), isBroken ? 1 : 0)
-            .because(shortage.orElse("")));
-    seen.add(Observation.of("lumeo_build_info", Map.of("version", version), 1));
-    seen.addAll(operations.observations(current.hosts().stream().map(HostSettings::name).toList()));
+    var hosts = current.hosts().stream().map(HostSettings::name).toList();
+    seen.addAll(new GrowthTerms(current.growth()).selections(hosts, inventories));
+    var shortage = state.audit().reserve().shortage();
+    var isBroken = shortage.isPresent() || isRecordBroken(hosts);
+    seen.add(Metric.RECORD_BROKEN.of(Map.of(), isBroken).because(shortage.orElse("")));
+    seen.add(Metric.BUILD_INFO.of(Map.of("version", inputs.version()), 1));
+    seen.addAll(operations.observations(hosts));
     seen.addAll(alerting.observations());
     return seen;
   }
 
-  private boolean isRecordBroken(Configuration current) {
-    return record.isBroken()
+  private boolean isRecordBroken(List<String> hosts) {
+    return isAuditLogAltered
         || alerting.isStateBehind()
-        || current.hosts().stream()
-            .map(HostSettings::name)
-            .flatMap(host -> inputs.troubles().of(host).stream())
+        || hosts.stream()
+            .flatMap(host -> state.troubles().of(host).stream())
             .anyMatch(trouble -> trouble.kind() == Trouble.Kind.RECORD_FAILED);
   }
 }

@@ -58,7 +58,7 @@ final class Baselines implements PeriodicJob {
     }
     for (var host : monitors.watched()) {
       var inventory = host.inventory();
-      if (inventory != null && isDue(host.host(), now)) {
+      if (inventory != null && IntervalJob.isDue(learntAt.get(host.host()), EVERY, now)) {
         var volumes = inventory.volumes().stream().map(Volume::uuid).toList();
         learnt.put(host.host(), learn(inventory.system(), volumes, now));
         learntAt.put(host.host(), now);
@@ -68,11 +68,6 @@ final class Baselines implements PeriodicJob {
     learnt.keySet().retainAll(names);
     learntAt.keySet().retainAll(names);
     return now.plus(SOON);
-  }
-
-  private boolean isDue(String host, Instant now) {
-    var last = learntAt.get(host);
-    return last == null || last.isAfter(now) || !last.plus(EVERY).isAfter(now);
   }
 
   private Map<String, Baseline> learn(String system, List<String> volumes, Instant now) {

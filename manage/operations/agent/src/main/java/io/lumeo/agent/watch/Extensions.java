@@ -1,6 +1,8 @@
 package io.lumeo.agent.watch;
 
+import io.lumeo.alerts.AlertText;
 import io.lumeo.alerts.Notice;
+import io.lumeo.alerts.Observations;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
@@ -47,9 +49,12 @@ final class Extensions {
 
   private void compare(Pool pool, String resource, long fromBytes, long toBytes) {
     if (hasGrown(fromBytes, toBytes)) {
-      var labels = Names.labels(now, pool);
-      labels.put("resource", resource);
-      add("The %s of pool %s".formatted(resource, Names.of(now, pool)), labels, fromBytes, toBytes);
+      var what = "The %s of %s %s".formatted(resource, pool.traits().term(), now.nameOf(pool));
+      add(
+          what,
+          Observations.with(Observations.labels(now, pool), "resource", resource),
+          fromBytes,
+          toBytes);
     }
   }
 
@@ -57,7 +62,11 @@ final class Extensions {
     if (hasGrown(fromBytes, sizeBytes(volume))) {
       var kind =
           volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT ? "The store of snapshot " : "Volume ";
-      add(kind + Names.of(now, volume), Names.labels(now, volume), fromBytes, sizeBytes(volume));
+      add(
+          kind + now.nameOf(volume),
+          Observations.labels(now, volume),
+          fromBytes,
+          sizeBytes(volume));
     }
   }
 
@@ -80,12 +89,9 @@ final class Extensions {
     var title =
         "%s on %s was extended from %s to %s"
             .formatted(what, now.system(), Words.bytes(fromBytes), Words.bytes(toBytes));
-    found.add(
-        Notice.info(
-            "Extended",
-            labels,
-            title,
-            "Nothing is to be done, unless it grows faster than expected.",
-            now.takenAt()));
+    var text =
+        new AlertText(
+            title, "Nothing is to be done, unless it grows faster than expected.", List.of());
+    found.add(Notice.info("Extended", labels, text, now.takenAt()));
   }
 }

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
 /// Forecasts everything that can fill up: hourly, and at once for new objects. Safe for use by
@@ -69,14 +70,14 @@ final class ForecastRound implements PeriodicJob {
     for (var host : hosts) {
       var inventory = host.inventory();
       if (inventory != null && host.isReachable() && isDue(host.host(), growth, now)) {
-        outlooks.put(host.host(), look(inventory, samples, audit, rules, configuration.get(), now));
+        renew(inventory, now);
         changes.note(inventory, now);
       }
     }
     return now.plus(isBeginning(now) ? AT_FIRST : SOON);
   }
 
-  /// Forecasts out of turn, after sizes have changed.
+  /// Forecasts a host now, such as after sizes have changed.
   void renew(Inventory inventory, Instant now) {
     outlooks.put(
         inventory.system(), look(inventory, samples, audit, rules, configuration.get(), now));
@@ -95,8 +96,7 @@ final class ForecastRound implements PeriodicJob {
     var last = outlooks.get(host);
     return last == null
         || !last.growth().equals(growth)
-        || last.at().isAfter(now)
-        || !last.at().plus(EVERY).isAfter(now);
+        || IntervalJob.isDue(last.at(), EVERY, now);
   }
 
   /// Forecasts one host on request.
@@ -125,10 +125,9 @@ final class ForecastRound implements PeriodicJob {
   private static Map<SeriesKey, List<Sample>> histories(
       Samples samples, List<SeriesKey> keys, Instant from, Instant now) {
     var histories = new HashMap<SeriesKey, List<Sample>>();
-    for (var first = 0; first < keys.size(); first += SERIES_AT_ONCE) {
-      var some = keys.subList(first, Math.min(keys.size(), first + SERIES_AT_ONCE));
-      histories.putAll(samples.histories(some, from, now));
-    }
+    keys.stream()
+        .gather(Gatherers.windowFixed(SERIES_AT_ONCE))
+        .forEach(some -> histories.putAll(samples.histories(some, from, now)));
     return histories;
   }
 

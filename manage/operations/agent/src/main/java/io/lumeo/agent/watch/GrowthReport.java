@@ -31,26 +31,24 @@ final class GrowthReport {
   /// The growth of one pool.
   ///
   /// @param history of used bytes, oldest first
-  /// @param outlook of the host, or null without a forecast
-  /// @param foreseen whether to show the forecast, or only the history
+  /// @param outlook of the host, or null to show only the history
   /// @return nothing when nothing was ever measured
-  static Optional<Growth> of(
-      Pool pool, List<Sample> history, @Nullable HostForecast outlook, boolean foreseen) {
+  static Optional<Growth> of(Pool pool, List<Sample> history, @Nullable HostForecast outlook) {
     if (history.isEmpty()) {
       return Optional.empty();
     }
     var ahead =
-        outlook == null || !foreseen
-            ? null
-            : outlook.outlook(pool.uuid(), Measure.DATA_USED).orElse(null);
+        outlook == null ? null : outlook.outlook(pool.uuid(), Measure.DATA_USED).orElse(null);
     var size = pool.data().sizeBytes();
     return Optional.of(
         new Growth(
             size,
             points(history),
             ahead instanceof Forecast forecast ? bands(forecast) : List.of(),
-            ahead instanceof Forecast forecast ? forecast.growthPerDay() : perDay(history),
-            outlook == null || !foreseen ? null : full(outlook, pool),
+            ahead instanceof Forecast forecast
+                ? forecast.growthPerDay()
+                : Sample.meanRate(history, Duration.ofDays(1)),
+            outlook == null ? null : full(outlook, pool),
             confidence(ahead, size),
             basis(ahead)));
   }
@@ -63,13 +61,6 @@ final class GrowthReport {
       points.addFirst(new Point(history.get(i).at(), history.get(i).value()));
     }
     return points;
-  }
-
-  private static double perDay(List<Sample> history) {
-    var first = history.getFirst();
-    var last = history.getLast();
-    var days = Duration.between(first.at(), last.at()).toMillis() / 86_400_000.0;
-    return days <= 0 ? 0 : (last.value() - first.value()) / days;
   }
 
   private static List<Band> bands(Forecast forecast) {

@@ -2,6 +2,7 @@ package io.lumeo.agent.watch;
 
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.runs.GrowthItem;
+import io.lumeo.alerts.Metric;
 import io.lumeo.alerts.Observation;
 import io.lumeo.alerts.Observations;
 import io.lumeo.configuration.GrowthSettings;
@@ -18,7 +19,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /// The growth rules as forecasts need them: what gets extended, and how far. Pure.
 ///
@@ -27,7 +27,7 @@ record GrowthTerms(List<GrowthSettings> growth) {
 
   /// The rule that holds for a pool's data.
   Optional<GrowthSettings> of(Inventory inventory, Pool pool) {
-    var name = Names.of(inventory, pool);
+    var name = inventory.nameOf(pool);
     return growth.stream()
         .filter(rule -> rule.host().matches(inventory.system()))
         .filter(rule ->
@@ -58,8 +58,8 @@ record GrowthTerms(List<GrowthSettings> growth) {
         managed
             ? rule.flatMap(GrowthSettings::maximumBytes).orElse(null)
             : itself == null ? null : itself.maximumBytes();
-    var group = group(inventory, pool);
-    if (group == null) {
+    var group = inventory.outermost(pool);
+    if (group.equals(pool)) {
       // The space under its files is unknown, so only a cap gives a limit.
       return cap == null ? size : Math.max(size, cap);
     }
@@ -112,16 +112,10 @@ record GrowthTerms(List<GrowthSettings> growth) {
       if (!(rule.target() instanceof GrowthSettings.Stores)) {
         seen.add(
             count > 0 || isKnown
-                ? Observation.of(
-                    "lumeo_growth_rule_objects", Map.of("rule", rule.name()), (double) count)
+                ? Metric.GROWTH_RULE_OBJECTS.of(Map.of("rule", rule.name()), (double) count)
                 : Observations.unseen("rule", rule.name()));
       }
     }
     return seen;
-  }
-
-  static @Nullable Pool group(Inventory inventory, Pool pool) {
-    var parent = pool.parent();
-    return parent == null ? null : inventory.pool(parent).orElse(null);
   }
 }

@@ -16,15 +16,14 @@ import io.lumeo.forecasts.WhatIf;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.SnapshotSpace;
-import io.lumeo.storage.Usage;
-import io.lumeo.storage.Volume;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
+import java.util.Set;
 
 /// The capacity forecast of one host. A value.
 ///
@@ -59,22 +58,7 @@ public record HostForecast(
 
   /// The series needed for a host's forecast: the usage of everything that can fill up.
   public static List<SeriesKey> series(Inventory inventory) {
-    var keys = new ArrayList<SeriesKey>();
-    for (var pool : inventory.pools()) {
-      keys.add(new SeriesKey(inventory.system(), pool.uuid(), Measure.DATA_USED));
-      if (pool.metadata() != null) {
-        keys.add(new SeriesKey(inventory.system(), pool.uuid(), Measure.METADATA_USED));
-      }
-    }
-    for (var volume : inventory.volumes()) {
-      if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT) {
-        keys.add(new SeriesKey(inventory.system(), volume.uuid(), Measure.DATA_USED));
-      }
-      if (fileSystem(volume) != null) {
-        keys.add(new SeriesKey(inventory.system(), volume.uuid(), Measure.FILE_SYSTEM_USED));
-      }
-    }
-    return keys;
+    return Capacity.of(inventory).stream().map(Capacity::series).toList();
   }
 
   /// Computes the forecast.
@@ -108,15 +92,11 @@ public record HostForecast(
             OverProvisioning.of(inventory, pool, terms.reachableBytes(inventory, pool)));
       }
     }
+    var dates =
+        FullDate.of(
+            resources(inventory, outlooks, promises, terms.extendedVolumes(inventory, now)));
     return new HostForecast(
-            inventory.system(),
-            now,
-            FullDate.of(resources(inventory, outlooks, terms, now)),
-            outlooks,
-            promises,
-            spaces,
-            Map.of(),
-            growth)
+            inventory.system(), now, dates, outlooks, promises, spaces, Map.of(), growth)
         .withRelief(inventory);
   }
 
@@ -134,66 +114,28 @@ public record HostForecast(
   }
 
   private static List<Resource> resources(
-      Inventory inventory, Map<SeriesKey, Outlook> outlooks, GrowthTerms terms, Instant now) {
+      Inventory inventory,
+      Map<SeriesKey, Outlook> outlooks,
+      Map<String, OverProvisioning> promises,
+      Set<String> extended) {
     var resources = new ArrayList<Resource>();
-    var extended = terms.extendedVolumes(inventory, now);
-    for (var pool : inventory.pools()) {
-      var data = outlooks.get(new SeriesKey(inventory.system(), pool.uuid(), Measure.DATA_USED));
-      add(resources, pool.uuid(), Full.DATA, data, pool.data().sizeBytes(), false);
-      var reachable = terms.reachableBytes(inventory, pool);
-      if (reachable > pool.data().sizeBytes()) {
-        add(resources, pool.uuid(), Full.DATA_WITH_GROUP, data, reachable, false);
+
+    for (var capacity : Capacity.of(inventory)) {
+      var uuid = capacity.series().uuid();
+      var used = Objects.requireNonNull(outlooks.get(capacity.series()));
+      var size = capacity.usage().sizeBytes();
+      if (size > 0) {
+        resources.add(
+            new Resource(uuid, capacity.what(), used, (double) size, extended.contains(uuid)));
       }
-      var metadata = pool.metadata();
-      if (metadata != null) {
-        add(
-            resources,
-            pool.uuid(),
-            Full.METADATA,
-            outlooks.get(new SeriesKey(inventory.system(), pool.uuid(), Measure.METADATA_USED)),
-            metadata.sizeBytes(),
-            false);
-      }
-    }
-    for (var volume : inventory.volumes()) {
-      if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT && volume.data() != null) {
-        add(
-            resources,
-            volume.uuid(),
-            Full.SNAPSHOT_STORE,
-            outlooks.get(new SeriesKey(inventory.system(), volume.uuid(), Measure.DATA_USED)),
-            volume.data().sizeBytes(),
-            extended.contains(volume.uuid()));
-      }
-      var fileSystem = fileSystem(volume);
-      if (fileSystem != null) {
-        add(
-            resources,
-            volume.uuid(),
-            Full.FILE_SYSTEM,
-            outlooks.get(
-                new SeriesKey(inventory.system(), volume.uuid(), Measure.FILE_SYSTEM_USED)),
-            fileSystem.sizeBytes(),
-            extended.contains(volume.uuid()));
+      var promised = promises.get(uuid);
+      if (capacity.what() == Full.DATA && promised != null && promised.reachableBytes() > size) {
+        resources.add(
+            new Resource(
+                uuid, Full.DATA_WITH_GROUP, used, (double) promised.reachableBytes(), false));
       }
     }
     return resources;
-  }
-
-  private static void add(
-      List<Resource> resources,
-      String uuid,
-      Full what,
-      @Nullable Outlook used,
-      long limit,
-      boolean extended) {
-    if (used != null && limit > 0) {
-      resources.add(new Resource(uuid, what, used, (double) limit, extended));
-    }
-  }
-
-  private static @Nullable Usage fileSystem(Volume volume) {
-    return volume.fileSystem() == null ? null : volume.fileSystem().usage();
   }
 
   /// The outlook of one series.
@@ -234,7 +176,7 @@ public record HostForecast(
       }
     }
     for (var volume : inventory.volumes()) {
-      if (volume.pool().equals(group.uuid()) && fileSystem(volume) != null) {
+      if (volume.pool().equals(group.uuid())) {
         item(volume.uuid(), Measure.FILE_SYSTEM_USED, volume.sizeBytes()).ifPresent(items::add);
       }
     }

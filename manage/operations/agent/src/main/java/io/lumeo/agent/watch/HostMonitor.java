@@ -3,24 +3,23 @@ package io.lumeo.agent.watch;
 import io.lumeo.agent.PollResult;
 import io.lumeo.forecasts.DiskCounters;
 import io.lumeo.forecasts.DiskRates;
+import io.lumeo.forecasts.Full;
 import io.lumeo.forecasts.Load;
 import io.lumeo.forecasts.Measure;
 import io.lumeo.forecasts.Poll;
 import io.lumeo.forecasts.Sample;
 import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.UsageSample;
-import io.lumeo.storage.Volume;
+import io.lumeo.storage.Usage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +36,7 @@ final class HostMonitor {
   private final Map<String, Deque<Load>> loads = new HashMap<>();
   private Map<String, DiskCounters> counters = Map.of();
   private Instant countedAt = Instant.EPOCH;
-  private List<UsageSample> usage = List.of();
+  private List<Capacity> capacities = List.of();
   private @Nullable Inventory inventory;
   private volatile @Nullable HostStatus watched;
 
@@ -64,9 +63,10 @@ final class HostMonitor {
 
   private Poll note(PollResult.Seen seen) {
     inventory = seen.inventory();
-    usage = seen.usage();
-    var values = new HashMap<>(UsageValues.of(seen.inventory(), seen.usage()));
-    remember(values, seen.inventory(), seen.at());
+    var current = seen.inventory().withUsage(seen.usage());
+    capacities = Capacity.of(current);
+    var values = usageValues(current);
+    remember(values, current.takenAt(), seen.at());
     var problem = "";
     try {
       values.putAll(rates(seen));
@@ -80,62 +80,75 @@ final class HostMonitor {
     return new Poll(seen.at(), values);
   }
 
-  /// What can be full suddenly: pools, and the stores of classic snapshots.
-  private static Set<String> filling(Inventory inventory) {
-    var uuids = new HashSet<String>();
-    inventory.pools().forEach(pool -> uuids.add(pool.uuid()));
-    inventory.volumes().stream()
-        .filter(volume -> volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT)
-        .forEach(volume -> uuids.add(volume.uuid()));
-    return uuids;
-  }
-
-  /// The usage values of these objects.
-  static Map<SeriesKey, Double> fills(Map<SeriesKey, Double> values, Inventory inventory) {
-    var filling = filling(inventory);
-    var fills = new HashMap<SeriesKey, Double>();
-    values.forEach((key, value) -> {
-      var isUse = key.measure() == Measure.DATA_USED || key.measure() == Measure.METADATA_USED;
-      if (isUse && filling.contains(key.uuid())) {
-        fills.put(key, value);
+  /// The usage of all pools and volumes, as values of series.
+  private static Map<SeriesKey, Double> usageValues(Inventory inventory) {
+    var values = new HashMap<SeriesKey, Double>();
+    for (var pool : inventory.pools()) {
+      var series = new Series(values, inventory.system(), pool.uuid());
+      series.put(Measure.DATA_USED, Measure.DATA_SIZE, pool.data());
+      series.put(Measure.METADATA_USED, Measure.METADATA_SIZE, pool.metadata());
+    }
+    for (var volume : inventory.volumes()) {
+      var series = new Series(values, inventory.system(), volume.uuid());
+      var state = volume.health().state();
+      // An invalid snapshot no longer fills, and its usage is meaningless.
+      if (state != Health.State.INVALID && state != Health.State.FAILED) {
+        series.put(Measure.DATA_USED, Measure.DATA_SIZE, volume.data());
       }
-    });
-    return fills;
+      if (volume.fileSystem() != null) {
+        series.put(Measure.FILE_SYSTEM_USED, Measure.FILE_SYSTEM_SIZE, volume.fileSystem().usage());
+      }
+    }
+    return values;
   }
 
-  private void remember(Map<SeriesKey, Double> values, Inventory inventory, Instant now) {
-    used.keySet().retainAll(values.keySet());
-    fills(values, inventory)
-        .forEach((key, value) ->
-            used.computeIfAbsent(key, any -> new ArrayDeque<>()).add(new Sample(now, value)));
-    rememberFileSystems(values, inventory);
-    var span = Span.until(now);
-    used.values().forEach(samples -> samples.removeIf(sample -> !span.has(sample.at())));
+  /// Collects the values of one pool or volume; unknown ones are left out.
+  private record Series(Map<SeriesKey, Double> values, String system, String uuid) {
+    void put(Measure measure, @Nullable Double value) {
+      if (value != null) {
+        values.put(new SeriesKey(system, uuid, measure), value);
+      }
+    }
+
+    void put(Measure used, Measure size, @Nullable Usage usage) {
+      if (usage != null) {
+        put(used, (double) usage.usedBytes());
+        put(size, (double) usage.sizeBytes());
+      }
+    }
+
+    void put(DiskRates rates) {
+      put(Measure.READ_RATE, rates.readBytesPerSecond());
+      put(Measure.WRITE_RATE, rates.writeBytesPerSecond());
+      put(Measure.READ_IOPS, rates.readIops());
+      put(Measure.WRITE_IOPS, rates.writeIops());
+      put(Measure.QUEUE_DEPTH, rates.queueDepth());
+      put(Measure.READ_LATENCY, rates.readLatencySeconds());
+      put(Measure.WRITE_LATENCY, rates.writeLatencySeconds());
+    }
   }
 
   /// File system usage comes only with the inventory, so it is recorded once, at the inventory's
   /// time.
-  private void rememberFileSystems(Map<SeriesKey, Double> values, Inventory inventory) {
-    var at = inventory.takenAt();
-    values.forEach((key, value) -> {
-      if (key.measure() == Measure.FILE_SYSTEM_USED) {
-        var samples = used.computeIfAbsent(key, any -> new ArrayDeque<>());
-        if (samples.isEmpty() || samples.getLast().at().isBefore(at)) {
-          samples.add(new Sample(at, value));
+  private void remember(Map<SeriesKey, Double> values, Instant inventoryAt, Instant now) {
+    used.keySet().retainAll(values.keySet());
+    for (var capacity : capacities) {
+      var value = values.get(capacity.series());
+      if (value != null) {
+        var samples = used.computeIfAbsent(capacity.series(), _ -> new ArrayDeque<>());
+        if (capacity.what() != Full.FILE_SYSTEM) {
+          samples.add(new Sample(now, value));
+        } else if (samples.isEmpty() || samples.getLast().at().isBefore(inventoryAt)) {
+          samples.add(new Sample(inventoryAt, value));
         }
       }
-    });
+    }
+    used.values().forEach(samples -> samples.removeIf(sample -> isForgotten(sample.at(), now)));
   }
 
-  /// The time window kept. Later samples are dropped: the clock was set back.
-  private record Span(Instant from, Instant to) {
-    static Span until(Instant now) {
-      return new Span(now.minus(REMEMBERED), now);
-    }
-
-    boolean has(Instant at) {
-      return at.isAfter(from) && !at.isAfter(to);
-    }
+  /// What is later than now is dropped too: the clock was set back.
+  private static boolean isForgotten(Instant at, Instant now) {
+    return !at.isAfter(now.minus(REMEMBERED)) || at.isAfter(now);
   }
 
   private Map<SeriesKey, Double> rates(PollResult.Seen seen) throws StorageFailure {
@@ -151,50 +164,27 @@ final class HostMonitor {
               loads
                   .computeIfAbsent(uuid, any -> new ArrayDeque<>())
                   .add(new Load(seen.at(), rates));
-              values.putAll(values(system, uuid, rates));
+              new Series(values, system, uuid).put(rates);
             });
       }
     });
     counters = Map.copyOf(now);
     countedAt = seen.at();
     loads.keySet().retainAll(now.keySet());
-    var span = Span.until(seen.at());
-    loads.values().forEach(each -> each.removeIf(load -> !span.has(load.at())));
-    return values;
-  }
 
-  private static Map<SeriesKey, Double> values(String system, String uuid, DiskRates rates) {
-    var values = new HashMap<SeriesKey, Double>();
-    values.put(new SeriesKey(system, uuid, Measure.READ_RATE), rates.readBytesPerSecond());
-    values.put(new SeriesKey(system, uuid, Measure.WRITE_RATE), rates.writeBytesPerSecond());
-    values.put(new SeriesKey(system, uuid, Measure.READ_IOPS), rates.readIops());
-    values.put(new SeriesKey(system, uuid, Measure.WRITE_IOPS), rates.writeIops());
-    values.put(new SeriesKey(system, uuid, Measure.QUEUE_DEPTH), rates.queueDepth());
-    var reading = rates.readLatencySeconds();
-    if (reading != null) {
-      values.put(new SeriesKey(system, uuid, Measure.READ_LATENCY), reading);
-    }
-    var writing = rates.writeLatencySeconds();
-    if (writing != null) {
-      values.put(new SeriesKey(system, uuid, Measure.WRITE_LATENCY), writing);
-    }
+    loads.values().forEach(each -> each.removeIf(load -> isForgotten(load.at(), seen.at())));
     return values;
   }
 
   private void publish(PollResult look, String problem) {
-    watched =
-        new HostStatus(
-            look,
-            inventory,
-            usage,
-            used.entrySet().stream()
-                .collect(
-                    Collectors.toUnmodifiableMap(
-                        Map.Entry::getKey, entry -> List.copyOf(entry.getValue()))),
-            loads.entrySet().stream()
-                .collect(
-                    Collectors.toUnmodifiableMap(
-                        Map.Entry::getKey, entry -> List.copyOf(entry.getValue()))),
-            problem);
+    var recent = copy(used);
+    var burns = HostStatus.burns(capacities, recent, look.at());
+    watched = new HostStatus(look, inventory, recent, burns, copy(loads), problem);
+  }
+
+  private static <K, V> Map<K, List<V>> copy(Map<K, Deque<V>> series) {
+    return series.entrySet().stream()
+        .collect(
+            Collectors.toUnmodifiableMap(Map.Entry::getKey, one -> List.copyOf(one.getValue())));
   }
 }

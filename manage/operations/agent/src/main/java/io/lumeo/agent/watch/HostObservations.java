@@ -1,7 +1,17 @@
 package io.lumeo.agent.watch;
 
+import static io.lumeo.alerts.Metric.FILESYSTEM_BURN_TIME_TO_FULL_SECONDS;
+import static io.lumeo.alerts.Metric.FILESYSTEM_TIME_TO_FULL_SECONDS;
+import static io.lumeo.alerts.Metric.SNAPSHOT_COW_BURN_TIME_TO_FULL_SECONDS;
+import static io.lumeo.alerts.Metric.SNAPSHOT_COW_TIME_TO_FULL_SECONDS;
+import static io.lumeo.alerts.Metric.THIN_POOL_BURN_TIME_TO_FULL_SECONDS;
+import static io.lumeo.alerts.Metric.THIN_POOL_TIME_TO_FULL_SECONDS;
+import static io.lumeo.alerts.Observations.labels;
+import static io.lumeo.alerts.Observations.with;
+
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.Trouble;
+import io.lumeo.alerts.Metric;
 import io.lumeo.alerts.Observation;
 import io.lumeo.alerts.Observations;
 import io.lumeo.configuration.GrowthSettings;
@@ -9,7 +19,9 @@ import io.lumeo.forecasts.FastBurn;
 import io.lumeo.forecasts.FullDate;
 import io.lumeo.forecasts.PerformanceRule.IopsFall;
 import io.lumeo.forecasts.SeriesKey;
+import io.lumeo.forecasts.WhatIf;
 import io.lumeo.policies.MetadataNeed;
+import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
@@ -19,14 +31,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.function.Function;
-import java.util.stream.Collectors;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Converts one host's status, measurements, forecasts and troubles to alert observations. Pure.
@@ -34,31 +44,23 @@ final class HostObservations {
   private static final IopsFall IOPS = IopsFall.standard();
   private static final double NEVER = Double.POSITIVE_INFINITY;
 
-  /// What a pool is told to fill by.
+  /// The metrics of the alerts that say that a pool fills.
   private static final Set<String> RELIEVED =
-      Set.of("lumeo_thin_pool_data_used_bytes", "lumeo_thin_pool_time_to_full_seconds");
+      Set.of(Metric.THIN_POOL_DATA_USED_BYTES.id(), Metric.THIN_POOL_TIME_TO_FULL_SECONDS.id());
 
-  private final HostStatus host;
-  private final Optional<HostForecast> outlook;
-  private final Baselines baselines;
-  private final List<Trouble> troubles;
-  private final GrowthTerms terms;
+  private final Inventory inventory;
   private final Instant now;
-  private final List<Observation> seen = new ArrayList<>();
+  private final List<Observation> seen;
 
-  private HostObservations(
-      HostStatus host,
-      Optional<HostForecast> outlook,
-      Baselines baselines,
-      List<Trouble> troubles,
-      List<GrowthSettings> growth,
-      Instant now) {
-    this.host = host;
-    this.outlook = outlook;
-    this.baselines = baselines;
-    this.troubles = troubles;
-    this.terms = new GrowthTerms(growth);
+  private HostObservations(PollResult.Seen look, Instant now) {
+    this.inventory = look.inventory();
     this.now = now;
+    this.seen = new ArrayList<>(Observations.of(inventory, look.usage(), now));
+    see(
+        "",
+        Metric.SCRAPE_DURATION_SECONDS,
+        Map.of("host", inventory.system()),
+        seconds(look.cost()));
   }
 
   /// @param outlook its forecast, if any yet
@@ -71,269 +73,207 @@ final class HostObservations {
       List<Trouble> troubles,
       List<GrowthSettings> growth,
       Instant now) {
-    var reading = new HostObservations(host, outlook, baselines, troubles, growth, now);
-    var inventory = host.inventory();
-    switch (host.look()) {
-      case PollResult.Seen look -> reading.answering(look);
-      case PollResult.Missed _ ->
-          reading.seen.addAll(
-              Observations.unreachable(
-                  host.host(), inventory == null ? null : inventory.takenAt(), now));
+    if (!(host.look() instanceof PollResult.Seen look)) {
+      var last = host.inventory();
+      return Observations.unreachable(host.host(), last == null ? null : last.takenAt(), now);
     }
+    var reading = new HostObservations(look, now);
+    reading.growth(new GrowthTerms(growth));
+    reading.bursts(host.burns());
+    outlook.ifPresent(reading::forecast);
+    reading.loads(host, baselines);
+    reading.troubles(troubles);
     return List.copyOf(reading.seen);
   }
 
-  private void answering(PollResult.Seen look) {
-    var inventory = look.inventory();
-    var labels = Map.of("host", host.host());
-    seen.addAll(Observations.of(inventory, look.usage(), now));
-    see("scrape_duration_seconds", labels, seconds(look.cost()));
-    nextSteps(inventory);
-    metadataNeeds(inventory);
-    bursts(inventory);
-    outlook.ifPresent(foreseen -> {
-      dates(inventory, foreseen);
-      inventory.pools().forEach(pool -> relief(foreseen, pool));
-    });
-    loads(inventory);
-    troubles(inventory);
-  }
-
-  /// Where Lumeo extends, the group must have room for Lumeo's steps as well.
-  private void nextSteps(Inventory inventory) {
+  /// Where Lumeo extends, the group must have room for Lumeo's steps as well. Metadata that is
+  /// extended automatically needs no alert.
+  private void growth(GrowthTerms terms) {
     var rooms = terms.roomForNextSteps(inventory);
-    for (var group : inventory.pools()) {
-      var room = rooms.get(group.uuid());
-      if (room != null) {
-        nextStep(
-            new TreeMap<>(Map.of("host", host.host(), "vg", group.name())), group.uuid(), room);
-      }
-    }
-  }
-
-  private void nextStep(SortedMap<String, String> labels, String group, double room) {
-    var metric = "lumeo_vg_extension_step_bytes";
-    for (var known = seen.listIterator(); known.hasNext(); ) {
-      var any = known.next();
-      if (any.metric().equals(metric) && any.labels().equals(labels)) {
-        known.set(Observation.of(metric, labels, Math.max(room, any.value())).about(group));
-        return;
-      }
-    }
-    seen.add(Observation.of(metric, labels, room).about(group));
-  }
-
-  /// Metadata that is extended automatically needs no alert.
-  private void metadataNeeds(Inventory inventory) {
     for (var pool : inventory.pools()) {
+      var room = rooms.get(pool.uuid());
+      if (room != null) {
+        nextStep(pool, room);
+      }
       if (pool.isThin() && pool.metadata() != null && !terms.isExtended(inventory, pool)) {
         seen.add(Observations.metadataNeeded(inventory, pool, MetadataNeed.bytes(pool)));
       }
     }
   }
 
+  private void nextStep(Pool group, double room) {
+    var metric = Metric.VG_EXTENSION_STEP_BYTES;
+    Predicate<Observation> isStep =
+        any -> any.metric().equals(metric.id()) && any.subject().equals(group.uuid());
+    var largest =
+        seen.stream().filter(isStep).mapToDouble(Observation::value).reduce(room, Math::max);
+    seen.removeIf(isStep);
+    see(group.uuid(), metric, Map.of("host", inventory.system(), "vg", group.name()), largest);
+  }
+
   /// How soon each thing is full at the rate of the last minutes: a pool by its data or its
   /// metadata, whichever is first.
-  private void bursts(Inventory inventory) {
-    var soonest = soonest(Monitors.burns(host));
+  private void bursts(Map<SeriesKey, FastBurn> burns) {
+    var soonest = new HashMap<String, Double>();
+    burns.forEach((key, burn) ->
+        soonest.merge(
+            key.uuid(), burn.toFull() == null ? NEVER : seconds(burn.toFull()), Math::min));
+    fillings()
+        .forEach(
+            (uuid, it) -> see(uuid, it.burn(), it.labels(), soonest.getOrDefault(uuid, NEVER)));
+  }
+
+  /// The two metrics that say when something is full, and its labels.
+  private record Filling(Metric burn, Metric forecast, Map<String, String> labels) {}
+
+  /// The thin pools, valid classic snapshots and mounted file systems, by uuid.
+  private Map<String, Filling> fillings() {
+    var fillings = new LinkedHashMap<String, Filling>();
     for (var pool : inventory.pools()) {
       if (pool.isThin()) {
-        see(
+        fillings.put(
             pool.uuid(),
-            "thin_pool_burn_time_to_full_seconds",
-            Names.labels(inventory, pool),
-            soonest.getOrDefault(pool.uuid(), NEVER));
+            new Filling(
+                THIN_POOL_BURN_TIME_TO_FULL_SECONDS,
+                THIN_POOL_TIME_TO_FULL_SECONDS,
+                labels(inventory, pool)));
       }
     }
-    for (var volume : inventory.volumes()) {
-      filling(inventory, volume)
-          .ifPresent(filling ->
-              see(
-                  volume.uuid(),
-                  filling.metric() + "_burn_time_to_full_seconds",
-                  filling.labels(),
-                  soonest.getOrDefault(volume.uuid(), NEVER)));
-    }
+    inventory
+        .volumes()
+        .forEach(volume -> filling(volume).ifPresent(it -> fillings.put(volume.uuid(), it)));
+    return fillings;
   }
 
-  /// In how many seconds the first of each thing's parts is full, by its uuid.
-  private static Map<String, Double> soonest(Map<SeriesKey, FastBurn> burns) {
-    var soonest = new HashMap<String, Double>();
-    burns.forEach((key, burn) -> {
-      if (burn.toFull() != null) {
-        soonest.merge(key.uuid(), seconds(burn.toFull()), Math::min);
-      }
-    });
-    return soonest;
-  }
-
-  /// What of a volume fills, and how its metrics begin.
-  private record Filling(String metric, Map<String, String> labels) {}
-
-  private static Optional<Filling> filling(Inventory inventory, Volume volume) {
-    var labels = Names.labels(inventory, volume);
+  private Optional<Filling> filling(Volume volume) {
     if (volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT) {
       return volume.health().state() == Health.State.INVALID || OwnTags.isInTrash(volume.tags())
           ? Optional.empty()
-          : Optional.of(new Filling("snapshot_cow", labels));
+          : Optional.of(
+              new Filling(
+                  SNAPSHOT_COW_BURN_TIME_TO_FULL_SECONDS,
+                  SNAPSHOT_COW_TIME_TO_FULL_SECONDS,
+                  labels(inventory, volume)));
     }
-    var fileSystem = volume.fileSystem();
-    if (fileSystem == null || fileSystem.usage() == null || fileSystem.mountPoint() == null) {
-      return Optional.empty();
-    }
-    labels.put("mountpoint", fileSystem.mountPoint());
-    return Optional.of(new Filling("filesystem", labels));
+    return Optional.ofNullable(volume.fileSystem())
+        .filter(fileSystem -> fileSystem.usage() != null)
+        .map(FileSystem::mountPoint)
+        .map(folder -> with(labels(inventory, volume), "mountpoint", folder))
+        .map(labels ->
+            new Filling(
+                FILESYSTEM_BURN_TIME_TO_FULL_SECONDS, FILESYSTEM_TIME_TO_FULL_SECONDS, labels));
   }
 
   /// Skips dates that an automatic extension averts.
-  private void dates(Inventory inventory, HostForecast foreseen) {
-    var volumes =
-        inventory.volumes().stream()
-            .collect(Collectors.toMap(Volume::uuid, Function.identity(), (a, b) -> a));
+  private void forecast(HostForecast foreseen) {
+    var fillings = fillings();
     for (var date : foreseen.dates()) {
-      if (!date.averted()) {
-        switch (date.what()) {
-          case DATA -> ofPool(inventory, date, "data");
-          case DATA_WITH_GROUP -> ofPool(inventory, date, "with_vg");
-          case METADATA -> ofPool(inventory, date, "metadata");
-          case FILE_SYSTEM, SNAPSHOT_STORE ->
-              Optional.ofNullable(volumes.get(date.uuid()))
-                  .flatMap(volume -> filling(inventory, volume))
-                  .ifPresent(filling -> timesToFull(filling.metric(), date, filling.labels()));
-        }
+      var filling = fillings.get(date.uuid());
+      if (filling != null && !date.averted()) {
+        quantile(date, filling, "0.1", date.when().early());
+        quantile(date, filling, "0.5", date.when().likely());
+        quantile(date, filling, "0.9", date.when().late());
       }
     }
+    foreseen.relief().forEach(this::relief);
   }
 
-  private void ofPool(Inventory inventory, FullDate date, String resource) {
-    inventory
-        .pool(date.uuid())
-        .filter(Pool::isThin)
-        .ifPresent(pool -> {
-          var labels = Names.labels(inventory, pool);
-          labels.put("resource", resource);
-          timesToFull("thin_pool", date, labels);
-        });
-  }
-
-  private void timesToFull(String metric, FullDate date, Map<String, String> labels) {
-    quantile(date.uuid(), metric, labels, "0.1", date.when().early());
-    quantile(date.uuid(), metric, labels, "0.5", date.when().likely());
-    quantile(date.uuid(), metric, labels, "0.9", date.when().late());
-  }
-
-  private void quantile(
-      String uuid,
-      String metric,
-      Map<String, String> labels,
-      String quantile,
-      @Nullable Instant at) {
-    var all = new TreeMap<>(labels);
-    all.put("quantile", quantile);
-    var seconds =
-        at == null ? Double.POSITIVE_INFINITY : Math.max(0, seconds(Duration.between(now, at)));
-    see(uuid, metric + "_time_to_full_seconds", all, seconds);
+  private void quantile(FullDate date, Filling filling, String quantile, @Nullable Instant at) {
+    var labels = with(filling.labels(), "quantile", quantile);
+    switch (date.what()) {
+      case DATA -> labels.put("resource", "data");
+      case DATA_WITH_GROUP -> labels.put("resource", "with_vg");
+      case METADATA -> labels.put("resource", "metadata");
+      case FILE_SYSTEM, SNAPSHOT_STORE -> {}
+    }
+    var left = at == null ? NEVER : Math.max(0, seconds(Duration.between(now, at)));
+    see(date.uuid(), filling.forecast(), labels, left);
   }
 
   /// Adds to a pool's alerts how much space its snapshots take.
-  private void relief(HostForecast foreseen, Pool pool) {
-    OnDemandMonitoring.relief(foreseen, pool)
-        .map(help -> "its snapshots take room: " + help)
-        .ifPresent(why ->
-            seen.replaceAll(any ->
-                RELIEVED.contains(any.metric()) && any.subject().equals(pool.uuid())
-                    ? any.because(why)
-                    : any));
+  private void relief(String pool, WhatIf help) {
+    var why = "its snapshots take room: " + Scenarios.text(help);
+    seen.replaceAll(any ->
+        RELIEVED.contains(any.metric()) && any.subject().equals(pool) ? any.because(why) : any);
   }
 
-  private void loads(Inventory inventory) {
+  private void loads(HostStatus host, Baselines baselines) {
     for (var volume : inventory.volumes()) {
-      var loads = host.loads().get(volume.uuid());
-      if (loads == null || loads.isEmpty()) {
+      var uuid = volume.uuid();
+      var loads = host.loads().getOrDefault(uuid, List.of());
+      if (loads.isEmpty()) {
         continue;
       }
-      var labels = Names.labels(inventory, volume);
+      var labels = labels(inventory, volume);
       var last = loads.getLast().rates();
-      see(volume.uuid(), "volume_iops", labels, last.iops());
-      see(volume.uuid(), "volume_read_iops", labels, last.readIops());
-      see(volume.uuid(), "volume_write_iops", labels, last.writeIops());
-      see(volume.uuid(), "volume_read_bytes_per_second", labels, last.readBytesPerSecond());
-      see(volume.uuid(), "volume_write_bytes_per_second", labels, last.writeBytesPerSecond());
+      see(uuid, Metric.VOLUME_IOPS, labels, last.iops());
+      see(uuid, Metric.VOLUME_READ_IOPS, labels, last.readIops());
+      see(uuid, Metric.VOLUME_WRITE_IOPS, labels, last.writeIops());
+      see(uuid, Metric.VOLUME_READ_BYTES_PER_SECOND, labels, last.readBytesPerSecond());
+      see(uuid, Metric.VOLUME_WRITE_BYTES_PER_SECOND, labels, last.writeBytesPerSecond());
       var latency = last.latencySeconds();
       if (latency != null) {
-        see(volume.uuid(), "volume_latency_seconds", labels, latency);
+        see(uuid, Metric.VOLUME_LATENCY_SECONDS, labels, latency);
       }
-      var usual = baselines.usual(host.host(), volume.uuid(), now);
+      var usual = baselines.usual(host.host(), uuid, now);
       if (usual != null) {
-        see(volume.uuid(), "volume_iops_drop_ratio", labels, IOPS.missingShare(loads, usual, now));
+        see(uuid, Metric.VOLUME_IOPS_DROP_RATIO, labels, IOPS.missingShare(loads, usual, now));
       }
     }
   }
 
-  private void troubles(Inventory inventory) {
-    var labels = Map.of("host", host.host());
-    var unfinished =
-        troubles.stream().filter(any -> any.kind() == Trouble.Kind.PLAN_UNFINISHED).count();
-    see("unfinished_plans", labels, (double) unfinished);
+  private void troubles(List<Trouble> troubles) {
+    var host = Map.of("host", inventory.system());
+    var unfinished = troubles.stream().filter(any -> any.kind() == Trouble.Kind.PLAN_UNFINISHED);
+    see("", Metric.UNFINISHED_PLANS, host, (double) unfinished.count());
     for (var trouble : troubles) {
+      // The object is `vg0/pool0`, or a part of it: `vg0/pool0 metadata`.
+      var name = trouble.object().split(" ", 2)[0];
+      var pool =
+          inventory.pools().stream()
+              .filter(any -> isAbout(trouble, inventory.nameOf(any)))
+              .findFirst();
       switch (trouble.kind()) {
-        case EXTENSION_FAILED ->
-            seen.add(
-                Observation.of(
-                        "lumeo_extension_failed",
-                        Map.of("host", host.host(), "target", trouble.object()),
-                        1)
-                    .about(subject(inventory, trouble))
-                    .because(trouble.reason()));
+        case EXTENSION_FAILED -> {
+          var subject = pool.map(Pool::uuid).or(() -> inventory.volume(name).map(Volume::uuid));
+          flag(
+              Metric.EXTENSION_FAILED,
+              subject.orElse(""),
+              with(host, "target", trouble.object()),
+              trouble);
+        }
         case AUTOEXTEND_MISCONFIGURED ->
-            ofPools(inventory, trouble, "thin_pool_autoextend_misconfigured");
+            pool.ifPresent(it ->
+                flag(
+                    Metric.THIN_POOL_AUTOEXTEND_MISCONFIGURED,
+                    it.uuid(),
+                    labels(inventory, it),
+                    trouble));
         case SELF_EXTENSION_BEYOND_LIMIT ->
-            ofPools(inventory, trouble, "thin_pool_extension_over_limit");
-        case GROUP_CANNOT_EXTEND,
-            CLEAN_UP_FAILED,
-            PLAN_UNFINISHED,
-            SNAPSHOT_FAILED,
-            COPY_FAILED,
-            RECORD_FAILED -> {}
+            pool.ifPresent(it ->
+                flag(
+                    Metric.THIN_POOL_EXTENSION_OVER_LIMIT,
+                    it.uuid(),
+                    labels(inventory, it),
+                    trouble));
+        default -> {} // figures or the policies' observations show the others
       }
     }
   }
 
-  private void ofPools(Inventory inventory, Trouble trouble, String metric) {
-    inventory.pools().stream()
-        .filter(pool -> isAbout(trouble.object(), Names.of(inventory, pool)))
-        .forEach(pool ->
-            seen.add(
-                Observation.of("lumeo_" + metric, Names.labels(inventory, pool), 1)
-                    .about(pool.uuid())
-                    .because(trouble.reason())));
+  private static boolean isAbout(Trouble trouble, String name) {
+    return (trouble.object() + " ").startsWith(name + " ");
   }
 
-  /// The uuid of what could not be extended, or nothing if it is gone.
-  private static String subject(Inventory inventory, Trouble trouble) {
-    var name = trouble.object().split(" ", 2)[0];
-    return inventory.pools().stream()
-        .filter(pool -> Names.of(inventory, pool).equals(name))
-        .map(Pool::uuid)
-        .findFirst()
-        .or(() -> inventory.volume(name).map(Volume::uuid))
-        .orElse("");
+  private void flag(Metric metric, String uuid, Map<String, String> labels, Trouble trouble) {
+    seen.add(metric.of(labels, 1).about(uuid).because(trouble.reason()));
   }
 
-  /// `vg0/pool0`, or a part of it: `vg0/pool0 metadata`.
-  private static boolean isAbout(String object, String name) {
-    return object.equals(name) || object.startsWith(name + " ");
+  private void see(String uuid, Metric metric, Map<String, String> labels, double value) {
+    seen.add(metric.of(labels, value).about(uuid));
   }
 
   private static double seconds(Duration duration) {
     return duration.toMillis() / 1000.0;
-  }
-
-  private void see(String metric, Map<String, String> labels, double value) {
-    seen.add(Observation.of("lumeo_" + metric, labels, value));
-  }
-
-  private void see(String uuid, String metric, Map<String, String> labels, double value) {
-    seen.add(Observation.of("lumeo_" + metric, labels, value).about(uuid));
   }
 }

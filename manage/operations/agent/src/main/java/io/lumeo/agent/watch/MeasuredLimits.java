@@ -1,5 +1,6 @@
 package io.lumeo.agent.watch;
 
+import io.lumeo.alerts.Quantity;
 import io.lumeo.forecasts.Bucket;
 import io.lumeo.forecasts.Forecaster;
 import io.lumeo.forecasts.Measure;
@@ -8,6 +9,8 @@ import io.lumeo.forecasts.Sample;
 import io.lumeo.forecasts.Samples;
 import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.TuningResult;
+import io.lumeo.forecasts.TuningResults;
+import io.lumeo.state.Database;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Volume;
 import java.time.Duration;
@@ -18,23 +21,72 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// The random IOPS limit of each volume layout on one machine, as measured by `lumeo tune layout`.
+/// What `lumeo tune` has measured on one machine, applied to its volumes: the random IOPS limit of
+/// each layout, and the write penalty of classic snapshots.
 ///
-/// @param results the newest of each, of that study and machine
+/// @param results the newest of each, of that machine
 record MeasuredLimits(List<TuningResult> results) {
-  private static final String STUDY = "layout";
+  private static final List<String> STUDIES = List.of("chunk-size", "snapshot-cost", "layout");
+
+  /// More classic snapshots were not measured, and cost more.
+  private static final int MOST_SNAPSHOTS = 2;
 
   /// @param reads a second, when nothing is written
   /// @param writes a second, when nothing is read
   private record Limit(String layout, double reads, double writes) {}
 
-  /// @param all results of whatever study and machine
-  /// @param machine the name that its commands give it
-  static MeasuredLimits of(List<TuningResult> all, String machine) {
-    return new MeasuredLimits(
-        all.stream()
-            .filter(result -> result.kind().equals(STUDY) && result.machine().equals(machine))
-            .toList());
+  /// The newest results of all machines; nothing where nobody ever tuned.
+  static List<TuningResult> all(Database database) {
+    if (!database.knows("tuning")) {
+      return List.of();
+    }
+    var results = TuningResults.openToRead(database);
+    return STUDIES.stream()
+        .flatMap(study ->
+            results.machines(study).stream()
+                .flatMap(machine -> results.baseline(study, machine).stream()))
+        .toList();
+  }
+
+  /// Those of a host's machine.
+  static MeasuredLimits of(List<TuningResult> all, HostStatus host) {
+    var machine = host.look().host().commands().host();
+    return new MeasuredLimits(all.stream().filter(one -> one.machine().equals(machine)).toList());
+  }
+
+  /// A sentence for each volume with classic snapshots, on what they cost it.
+  List<String> snapshotCosts(Inventory inventory) {
+    var notes = new ArrayList<String>();
+    var without = writesAfter(0);
+    for (var volume : without > 0 ? inventory.volumes() : List.<Volume>of()) {
+      var classic =
+          inventory.snapshotsOf(volume.uuid()).stream()
+              .filter(snapshot -> snapshot.kind() == Volume.Kind.CLASSIC_SNAPSHOT)
+              .count();
+      var with = classic == 0 ? 0 : writesAfter(Math.min(classic, MOST_SNAPSHOTS));
+      if (with > 0) {
+        notes.add(
+            "%s has %d classic %s: its random writes to new places run at %s of their rate without, as measured on this machine; delete what is no longer needed."
+                .formatted(
+                    inventory.nameOf(volume),
+                    classic,
+                    classic == 1 ? "snapshot" : "snapshots",
+                    Quantity.RATIO.text(with / without)));
+      }
+    }
+    return notes;
+  }
+
+  private double writesAfter(long snapshots) {
+    var with =
+        Map.of(
+            "snapshot",
+            "classic",
+            "snapshots",
+            Long.toString(snapshots),
+            "workload",
+            "write-after-snapshot");
+    return figure("snapshot-cost", with, "write_iops");
   }
 
   /// The past and forecast load of the machine's volumes, without idle ones and unmeasured layouts.
@@ -58,8 +110,9 @@ record MeasuredLimits(List<TuningResult> results) {
     var limit =
         new Limit(
             layout,
-            iops(layout, "read-random", "read_iops"),
-            iops(layout, "overwrite-random", "write_iops"));
+            figure("layout", Map.of("layout", layout, "workload", "read-random"), "read_iops"),
+            figure(
+                "layout", Map.of("layout", layout, "workload", "overwrite-random"), "write_iops"));
     return limit.reads() > 0 && limit.writes() > 0 ? Optional.of(limit) : Optional.empty();
   }
 
@@ -70,10 +123,11 @@ record MeasuredLimits(List<TuningResult> results) {
     return volume.layout().stripes() > 1 ? "striped" : "linear";
   }
 
-  private double iops(String layout, String workload, String figure) {
+  /// 0 if it was not measured with these parameters.
+  private double figure(String study, Map<String, String> parameters, String figure) {
     return results.stream()
-        .filter(result -> layout.equals(result.parameters().get("layout")))
-        .filter(result -> workload.equals(result.parameters().get("workload")))
+        .filter(result -> result.kind().equals(study))
+        .filter(result -> result.parameters().entrySet().containsAll(parameters.entrySet()))
         .mapToDouble(result -> result.figures().getOrDefault(figure, 0.0))
         .findFirst()
         .orElse(0);

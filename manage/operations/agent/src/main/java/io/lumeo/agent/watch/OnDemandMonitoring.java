@@ -4,19 +4,19 @@ import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.Troubles;
-import io.lumeo.alerts.Alert;
-import io.lumeo.alerts.Alerting;
+import io.lumeo.alerts.AlertStore;
+import io.lumeo.alerts.Channel;
+import io.lumeo.alerts.ChannelContext;
 import io.lumeo.alerts.Delivery;
 import io.lumeo.alerts.Notice;
 import io.lumeo.alerts.Rule;
-import io.lumeo.alerts.StoredAlerts;
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.commands.Commands;
-import io.lumeo.configuration.ChannelSettings;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ReportSettings;
 import io.lumeo.configuration.Secrets;
 import io.lumeo.forecasts.Bucket;
+import io.lumeo.forecasts.Full;
 import io.lumeo.forecasts.Resolution;
 import io.lumeo.forecasts.Sample;
 import io.lumeo.forecasts.Samples;
@@ -32,7 +32,6 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -98,30 +97,25 @@ public record OnDemandMonitoring(
   /// The load of a host's volumes relative to their limits; empty unless `lumeo tune layout` has
   /// measured these.
   public List<Demand> demands(String host, Instant now) {
-    var meant = watched().stream().filter(any -> any.host().equals(host)).toList();
-    return ReportSources.demands(
-            meant, ReportSources.measured(database), Samples.openToRead(database), now)
-        .getOrDefault(host, List.of());
+    var samples = Samples.openToRead(database);
+    var measured = MeasuredLimits.all(database);
+    return status(host)
+        .flatMap(it ->
+            inventory(host)
+                .map(seen -> MeasuredLimits.of(measured, it).demands(seen, samples, now)))
+        .orElse(List.of());
   }
 
   private Optional<Inventory> inventory(String host) {
-    return watched().stream()
-        .filter(any -> any.host().equals(host))
-        .map(HostStatus::inventory)
-        .filter(Objects::nonNull)
-        .findFirst();
+    return status(host).map(HostStatus::inventory);
+  }
+
+  private Optional<HostStatus> status(String host) {
+    return watched().stream().filter(any -> any.host().equals(host)).findFirst();
   }
 
   private List<HostStatus> watched() {
-    return looks.stream()
-        .map(look ->
-            switch (look) {
-              case PollResult.Seen seen ->
-                  new HostStatus(seen, seen.inventory(), seen.usage(), Map.of(), Map.of(), "");
-              case PollResult.Missed missed ->
-                  new HostStatus(missed, missed.last(), List.of(), Map.of(), Map.of(), "");
-            })
-        .toList();
+    return looks.stream().map(HostStatus::of).toList();
   }
 
   /// The forecasts that the agent would give growth and snapshots. Recent usage comes from the
@@ -142,15 +136,19 @@ public record OnDemandMonitoring(
   }
 
   private static HostStatus remembering(HostStatus host, Samples samples) {
-    var inventory = host.inventory();
-    if (inventory == null || !host.isReachable()) {
+    if (!(host.look() instanceof PollResult.Seen look)) {
       return host;
     }
-    var now = host.look().at();
+    var capacities = Capacity.of(look.inventory().withUsage(look.usage()));
     var used = new HashMap<SeriesKey, List<Sample>>();
-    HostMonitor.fills(UsageValues.of(inventory, host.usage()), inventory)
-        .forEach((key, value) -> used.put(key, recent(samples, key, new Sample(now, value))));
-    return new HostStatus(host.look(), inventory, host.usage(), used, host.loads(), host.problem());
+    for (var capacity : capacities) {
+      if (capacity.what() != Full.FILE_SYSTEM) {
+        var current = new Sample(look.at(), (double) capacity.usage().usedBytes());
+        used.put(capacity.series(), recent(samples, capacity.series(), current));
+      }
+    }
+    var burns = HostStatus.burns(capacities, used, look.at());
+    return new HostStatus(look, look.inventory(), used, burns, Map.of(), "");
   }
 
   private static List<Sample> recent(Samples samples, SeriesKey key, Sample current) {
@@ -167,8 +165,8 @@ public record OnDemandMonitoring(
   ///
   /// @param period how far back it goes
   public ReportData report(ReportSettings settings, Duration period, Instant now) {
-    var facts =
-        new ReportSources(
+    var sources =
+        new ReportBuilder.Sources(
             database,
             AuditIndex.view(database)::find,
             RunHistory.view(database),
@@ -177,44 +175,20 @@ public record OnDemandMonitoring(
             this::watched,
             host -> forecast(host, now),
             (host, uuid, at) -> null);
-    var from = now.minus(period);
-    return ReportBuilder.of(settings, facts.of(configuration, from, now), from, now);
-  }
-
-  /// The firing, pending and recent alerts, as the agent last saw them.
-  public List<Alert> alerts() {
-    return StoredAlerts.view(database).alerts();
+    return new ReportBuilder(sources, configuration, settings, now.minus(period), now).report();
   }
 
   /// All that fires and is not silenced, gravest first.
   public List<Notice> standing(Instant now) {
-    var inventories =
-        watched().stream().map(HostStatus::inventory).filter(Objects::nonNull).toList();
-    return StoredAlerts.view(database)
-        .standing(AlertMapping.settings(configuration, inventories), now);
+    var settings = AlertMapping.settings(configuration, HostStatus.inventories(watched()));
+    return AlertStore.view(database).standing(settings, now);
   }
 
   /// Sends a message that says it is a test, at once and without retries. Needs no state file.
   ///
   /// @param programs runs the programs of command channels
-  /// @throws IllegalArgumentException if there is no such channel, naming those there are
   public static Delivery test(
-      Configuration configuration,
-      String channel,
-      Secrets secrets,
-      Commands programs,
-      InstantSource clock) {
-    var names = configuration.channels().stream().map(ChannelSettings::name).toList();
-    var settings =
-        configuration.channels().stream()
-            .filter(any -> any.name().equals(channel))
-            .findFirst()
-            .orElseThrow(() ->
-                new IllegalArgumentException(
-                    "there is no channel '%s'; there are: %s"
-                        .formatted(channel, String.join(", ", names))));
-    return Alerting.test(
-        new ChannelMapping(secrets, new Programs(programs), clock).channel(settings),
-        clock.instant());
+      Channel channel, Secrets secrets, Commands programs, InstantSource clock) {
+    return channel.test(new ChannelContext(secrets::read, new Programs(programs), clock));
   }
 }

@@ -1,6 +1,7 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.agent.TrimGain;
+import io.lumeo.alerts.Metric;
 import io.lumeo.alerts.Observation;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditQuery;
@@ -27,13 +28,11 @@ final class OperationCounts {
           Duration.ofMinutes(30));
 
   private final Function<AuditQuery, List<AuditRecord>> audit;
-  private final Map<Key, Long> ended = new HashMap<>();
+  private final Map<Map<String, String>, Long> ended = new HashMap<>();
   private final Map<String, Durations> durations = new TreeMap<>();
   private final Map<String, Long> reclaimedBytes = new TreeMap<>();
   private Instant from;
   private long counted;
-
-  private record Key(String verb, String result) {}
 
   /// A histogram: counts up to each bound, the total count, and the sum.
   private record Durations(List<Long> upTo, long count, double seconds) {
@@ -68,17 +67,10 @@ final class OperationCounts {
       }
     }
     var seen = new ArrayList<Observation>();
-    ended.forEach((key, count) ->
-        seen.add(
-            Observation.of(
-                "lumeo_operations_total",
-                Map.of("op", key.verb(), "result", key.result()),
-                (double) count)));
+    ended.forEach((labels, count) -> seen.add(Metric.OPERATIONS_TOTAL.of(labels, (double) count)));
     durations.forEach((verb, spans) -> seen.addAll(histogram(verb, spans)));
     reclaimedBytes.forEach((host, bytes) ->
-        seen.add(
-            Observation.of(
-                "lumeo_trim_reclaimed_bytes_total", Map.of("host", host), (double) bytes)));
+        seen.add(Metric.TRIM_RECLAIMED_BYTES_TOTAL.of(Map.of("host", host), (double) bytes)));
     return seen;
   }
 
@@ -87,7 +79,7 @@ final class OperationCounts {
     if (entry.isIntent()) {
       return;
     }
-    ended.merge(new Key(entry.verb(), entry.result().word()), 1L, Long::sum);
+    ended.merge(Map.of("op", entry.verb(), "result", entry.result().word()), 1L, Long::sum);
     if (!entry.executed().isEmpty()) {
       durations.put(
           entry.verb(),
@@ -105,7 +97,7 @@ final class OperationCounts {
   }
 
   private static List<Observation> histogram(String verb, Durations spans) {
-    var name = "lumeo_operation_duration_seconds";
+    var name = Metric.OPERATION_DURATION_SECONDS.id();
     var seen = new ArrayList<Observation>();
     for (var i = 0; i < BOUNDS.size(); i++) {
       var labels = Map.of("op", verb, "le", String.valueOf(BOUNDS.get(i).toSeconds()));

@@ -32,29 +32,25 @@ public record OverProvisioningGuard(Configuration configuration, Optional<Databa
 
   /// Checks a change.
   public AdmissionCheck.Verdict judge(Inventory inventory, Change change, Instant now) {
-    return switch (change) {
-      case Change.CreateVolume volume ->
-          judge(inventory, inventory.pool(volume.pool()), volume.sizeBytes(), now);
-      case Change.CreateClone clone ->
-          inventory
-              .volume(clone.source())
-              .map(source ->
-                  judge(inventory, inventory.pool(source.pool()), source.sizeBytes(), now))
-              .orElse(new AdmissionCheck.Open());
-      case Change.ExtendVolume extended ->
-          inventory
-              .volume(extended.volume())
-              .filter(volume -> volume.sizeBytes() < extended.sizeBytes())
-              .map(volume ->
-                  judge(
-                      inventory,
-                      inventory.pool(volume.pool()),
-                      extended.sizeBytes() - volume.sizeBytes(),
-                      now))
-              .orElse(new AdmissionCheck.Open());
-      default -> new AdmissionCheck.Open();
-    };
+    Optional<Promise> promise =
+        switch (change) {
+          case Change.CreateVolume made -> Optional.of(new Promise(made.pool(), made.sizeBytes()));
+          case Change.CreateClone clone ->
+              inventory.volume(clone.source()).map(it -> new Promise(it.pool(), it.sizeBytes()));
+          case Change.ExtendVolume to ->
+              inventory
+                  .volume(to.volume())
+                  .map(it -> new Promise(it.pool(), to.sizeBytes() - it.sizeBytes()))
+                  .filter(more -> more.bytes() > 0);
+          default -> Optional.empty();
+        };
+    return promise
+        .map(it -> judge(inventory, inventory.pool(it.pool()), it.bytes(), now))
+        .orElse(new AdmissionCheck.Open());
   }
+
+  /// The provisioned space that a change adds to a pool.
+  private record Promise(String pool, long bytes) {}
 
   private AdmissionCheck.Verdict judge(
       Inventory inventory, Optional<Pool> pool, long newBytes, Instant now) {
@@ -84,10 +80,7 @@ public record OverProvisioningGuard(Configuration configuration, Optional<Databa
   private double dayGrowthBytes(String system, Pool pool, Instant now) {
     var key = new SeriesKey(system, pool.uuid(), Measure.DATA_USED);
     return state
-        .map(database ->
-            Samples.openToRead(database)
-                .histories(List.of(key), now.minus(HISTORY), now)
-                .getOrDefault(key, List.of()))
+        .map(database -> Samples.openToRead(database).history(key, now.minus(HISTORY), now))
         .map(history -> Forecaster.look(history, List.of(), now))
         .filter(Forecast.class::isInstance)
         .map(Forecast.class::cast)

@@ -1,11 +1,14 @@
 package io.lumeo.agent.watch;
 
+import static io.lumeo.alerts.Observations.seconds;
+
 import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.Trouble;
 import io.lumeo.agent.runs.CopyStatus;
 import io.lumeo.agent.runs.RetentionRun;
+import io.lumeo.alerts.Metric;
 import io.lumeo.alerts.Observation;
 import io.lumeo.alerts.Observations;
 import io.lumeo.configuration.CopySettings;
@@ -22,10 +25,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -149,88 +152,65 @@ record PolicyObservations(RunHistory runs, List<PolicySettings> policies) {
       String host, @Nullable Inventory inventory, List<Trouble> troubles, Instant now) {
     var seen = new ArrayList<Observation>();
     for (var standing : standings(host, inventory, now)) {
-      var id = standing.policy().id();
-      var labels = Map.of("host", host, "policy", id);
-      seen.addAll(
-          Observations.policy(
-              host,
-              id,
-              standing.begunAt(),
-              standing.lastSuccess(),
-              standing.overdueAt(),
-              standing.policy().verification().isPresent(),
-              standing.lastVerified(),
-              now));
-      seen.add(
-          Observation.of("lumeo_policy_failed", labels, hasFailed(Task.snapshot(id), host) ? 1 : 0)
-              .because(whyFailed(id, troubles)));
-      if (standing.policy().verification().isPresent()) {
-        seen.add(
-            Observation.of(
-                "lumeo_verification_failed", labels, hasFailedToVerify(id, host) ? 1 : 0));
-      }
-      seen.add(Observation.of("lumeo_policy_snapshots", labels, (double) standing.snapshots()));
-      seen.add(
-          flag(
-              "lumeo_cleanup_failed",
-              labels,
-              troubles,
-              trouble ->
-                  trouble.kind() == Trouble.Kind.CLEAN_UP_FAILED
-                      && Set.of(id, Trouble.trashOf(id)).contains(trouble.object())));
-      standing.copies().forEach(copies -> seen.addAll(copied(id, copies, troubles)));
-      runs.counts(Task.snapshot(id), host)
-          .forEach((result, count) ->
-              seen.add(
-                  Observation.of(
-                      "lumeo_policy_runs_total",
-                      Map.of("host", host, "policy", id, "result", word(result)),
-                      (double) count)));
+      seen.addAll(of(host, standing, troubles, now));
     }
     if (inventory != null) {
-      RetentionRun.leftBehind(inventory, ids())
-          .forEach((policy, snapshots) ->
-              seen.add(
-                  Observation.of(
-                      "lumeo_snapshots_left_behind",
-                      Map.of("host", host, "policy", policy),
-                      (double) snapshots.size())));
+      for (var left : RetentionRun.leftBehind(inventory, ids()).entrySet()) {
+        var labels = Map.of("host", host, "policy", left.getKey());
+        seen.add(Metric.SNAPSHOTS_LEFT_BEHIND.of(labels, left.getValue().size()));
+      }
     }
     return seen;
   }
 
-  private static String whyFailed(String policy, List<Trouble> troubles) {
+  private List<Observation> of(
+      String host, Standing standing, List<Trouble> troubles, Instant now) {
+    var id = standing.policy().id();
+    var labels = Map.of("host", host, "policy", id);
+    var seen = new ArrayList<Observation>();
+    seen.add(Metric.POLICY_OVERDUE.of(labels, standing.isOverdue(now)));
+    if (standing.lastSuccess() != null) {
+      seen.add(
+          Metric.POLICY_LAST_SUCCESS_TIMESTAMP_SECONDS.of(labels, seconds(standing.lastSuccess())));
+    }
+    var failed = runs.lastEnded(Task.snapshot(id), host).filter(run -> !run.succeeded());
+    var why = reason(troubles, Trouble.Kind.SNAPSHOT_FAILED, id).orElse("");
+    seen.add(Metric.POLICY_FAILED.of(labels, failed.isPresent()).because(why));
+    if (standing.policy().verification().isPresent()) {
+      var verified = Objects.requireNonNullElse(standing.lastVerified(), standing.begunAt());
+      seen.add(Metric.VERIFY_LAST_SUCCESS_TIMESTAMP_SECONDS.of(labels, seconds(verified)));
+      seen.add(Metric.VERIFICATION_FAILED.of(labels, hasFailedToVerify(id, host)));
+    }
+    seen.add(Metric.POLICY_SNAPSHOTS.of(labels, standing.snapshots()));
+    var uncleaned = reason(troubles, Trouble.Kind.CLEAN_UP_FAILED, id, Trouble.trashOf(id));
+    seen.add(flag(Metric.CLEANUP_FAILED, labels, uncleaned));
+    for (var copies : standing.copies()) {
+      var route = Map.of("host", copies.from(), "policy", id, "target", copies.copies().to());
+      var upTo = Objects.requireNonNullElse(copies.upTo(), copies.begunAt());
+      var uncopied = reason(troubles, Trouble.Kind.COPY_FAILED, copies.copies().id());
+      seen.add(Metric.COPIED_UP_TO_TIMESTAMP_SECONDS.of(route, seconds(upTo)));
+      seen.add(flag(Metric.COPY_FAILED, route, uncopied));
+    }
+    for (var count : runs.counts(Task.snapshot(id), host).entrySet()) {
+      var result =
+          Observations.with(labels, "result", count.getKey().name().toLowerCase(Locale.ROOT));
+      seen.add(Metric.POLICY_RUNS_TOTAL.of(result, count.getValue().doubleValue()));
+    }
+    return seen;
+  }
+
+  /// The reason of the first trouble of a kind with one of these objects.
+  private static Optional<String> reason(
+      List<Trouble> troubles, Trouble.Kind kind, String... objects) {
     return troubles.stream()
-        .filter(any -> any.kind() == Trouble.Kind.SNAPSHOT_FAILED && any.object().equals(policy))
+        .filter(trouble -> trouble.kind() == kind && List.of(objects).contains(trouble.object()))
         .map(Trouble::reason)
-        .findFirst()
-        .orElse("");
+        .findFirst();
   }
 
   private static Observation flag(
-      String name, Map<String, String> labels, List<Trouble> troubles, Predicate<Trouble> about) {
-    return troubles.stream()
-        .filter(about)
-        .findFirst()
-        .map(trouble -> Observation.of(name, labels, 1).because(trouble.reason()))
-        .orElse(Observation.of(name, labels, 0));
-  }
-
-  /// How far the copies on another host are.
-  private static List<Observation> copied(
-      String policy, CopyStatus standing, List<Trouble> troubles) {
-    var copies = standing.copies();
-    var upTo = standing.upTo();
-    var labels = Map.of("host", standing.from(), "policy", policy, "target", copies.to());
-    return List.of(
-        Observations.copied(labels, upTo == null ? standing.begunAt() : upTo),
-        flag(
-            "lumeo_copy_failed",
-            labels,
-            troubles,
-            trouble ->
-                trouble.kind() == Trouble.Kind.COPY_FAILED
-                    && trouble.object().equals(copies.id())));
+      Metric metric, Map<String, String> labels, Optional<String> reason) {
+    return metric.of(labels, reason.isPresent()).because(reason.orElse(""));
   }
 
   /// Of all that snapshots can belong to: copies of a policy's have an id of their own.
@@ -251,10 +231,6 @@ record PolicyObservations(RunHistory runs, List<PolicySettings> policies) {
         .isPresent();
   }
 
-  private boolean hasFailed(Task task, String host) {
-    return runs.lastEnded(task, host).filter(run -> !run.succeeded()).isPresent();
-  }
-
   /// How many volumes each active policy selects on all hosts. Zero is not reported until every
   /// host it may match was polled.
   List<Observation> selections(List<HostSettings> hosts) {
@@ -268,9 +244,7 @@ record PolicyObservations(RunHistory runs, List<PolicySettings> policies) {
         isKnown &= selected.isPresent() || !mayMean(policy, host);
       }
       if (volumes > 0 || isKnown) {
-        seen.add(
-            Observation.of(
-                "lumeo_policy_volumes", Map.of("policy", policy.id()), (double) volumes));
+        seen.add(Metric.POLICY_VOLUMES.of(Map.of("policy", policy.id()), (double) volumes));
       }
     }
     return seen;
@@ -278,9 +252,5 @@ record PolicyObservations(RunHistory runs, List<PolicySettings> policies) {
 
   private static boolean mayMean(PolicySettings policy, String host) {
     return policy.volumes().stream().anyMatch(selector -> selector.host().matches(host));
-  }
-
-  private static String word(RunRecord.Result result) {
-    return result.name().toLowerCase(Locale.ROOT);
   }
 }

@@ -1,20 +1,31 @@
 package io.lumeo.agent.watch;
 
+import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.TrimGain;
 import io.lumeo.agent.Trouble;
+import io.lumeo.agent.Troubles;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionRun;
-import io.lumeo.alerts.Notice;
+import io.lumeo.alerts.Alert;
+import io.lumeo.alerts.AlertSettings;
+import io.lumeo.alerts.AlertStore;
 import io.lumeo.alerts.Quantity;
 import io.lumeo.alerts.Severity;
+import io.lumeo.alerts.StatusBoard;
 import io.lumeo.audit.AuditEntry;
+import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
+import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.configuration.ReportSettings;
 import io.lumeo.configuration.ReportSettings.Content;
+import io.lumeo.forecasts.Baseline;
+import io.lumeo.forecasts.Measure;
 import io.lumeo.forecasts.PerformanceRule.IopsFall;
 import io.lumeo.forecasts.PerformanceRule.LatencyOver;
 import io.lumeo.forecasts.Purchase;
+import io.lumeo.forecasts.Samples;
+import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.reports.CapacityPlan;
 import io.lumeo.reports.Growth;
@@ -24,6 +35,7 @@ import io.lumeo.reports.PolicyReport;
 import io.lumeo.reports.ReportData;
 import io.lumeo.reports.ReportedAction;
 import io.lumeo.reports.ReportedProblem;
+import io.lumeo.state.Database;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import java.time.Duration;
@@ -32,14 +44,18 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Assembles a report's data for every host it covers, reachable or not. Pure.
+/// Assembles a report's data for every host it covers, reachable or not. It only reads: the state
+/// file may be read-only.
 final class ReportBuilder {
   private static final List<Integer> PLANNED_MONTHS = List.of(3, 6, 12);
   private static final Duration MONTH = Duration.ofDays(365).dividedBy(12);
@@ -47,52 +63,86 @@ final class ReportBuilder {
   private static final Duration LATENCY_LASTING = LatencyOver.standard().lasting();
   private static final Duration IOPS_WINDOW = IopsFall.standard().window();
 
-  /// The prefix of an intent line; the outcome line has the result.
+  /// How far back a growth chart reaches.
+  private static final Duration HISTORY = Duration.ofDays(90);
 
+  private final Sources sources;
+  private final Configuration configuration;
   private final ReportSettings settings;
-
-  private final ReportFacts facts;
+  private final Instant from;
   private final Instant now;
+  private final List<HostStatus> hosts;
+  private final List<Inventory> inventories;
+  private final Map<String, HostForecast> outlooks = new HashMap<>();
+  private final List<AuditRecord> records;
+  private final List<TuningResult> measured;
+  private final AlertSettings alerts;
 
-  private ReportBuilder(ReportSettings settings, ReportFacts facts, Instant now) {
-    this.settings = settings;
-    this.facts = facts;
-    this.now = now;
+  /// What reports are made from, inside or outside the agent.
+  ///
+  /// @param outlooks the forecast of a host, by its name
+  record Sources(
+      Database database,
+      Function<AuditQuery, List<AuditRecord>> audit,
+      RunHistory runs,
+      Troubles troubles,
+      Samples samples,
+      Supplier<List<HostStatus>> hosts,
+      Function<String, Optional<HostForecast>> outlooks,
+      BaselineSource baselines) {}
+
+  /// Looks up a volume's baseline.
+  @FunctionalInterface
+  interface BaselineSource {
+    Baseline.@Nullable Usual usual(String host, String uuid, Instant at);
   }
 
   /// @param from the beginning of the time it is about; it ends now
-  static ReportData of(ReportSettings settings, ReportFacts facts, Instant from, Instant now) {
-    return new ReportBuilder(settings, facts, now).report(from);
+  ReportBuilder(
+      Sources sources,
+      Configuration configuration,
+      ReportSettings settings,
+      Instant from,
+      Instant now) {
+    this.sources = sources;
+    this.configuration = configuration;
+    this.settings = settings;
+    this.from = from;
+    this.now = now;
+    hosts = sources.hosts().get();
+    inventories = HostStatus.inventories(hosts);
+    for (var inventory : inventories) {
+      sources.outlooks().apply(inventory.system()).ifPresent(it -> outlooks.put(it.host(), it));
+    }
+    records = sources.audit().apply(ForecastRound.since(from));
+    measured = MeasuredLimits.all(sources.database());
+    alerts = AlertMapping.settings(configuration, inventories);
   }
 
-  private ReportData report(Instant from) {
+  ReportData report() {
+    var names =
+        configuration.hosts().stream().map(HostSettings::name).filter(this::isAbout).toList();
+    var statuses = AlertStore.view(sources.database()).statuses(alerts, now);
     return new ReportData(
         "Storage: " + settings.name(),
         from,
         now,
         now,
         settings.timetable().zone(),
-        facts.configuration().hosts().stream()
-            .map(HostSettings::name)
-            .filter(this::isAbout)
-            .map(this::host)
-            .toList(),
-        holds(Content.ATTENTION) ? concerns() : List.of(),
+        names.stream().map(name -> host(name, statuses)).toList(),
+        holds(Content.ATTENTION) ? concerns(names) : List.of(),
         holds(Content.ACTIONS) ? actions() : List.of(),
         holds(Content.FORECASTS) ? plans() : List.of(),
-        holds(Content.PERFORMANCE)
-            ? facts.measured().stream().map(this::measured).toList()
-            : List.of());
+        holds(Content.PERFORMANCE) ? measured.stream().map(this::measured).toList() : List.of());
   }
 
   /// The capacity plan of each group, and their total if there are several.
   private List<CapacityPlan> plans() {
     var plans = new ArrayList<CapacityPlan>();
     var all = new TreeMap<Integer, List<Purchase>>();
-    for (var host : facts.hosts()) {
-      var inventory = host.inventory();
-      var outlook = facts.outlooks().get(host.host());
-      if (inventory != null && outlook != null && isAbout(host.host())) {
+    for (var inventory : inventories) {
+      var outlook = outlooks.get(inventory.system());
+      if (outlook != null && isAbout(inventory.system())) {
         inventory.pools().stream()
             .filter(pool -> pool.parent() == null)
             .map(group -> plan(inventory, outlook, group, all))
@@ -172,11 +222,12 @@ final class ReportBuilder {
     return settings.hosts().stream().anyMatch(glob -> glob.matches(host));
   }
 
-  private HostReport host(String name) {
-    var host = facts.host(name).orElse(null);
+  private HostReport host(String name, StatusBoard statuses) {
+    var host = hosts.stream().filter(any -> any.host().equals(name)).findFirst().orElse(null);
     var inventory = host == null ? null : host.inventory();
+    var history = new PolicyObservations(sources.runs(), configuration.policies());
     var policies =
-        facts.standings().getOrDefault(name, List.of()).stream()
+        history.standings(name, inventory, now).stream()
             .map(standing -> policy(standing, inventory))
             .toList();
     if (host == null || inventory == null) {
@@ -184,7 +235,7 @@ final class ReportBuilder {
           name, false, null, List.of(), List.of(), policies, List.of(), List.of());
     }
     var report =
-        HostReport.of(inventory, host.isReachable(), growths(inventory), policies, facts.statuses())
+        HostReport.of(inventory, host.isReachable(), growths(inventory), policies, statuses)
             .withNotes(notes(host, inventory));
     return holds(Content.SIZES) || holds(Content.HEALTH) ? report : report.withoutVolumes();
   }
@@ -219,12 +270,10 @@ final class ReportBuilder {
     if (!holds(Content.GROWTH) && !holds(Content.FORECASTS)) {
       return growths;
     }
+    var outlook = holds(Content.FORECASTS) ? outlooks.get(inventory.system()) : null;
     for (var pool : inventory.pools()) {
-      GrowthReport.of(
-              pool,
-              facts.histories().getOrDefault(pool.uuid(), List.of()),
-              facts.outlooks().get(inventory.system()),
-              holds(Content.FORECASTS))
+      var key = new SeriesKey(inventory.system(), pool.uuid(), Measure.DATA_USED);
+      GrowthReport.of(pool, sources.samples().history(key, now.minus(HISTORY), now), outlook)
           .ifPresent(growth -> growths.put(pool.uuid(), growth));
     }
     return growths;
@@ -237,10 +286,11 @@ final class ReportBuilder {
     }
     if (holds(Content.PERFORMANCE)) {
       notes.addAll(slowVolumes(host, inventory));
-      notes.addAll(snapshotCost(host).notes(inventory));
-      facts.demands().getOrDefault(host.host(), List.of()).stream()
+      var limits = MeasuredLimits.of(measured, host);
+      notes.addAll(limits.snapshotCosts(inventory));
+      limits.demands(inventory, sources.samples(), now).stream()
           .filter(demand -> demand.isPressing(now))
-          .map(demand -> demand.text(facts.name(demand.uuid())) + ".")
+          .map(demand -> demand.text(name(demand.uuid())) + ".")
           .forEach(notes::add);
     }
     if (holds(Content.HEALTH) && !host.problem().isEmpty()) {
@@ -255,17 +305,8 @@ final class ReportBuilder {
     return notes;
   }
 
-  private SnapshotCost snapshotCost(HostStatus host) {
-    var machine = host.look().host().commands().host();
-    return new SnapshotCost(
-        facts.measured().stream()
-            .filter(result -> result.kind().equals("snapshot-cost"))
-            .filter(result -> result.machine().equals(machine))
-            .toList());
-  }
-
   private long reclaimedBytes(String host) {
-    return facts.records().stream()
+    return records.stream()
         .map(AuditRecord::entry)
         .filter(entry -> host.equals(hostOf(entry)))
         .mapToLong(entry -> TrimGain.in(entry).orElse(0))
@@ -273,12 +314,12 @@ final class ReportBuilder {
   }
 
   private List<String> capacity(Inventory inventory, Pool pool) {
-    var outlook = facts.outlooks().get(inventory.system());
+    var outlook = outlooks.get(inventory.system());
     if (outlook == null) {
       return List.of();
     }
     var notes = new ArrayList<String>();
-    var name = Names.of(inventory, pool);
+    var name = inventory.nameOf(pool);
     var promises = outlook.promises().get(pool.uuid());
     if (promises != null && promises.promisedBytes() > 0) {
       notes.add("%s: %s.".formatted(name, promises.text()));
@@ -292,49 +333,42 @@ final class ReportBuilder {
     var notes = new ArrayList<String>();
     for (var volume : inventory.volumes()) {
       var loads = host.loads().getOrDefault(volume.uuid(), List.of());
-      var limits = Monitors.limits(facts.configuration().monitors(), inventory, volume);
-      var usual = facts.baselines().usual(host.host(), volume.uuid(), now);
+      var limits = AlertMapping.Limits.of(configuration.monitors(), inventory, volume);
+      var usual = sources.baselines().usual(host.host(), volume.uuid(), now);
       var rules =
           List.of(
-              new IopsFall(limits.iopsDropPercent() / 100.0, IOPS_WINDOW),
-              new LatencyOver(limits.latency().toMillis() / 1000.0, LATENCY_LASTING));
+              new IopsFall(limits.iopsDrop(), IOPS_WINDOW),
+              new LatencyOver(limits.latencySeconds(), LATENCY_LASTING));
       for (var rule : rules) {
         var verdict = rule.judge(loads, usual, now);
         if (verdict.broken()) {
-          notes.add("%s: %s.".formatted(Names.of(inventory, volume), verdict.reason()));
+          notes.add("%s: %s.".formatted(inventory.nameOf(volume), verdict.reason()));
         }
       }
     }
     return notes;
   }
 
-  private List<ReportedProblem> concerns() {
-    return Stream.concat(
-            facts.standing().stream()
-                .filter(notice -> concerns(notice) && !isToldByItsTrouble(notice))
-                .map(ReportedProblem::of),
-            facts.troubles().stream()
-                .filter(trouble -> trouble.kind() == Trouble.Kind.SNAPSHOT_FAILED)
-                .filter(trouble -> isAbout(trouble.host()))
-                .map(ReportBuilder::concern))
-        .toList();
-  }
-
-  /// A problem without a host belongs in every report.
-  private boolean concerns(Notice notice) {
-    var host = notice.alert().labels().getOrDefault("host", "");
-    return host.isEmpty() || isAbout(host);
+  private List<ReportedProblem> concerns(List<String> names) {
+    var failed =
+        names.stream()
+            .flatMap(host -> sources.troubles().of(host).stream())
+            .filter(trouble -> trouble.kind() == Trouble.Kind.SNAPSHOT_FAILED)
+            .toList();
+    var standing =
+        AlertStore.view(sources.database()).standing(alerts, now).stream()
+            // A problem without a host belongs in every report.
+            .filter(notice -> notice.alert().system().isEmpty() || isAbout(notice.alert().system()))
+            .filter(notice -> failed.stream().noneMatch(run -> isAlertOf(run, notice.alert())))
+            .map(ReportedProblem::of);
+    return Stream.concat(standing, failed.stream().map(ReportBuilder::concern)).toList();
   }
 
   /// The trouble of a run that failed says why, which its alert does not.
-  private boolean isToldByItsTrouble(Notice notice) {
-    var labels = notice.alert().labels();
-    return notice.alert().rule().equals("SnapshotRunFailed")
-        && facts.troubles().stream()
-            .anyMatch(trouble ->
-                trouble.kind() == Trouble.Kind.SNAPSHOT_FAILED
-                    && trouble.host().equals(labels.get("host"))
-                    && trouble.object().equals(labels.get("policy")));
+  private static boolean isAlertOf(Trouble run, Alert alert) {
+    return alert.rule().equals("SnapshotRunFailed")
+        && run.host().equals(alert.system())
+        && run.object().equals(alert.labels().get("policy"));
   }
 
   /// Alerts cover all other troubles.
@@ -350,7 +384,7 @@ final class ReportBuilder {
   }
 
   private List<ReportedAction> actions() {
-    return facts.records().stream()
+    return records.stream()
         .filter(record -> !record.entry().isIntent())
         .map(this::action)
         .filter(action -> action.host().isEmpty() || isAbout(action.host()))
@@ -366,14 +400,23 @@ final class ReportBuilder {
         host,
         entry.actor(),
         entry.verb(),
-        entry.targets().stream().map(facts::name).collect(Collectors.joining(", ")),
+        entry.targets().stream().map(this::name).collect(Collectors.joining(", ")),
         entry.result().word(),
         host.isEmpty() ? entry.reason() : entry.reason().substring(host.length() + 2));
   }
 
+  /// The display name of a uuid; the uuid itself if the object is gone.
+  private String name(String uuid) {
+    return inventories.stream()
+        .flatMap(
+            it -> it.pool(uuid).map(it::nameOf).or(() -> it.volume(uuid).map(it::nameOf)).stream())
+        .findFirst()
+        .orElse(uuid);
+  }
+
   /// The agent's reasons begin with the host.
   private String hostOf(AuditEntry entry) {
-    return facts.configuration().hosts().stream()
+    return configuration.hosts().stream()
         .map(HostSettings::name)
         .filter(name -> entry.reason().startsWith(name + ": "))
         .findFirst()

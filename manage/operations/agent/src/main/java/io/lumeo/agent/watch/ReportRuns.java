@@ -2,15 +2,16 @@ package io.lumeo.agent.watch;
 
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.watch.ReportStore.PendingDelivery;
-import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.AlertText;
+import io.lumeo.alerts.AlertmanagerChannel;
+import io.lumeo.alerts.Channel;
+import io.lumeo.alerts.ChannelContext;
 import io.lumeo.alerts.Delivery;
 import io.lumeo.alerts.DeliveryFailure;
 import io.lumeo.alerts.Mail;
 import io.lumeo.alerts.Message;
 import io.lumeo.alerts.Notice;
-import io.lumeo.alerts.Severity;
-import io.lumeo.configuration.ChannelSettings;
+import io.lumeo.alerts.SmtpChannel;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.Glob;
 import io.lumeo.configuration.ReportSettings;
@@ -32,9 +33,9 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Generates, stores and sends scheduled reports, retrying until each channel accepts or is
 /// removed. Reports missed during downtime are caught up as their timetable says.
@@ -44,7 +45,7 @@ final class ReportRuns implements PeriodicJob {
   private static final int KEPT = 100;
   private static final Duration FIRST_PERIOD = Duration.ofDays(7);
   private static final Duration LONGEST_WAIT = Duration.ofHours(1);
-  private static final Duration TOO_OLD = Duration.ofDays(1);
+
   private static final ReportSettings EVERYTHING =
       new ReportSettings(
           "now",
@@ -54,26 +55,20 @@ final class ReportRuns implements PeriodicJob {
           List.of(Glob.ANY),
           List.of());
 
-  private final Facts facts;
+  private final ReportBuilder.Sources sources;
   private final ReportStore store;
-  private final ChannelMapping channels;
+  private final ChannelContext channels;
   private final Consumer<Delivery> log;
   private final Supplier<Configuration> configuration;
 
-  /// Collects the inputs of a report.
-  @FunctionalInterface
-  interface Facts {
-    ReportFacts of(Configuration configuration, Instant from, Instant now);
-  }
-
   /// @param log notified of each attempt to send a report
   ReportRuns(
-      Facts facts,
+      ReportBuilder.Sources sources,
       ReportStore store,
-      ChannelMapping channels,
+      ChannelContext channels,
       Consumer<Delivery> log,
       Supplier<Configuration> configuration) {
-    this.facts = facts;
+    this.sources = sources;
     this.store = store;
     this.channels = channels;
     this.log = log;
@@ -191,7 +186,7 @@ final class ReportRuns implements PeriodicJob {
   ///
   /// @param from the beginning of the time it is about
   ReportData make(Configuration current, ReportSettings report, Instant from, Instant now) {
-    return ReportBuilder.of(report, facts.of(current, from, now), from, now);
+    return new ReportBuilder(sources, current, report, from, now).report();
   }
 
   private static String subject(ReportData data) {
@@ -215,68 +210,38 @@ final class ReportRuns implements PeriodicJob {
     }
     var channel =
         current.channels().stream().filter(any -> any.name().equals(post.channel())).findFirst();
-    try {
-      if (channel.isEmpty()) {
-        throw DeliveryFailure.lasting("there is no such channel any more");
-      }
-      if (post.made().plus(TOO_OLD).isBefore(now)) {
-        throw DeliveryFailure.lasting("it waited for a day and is of no use any more");
-      }
-      send(channel.get(), post, now);
-      store.remove(post);
-      report(post, now, Delivery.Result.DELIVERED, "");
-      return Optional.empty();
-    } catch (DeliveryFailure failure) {
-      return fail(channel, post, now, failure);
-    }
+    int retries = channel.map(Channel::retries).orElse(0);
+    var delivery =
+        Delivery.attempt(
+            post.channel(),
+            post.message(),
+            post.attempts() + 1,
+            retries,
+            post.made(),
+            now,
+            () -> send(channel.orElse(null), post, now));
+    delivery.retryAt().ifPresentOrElse(at -> store.delay(post, at), () -> store.remove(post));
+    log.accept(delivery);
+    return delivery.retryAt();
   }
 
-  private void send(ChannelSettings channel, PendingDelivery post, Instant now)
+  private void send(@Nullable Channel channel, PendingDelivery post, Instant now)
       throws DeliveryFailure {
     switch (channel) {
-      case ChannelSettings.Smtp smtp ->
-          channels
-              .mail(smtp)
-              .send(new Mail(post.message(), post.subject(), post.markdown(), post.html()));
-      case ChannelSettings.Webhook _, ChannelSettings.Command _ ->
-          channels.channel(channel).deliver(message(post, now));
-      case ChannelSettings.Alertmanager _ ->
+      case null -> throw DeliveryFailure.lasting("there is no such channel any more");
+      case AlertmanagerChannel _ ->
           throw DeliveryFailure.lasting("an Alertmanager takes alerts, not reports");
+      case SmtpChannel smtp ->
+          smtp.send(
+              new Mail(post.message(), post.subject(), post.markdown(), post.html()), channels);
+      default -> channel.deliver(message(post, now), channels);
     }
   }
 
   /// The message for channels other than mail: that a report exists, and where.
   private static Message message(PendingDelivery post, Instant now) {
-    var labels = new TreeMap<>(Map.of("report", post.message()));
-    var alert =
-        new Alert("Report", labels, 1, 0, null, null, post.made(), List.of(post.made()), null);
     var text = new AlertText(post.subject(), "It lies in " + post.file() + ".", List.of());
-    var notice = new Notice(Notice.Kind.FIRING, alert, Severity.INFO, text, post.made(), null);
+    var notice = Notice.info("Report", Map.of("report", post.message()), text, post.made());
     return new Message(post.message(), now, List.of(notice));
-  }
-
-  private Optional<Instant> fail(
-      Optional<ChannelSettings> channel,
-      PendingDelivery post,
-      Instant now,
-      DeliveryFailure failure) {
-    var reason = String.valueOf(failure.getMessage());
-    var wait =
-        channel
-            .map(ChannelMapping::retries)
-            .flatMap(retries -> retries.waitAfter(post.attempts() + 1));
-    if (failure.isPermanent() || wait.isEmpty()) {
-      store.remove(post);
-      report(post, now, Delivery.Result.GIVEN_UP, reason);
-      return Optional.empty();
-    }
-    store.delay(post, wait.get(), now);
-    report(post, now, Delivery.Result.DELAYED, reason);
-    return Optional.of(now.plus(wait.get()));
-  }
-
-  private void report(PendingDelivery post, Instant now, Delivery.Result result, String reason) {
-    log.accept(
-        new Delivery(post.channel(), post.message(), post.attempts() + 1, now, result, reason));
   }
 }

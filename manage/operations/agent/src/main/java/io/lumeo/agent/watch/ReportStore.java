@@ -218,11 +218,11 @@ final class ReportStore {
     database.write(handle -> handle.execute("DELETE FROM report_post WHERE id = ?", post.id()));
   }
 
-  void delay(PendingDelivery post, Duration wait, Instant now) {
+  void delay(PendingDelivery post, Instant until) {
     database.write(handle ->
         handle.execute(
             "UPDATE report_post SET attempts = attempts + 1, due = ? WHERE id = ?",
-            now.plus(wait).toEpochMilli(),
+            until.toEpochMilli(),
             post.id()));
   }
 }

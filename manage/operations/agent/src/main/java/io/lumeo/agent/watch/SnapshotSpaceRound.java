@@ -46,7 +46,8 @@ final class SnapshotSpaceRound implements PeriodicJob, AutoCloseable {
     for (var host : monitors.watched()) {
       if (host.look() instanceof PollResult.Seen seen) {
         for (var pool : seen.inventory().pools()) {
-          if (pool.isThin() && pool.data().usedBytes() > 0 && isDue(pool, now)) {
+          var isDue = IntervalJob.isDue(begunAt.get(pool.uuid()), EVERY, now);
+          if (pool.isThin() && pool.data().usedBytes() > 0 && isDue) {
             begunAt.put(pool.uuid(), now);
             thread.execute(() -> read(seen, pool, now));
           }
@@ -54,11 +55,6 @@ final class SnapshotSpaceRound implements PeriodicJob, AutoCloseable {
       }
     }
     return now.plus(SOON);
-  }
-
-  private boolean isDue(Pool pool, Instant now) {
-    var last = begunAt.get(pool.uuid());
-    return last == null || last.isAfter(now) || !last.plus(EVERY).isAfter(now);
   }
 
   private void read(PollResult.Seen host, Pool pool, Instant now) {

@@ -5,14 +5,16 @@ import io.lumeo.forecasts.Crossing;
 import io.lumeo.forecasts.Full;
 import io.lumeo.forecasts.FullDate;
 import io.lumeo.forecasts.Outlook;
+import io.lumeo.forecasts.SeriesKey;
 import io.lumeo.storage.Advice;
 import io.lumeo.storage.Advisor;
 import io.lumeo.storage.Inventory;
-import io.lumeo.storage.Pool;
+import io.lumeo.storage.Trouble;
 import io.lumeo.storage.Usage;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 
 /// The usage and forecast of one pool or volume. A value.
 ///
@@ -33,6 +35,14 @@ public record UsageForecast(
     boolean averted,
     boolean first) {
 
+  /// The rule that warns on the way; of what a group can still give none does.
+  private static final Map<Full, Trouble> WARNED_BY =
+      Map.of(
+          Full.DATA, Trouble.POOL_DATA_FULL,
+          Full.METADATA, Trouble.POOL_METADATA_FULL,
+          Full.FILE_SYSTEM, Trouble.FILE_SYSTEM_FULL,
+          Full.SNAPSHOT_STORE, Trouble.SNAPSHOT_FULL);
+
   public UsageForecast {
     levels = List.copyOf(levels);
   }
@@ -49,16 +59,18 @@ public record UsageForecast(
   public static List<UsageForecast> of(
       Inventory inventory, HostForecast outlook, List<Rule> rules) {
     var first = FullDate.first(outlook.dates());
+    var usages = new HashMap<SeriesKey, Usage>();
+    Capacity.of(inventory).forEach(capacity -> usages.put(capacity.series(), capacity.usage()));
     var fillings = new ArrayList<UsageForecast>();
     for (var date : outlook.dates()) {
       var used = outlook.outlook(date.uuid(), date.what().used());
-      var usage = usage(inventory, date);
-      if (used.isPresent() && usage.isPresent()) {
+      var usage = usages.get(new SeriesKey(inventory.system(), date.uuid(), date.what().used()));
+      if (used.isPresent() && usage != null) {
         fillings.add(
             new UsageForecast(
                 date.uuid(),
                 date.what(),
-                (double) usage.get().usedBytes(),
+                (double) usage.usedBytes(),
                 date.limitBytes(),
                 used.get(),
                 levels(date, used.get(), rules),
@@ -79,9 +91,7 @@ public record UsageForecast(
     var advice =
         switch (what) {
           case DATA -> pool.map(it -> it.isThin() ? advisor.makeRoom(it) : advisor.addDevice(it));
-          case DATA_WITH_GROUP ->
-              pool.map(it -> it.parent() == null ? it : inventory.pool(it.parent()).orElse(it))
-                  .map(advisor::addDevice);
+          case DATA_WITH_GROUP -> pool.map(inventory::outermost).map(advisor::addDevice);
           case METADATA -> pool.map(advisor::extendMetadata);
           case FILE_SYSTEM -> volume.map(advisor::extendVolume);
           case SNAPSHOT_STORE -> volume.map(advisor::extendStore);
@@ -89,45 +99,18 @@ public record UsageForecast(
     return advice.orElse(List.of());
   }
 
-  private static Optional<Usage> usage(Inventory inventory, FullDate date) {
-    var pool = inventory.pool(date.uuid());
-    var volume = inventory.volume(date.uuid());
-    return switch (date.what()) {
-      case DATA, DATA_WITH_GROUP -> pool.map(Pool::data);
-      case METADATA -> pool.map(Pool::metadata);
-      case SNAPSHOT_STORE -> volume.map(any -> any.data());
-      case FILE_SYSTEM -> volume.map(any -> any.fileSystem()).map(any -> any.usage());
-    };
-  }
-
   private static List<Level> levels(FullDate date, Outlook used, List<Rule> rules) {
     var levels = new ArrayList<Level>();
     rules.stream()
-        .filter(rule -> rule.name().equals(rule(date.what())))
+        .filter(rule -> rule.trouble() == WARNED_BY.get(date.what()))
         .flatMap(rule -> rule.steps().stream().map(step -> level(rule, step, date, used)))
         .forEach(levels::add);
     levels.add(new Level("full", 1, date.when()));
     return levels;
   }
 
-  /// The rule that warns on the way; of what a group can still give none does.
-  private static String rule(Full what) {
-    return switch (what) {
-      case DATA -> "PoolDataFull";
-      case DATA_WITH_GROUP -> "";
-      case METADATA -> "PoolMetadataFull";
-      case FILE_SYSTEM -> "FileSystemFull";
-      case SNAPSHOT_STORE -> "SnapshotFull";
-    };
-  }
-
   private static Level level(Rule rule, Rule.Step step, FullDate date, Outlook used) {
-    var share =
-        switch (rule.direction()) {
-          case ABOVE -> step.threshold();
-          // What is left, not what is used.
-          case BELOW -> 1 - step.threshold();
-        };
+    var share = rule.usedShare(step);
     return new Level(step.severity().word(), share, used.reaches(share * date.limitBytes()));
   }
 

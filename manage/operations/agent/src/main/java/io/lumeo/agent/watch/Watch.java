@@ -3,23 +3,19 @@ package io.lumeo.agent.watch;
 import io.lumeo.agent.AgentState;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Monitoring;
-import io.lumeo.agent.PendingChange;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
-import io.lumeo.alerts.AddressRule;
 import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.Alerting;
+import io.lumeo.alerts.ChannelContext;
 import io.lumeo.alerts.Delivery;
-import io.lumeo.alerts.HttpSender;
 import io.lumeo.alerts.KnownAlert;
 import io.lumeo.alerts.MetricsPage;
-import io.lumeo.alerts.RetryPolicy;
 import io.lumeo.alerts.Silence;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.audit.Verification;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.Commands;
 import io.lumeo.commands.LocalCommands;
@@ -39,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -48,7 +45,6 @@ import java.util.stream.Collectors;
 /// Safe for use by several threads.
 public final class Watch implements Monitoring {
   private static final System.Logger LOG = System.getLogger(Watch.class.getName());
-  private static final Duration PING_TIMEOUT = Duration.ofSeconds(10);
 
   private final Samples samples;
   private final Monitors monitors;
@@ -73,61 +69,32 @@ public final class Watch implements Monitoring {
   /// @param version of this program
   record Environment(DiskCounterSource disks, Commands programs, ZoneId zone, String version) {}
 
-  private Watch(AgentState state, Environment environment) throws IOException {
+  Watch(AgentState state, Environment environment) throws IOException {
     var database = state.database();
     configuration = state.configuration();
     var channels =
-        new ChannelMapping(state.secrets(), new Programs(environment.programs()), state.time());
-    var deliveries = new GivenUp(state.audit());
+        new ChannelContext(
+            state.secrets()::read, new Programs(environment.programs()), state.time());
+    Consumer<Delivery> log = delivery -> recordIfGivenUp(state.audit(), delivery);
     page = new MetricsPage();
     clock = state.time();
     samples = Samples.open(database);
     monitors = new Monitors(samples, environment.disks());
     var changes = ChangeRates.open(database);
     snapshots = new SnapshotSpaceRound(monitors, () -> state.configuration().get().state());
+    var rules = new RuleChanges(database);
     forecasts =
-        new ForecastRound(
-            monitors,
-            samples,
-            state.audit()::find,
-            changes,
-            new RuleChanges(database),
-            configuration);
+        new ForecastRound(monitors, samples, state.audit()::find, changes, rules, configuration);
     foresight = new GrowthForecasts(monitors::watched, forecasts::outlook, changes, state.time());
     var baselines = new Baselines(monitors, samples, environment.zone());
     alerting =
-        new Alerting(
-            database,
-            new Alerting.Setup(
-                AlertMapping.settings(configuration.get(), List.of()),
-                channels.routes(configuration.get()),
-                channels.pings(configuration.get())),
-            RetryPolicy.defaults(),
-            HttpSender.within(PING_TIMEOUT, AddressRule.ANY),
-            state.time(),
-            deliveries::note);
-    var record = new AuditLogCheck(() -> verifyAndSettle(state.audit()));
+        new Alerting(database, AlertRound.setup(configuration.get(), List.of()), channels, log);
     checks = new DiagnosisRound(monitors, configuration);
-    alerts =
-        new AlertRound(
-            new AlertRound.Inputs(
-                monitors,
-                forecasts,
-                checks,
-                baselines,
-                state.runs(),
-                state.troubles(),
-                state.audit().reserve()),
-            alerting,
-            channels,
-            PolicyPings.open(database, state.runs(), alerting::ping),
-            new OperationCounts(state.audit()::find, state.time().instant()),
-            record,
-            page,
-            environment.version(),
-            configuration);
-    var facts =
-        new ReportSources(
+    var inputs =
+        new AlertRound.Inputs(monitors, forecasts, checks, baselines, environment.version());
+    alerts = new AlertRound(state, inputs, alerting, page);
+    var sources =
+        new ReportBuilder.Sources(
             database,
             state.audit()::find,
             state.runs(),
@@ -136,17 +103,15 @@ public final class Watch implements Monitoring {
             monitors::watched,
             forecasts::outlook,
             baselines::usual);
-    reports =
-        new ReportRuns(
-            facts, ReportStore.open(database), channels, deliveries::note, configuration);
+    reports = new ReportRuns(sources, ReportStore.open(database), channels, log, configuration);
     metrics = new MetricsJob(page, state.time(), configuration);
     duties =
         List.of(
-            new SamplesRound(samples),
+            new IntervalJob("samples", Duration.ofMinutes(15), samples::rollUp),
             snapshots,
             forecasts,
             baselines,
-            record,
+            new IntervalJob("record check", Duration.ofDays(1), _ -> alerts.verifyAuditLog()),
             checks,
             alerts,
             reports,
@@ -165,47 +130,26 @@ public final class Watch implements Monitoring {
   /// @param version of this program
   /// @throws IOException if what it remembers cannot be read
   public static Watch open(AgentState state, String version) throws IOException {
-    return open(
+    return new Watch(
         state,
         new Environment(
             new KernelDisks(), LocalCommands.direct(), ZoneId.systemDefault(), version));
   }
 
-  static Watch open(AgentState state, Environment environment) throws IOException {
-    return new Watch(state, environment);
-  }
-
-  private static Verification verifyAndSettle(AuditLog audit) throws IOException {
-    var found = audit.verify();
-    if (found instanceof Verification.Intact intact) {
-      PendingChange.settle(audit, intact.withoutOutcome());
-    }
-    return found;
-  }
-
   /// Records abandoned deliveries in the audit log, since nothing else reports them.
-  private record GivenUp(AuditLog audit) {
-    void note(Delivery delivery) {
-      if (delivery.result() != Delivery.Result.GIVEN_UP) {
-        return;
-      }
-      try {
-        audit.append(
-            AuditEntry.of(
-                "agent",
-                "local",
-                "message.deliver",
-                AuditResult.FAILED,
-                "message %s was not taken by %s at attempt %d, and is given up: %s"
-                    .formatted(
-                        delivery.message(),
-                        delivery.channel(),
-                        delivery.attempt(),
-                        delivery.reason())));
-      } catch (IOException e) {
-        // Other messages must still be sent, including the alert about the audit log.
-        LOG.log(System.Logger.Level.WARNING, "what was given up could not be recorded", e);
-      }
+  private static void recordIfGivenUp(AuditLog audit, Delivery delivery) {
+    if (delivery.result() != Delivery.Result.GIVEN_UP) {
+      return;
+    }
+    var reason =
+        "message %s was not taken by %s at attempt %d, and is given up: %s"
+            .formatted(
+                delivery.message(), delivery.channel(), delivery.attempt(), delivery.reason());
+    try {
+      audit.append(AuditEntry.of("agent", "local", "message.deliver", AuditResult.FAILED, reason));
+    } catch (IOException e) {
+      // Other messages must still be sent, including the alert about the audit log.
+      LOG.log(System.Logger.Level.WARNING, "what was given up could not be recorded", e);
     }
   }
 
@@ -301,7 +245,7 @@ public final class Watch implements Monitoring {
 
   /// The silences of the configuration and those that were added, ended ones included.
   public List<Silence> silences() {
-    return alerting.allSilences();
+    return alerting.silences();
   }
 
   /// The reports that are kept, the latest first.
@@ -329,15 +273,8 @@ public final class Watch implements Monitoring {
   /// A report of this moment.
   ///
   /// @param from the beginning of the time it is about
-  public ReportData report(ReportSettings settings, Instant from, Instant now) {
+  ReportData report(ReportSettings settings, Instant from, Instant now) {
     return reports.make(configuration.get(), settings, from, now);
-  }
-
-  /// Sends a message that says it is a test.
-  ///
-  /// @throws IllegalArgumentException if there is no such channel, naming those there are
-  public Delivery test(String channel) {
-    return alerting.test(channel);
   }
 
   /// Adds a silence, in place of one with the same id.

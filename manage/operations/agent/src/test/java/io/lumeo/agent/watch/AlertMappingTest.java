@@ -3,6 +3,7 @@ package io.lumeo.agent.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.AlertSettings;
+import io.lumeo.alerts.Observations;
 import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.Rule.Step;
 import io.lumeo.alerts.Rules;
@@ -87,7 +88,7 @@ class AlertMappingTest {
     assertThat(rule(settings, "LatencyHigh").exceptions())
         .isEqualTo(
             Map.of(
-                Names.labels(host, host.volumes().getFirst()),
+                Observations.labels(host, host.volumes().getFirst()),
                 List.of(new Step(Severity.WARNING, 0.02))));
     assertThat(rule(settings, "IopsDropped").exceptions()).isEmpty();
   }
@@ -153,14 +154,9 @@ class AlertMappingTest {
               channels: [team]
               rules: {pool-failed: {channels: [pager]}}
             """);
-    var team = AlertMapping.rulesOf(configuration, "team");
-    var pager = AlertMapping.rulesOf(configuration, "pager");
-    var reports = AlertMapping.rulesOf(configuration, "reports");
-    assertThat(team.test("PoolDataFull")).isTrue();
-    assertThat(team.test("PoolFailed")).isFalse();
-    assertThat(pager.test("PoolFailed")).isTrue();
-    assertThat(pager.test("PoolDataFull")).isFalse();
-    assertThat(reports.test("PoolDataFull")).isFalse();
+    var routes = configuration.alerts().routes();
+    assertThat(routes.of("PoolDataFull")).containsExactly("team");
+    assertThat(routes.of("PoolFailed")).containsExactly("pager");
   }
 
   @Test

@@ -153,7 +153,7 @@ class MonitorsTest {
         .hasSize(1);
     monitors.look(Fleet.host("web1").missed(START, null));
     assertThat(monitors.watched("web1").orElseThrow().inventory()).isNull();
-    assertThat(Monitors.burns(monitors.watched("web1").orElseThrow())).isEmpty();
+    assertThat(monitors.watched("web1").orElseThrow().burns()).isEmpty();
   }
 
   @Test
@@ -171,7 +171,7 @@ class MonitorsTest {
     assertThat(known.used().keySet())
         .as("a thin volume cannot be full suddenly")
         .noneMatch(key -> key.uuid().equals("data-uuid"));
-    var burn = Monitors.burns(known).get(new SeriesKey("db1", Fleet.POOL, Measure.DATA_USED));
+    var burn = known.burns().get(new SeriesKey("db1", Fleet.POOL, Measure.DATA_USED));
     assertThat(burn.toFull()).isEqualTo(Duration.ofMinutes(140));
   }
 

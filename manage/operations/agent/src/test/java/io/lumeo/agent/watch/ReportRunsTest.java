@@ -213,7 +213,7 @@ class ReportRunsTest {
       var all = demand.report(settings(station, "all"), Duration.ofDays(1), now);
       assertThat(all.hosts()).extracting(one -> one.name()).containsExactly("db1", "web1");
       assertThat(MarkdownReport.of(all))
-          .contains("Data of pool vg0/thin on db1 is 95 % full")
+          .contains("Data of thin pool vg0/thin on db1 is 95 % full")
           .containsOnlyOnce("Policy p on db1 did not take all of its snapshots")
           .contains("the group is full")
           .contains("The databases")
@@ -237,7 +237,7 @@ class ReportRunsTest {
 
       assertThat(demand.forecast("db1", now)).isPresent();
       assertThat(demand.forecast("web1", now)).isEmpty();
-      assertThat(demand.alerts()).isNotEmpty();
+
       assertThat(demand.standing(now))
           .extracting(notice -> notice.alert().rule())
           .contains("PoolDataFull");

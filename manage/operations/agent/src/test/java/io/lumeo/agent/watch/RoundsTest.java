@@ -2,7 +2,6 @@ package io.lumeo.agent.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.audit.Verification;
 import io.lumeo.forecasts.DiskCounters;
 import io.lumeo.forecasts.Measure;
 import io.lumeo.forecasts.Poll;
@@ -28,22 +27,15 @@ class RoundsTest {
   @TempDir Path folder;
 
   @Test
-  void theRecordIsCheckedEveryDayAndItsBreakRemembered() throws IOException {
-    var checks = new ArrayList<Instant>();
-    var answers = new ArrayList<Verification>();
-    answers.add(new Verification.Intact(3, 0, 0));
-    answers.add(new Verification.Broken(Path.of("audit.jsonl"), 2, "is not what was written"));
-    var check =
-        new AuditLogCheck(() -> {
-          checks.add(NOW);
-          return answers.removeFirst();
-        });
-    assertThat(check.perform(NOW)).isEqualTo(NOW.plus(Duration.ofDays(1)));
-    assertThat(check.perform(NOW.plusSeconds(5))).isEqualTo(NOW.plus(Duration.ofDays(1)));
-    assertThat(checks).hasSize(1);
-    assertThat(check.isBroken()).isFalse();
-    check.perform(NOW.plus(Duration.ofDays(1)));
-    assertThat(check.isBroken()).isTrue();
+  void aJobRunsOnceAnIntervalAndAfterTheClockWasSetBack() throws IOException {
+    var runs = new ArrayList<Instant>();
+    var job = new IntervalJob("daily", Duration.ofDays(1), runs::add);
+    var tomorrow = NOW.plus(Duration.ofDays(1));
+    assertThat(job.perform(NOW)).isEqualTo(tomorrow);
+    assertThat(job.perform(NOW.plusSeconds(5))).isEqualTo(tomorrow);
+    job.perform(tomorrow);
+    job.perform(NOW);
+    assertThat(runs).containsExactly(NOW, tomorrow, NOW);
   }
 
   /// Three weeks in which a volume does a thousand operations a second by day; then half of it,

@@ -56,7 +56,7 @@ class SecretsStayInsideTest {
       assertThat(receiver.paths).anyMatch(path -> path.contains(SECRET + "-url"));
       assertThat(receiver.paths).anyMatch(path -> path.contains(SECRET + "-ping"));
       for (var channel : List.of("hook", "am", "mail")) {
-        assertThat(station.watch.test(channel).reason()).isNotEmpty().doesNotContain(SECRET);
+        assertThat(station.test(channel).reason()).isNotEmpty().doesNotContain(SECRET);
       }
       var settings = station.configuration.reports().getFirst();
       var report = station.watch.report(settings, Station.START, station.now);

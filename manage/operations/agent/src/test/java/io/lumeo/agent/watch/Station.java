@@ -7,6 +7,7 @@ import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.RunHistory;
 import io.lumeo.agent.TimeSource;
 import io.lumeo.agent.Troubles;
+import io.lumeo.alerts.Delivery;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.Redaction;
@@ -88,7 +89,7 @@ final class Station implements AutoCloseable {
     troubles = Troubles.open(database);
     var recorder = ChangeRecorder.open(audit, database);
     watch =
-        Watch.open(
+        new Watch(
             new AgentState(
                 database,
                 audit,
@@ -161,6 +162,17 @@ final class Station implements AutoCloseable {
     for (var duty : watch.duties()) {
       duty.perform(now);
     }
+  }
+
+  /// Sends a test message to a channel.
+  Delivery test(String name) {
+    var channel =
+        configuration.channels().stream().filter(any -> any.name().equals(name)).findFirst();
+    return OnDemandMonitoring.test(
+        channel.orElseThrow(),
+        new Secrets(_ -> Optional.empty()),
+        ScriptedCommands.answering(this::tell),
+        () -> now);
   }
 
   PeriodicJob duty(String name) {

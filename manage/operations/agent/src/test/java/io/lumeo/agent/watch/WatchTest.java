@@ -28,6 +28,7 @@ import java.net.HttpURLConnection;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -67,7 +68,7 @@ class WatchTest {
       assertThat(host.poolUsedBytes).isLessThan(host.poolBytes * 6 / 10);
       assertThat(polls).isLessThan(20);
       assertThat(station.told().getFirst())
-          .contains("Pool vg0/thin on db1 is full in")
+          .contains("Thin pool vg0/thin on db1 is full in")
           .contains("lumeo pool extend db1:vg0/thin --data 120G")
           .contains("at the rate of the last minutes")
           .contains("critical");
@@ -156,7 +157,8 @@ class WatchTest {
       assertThat(station.told())
           .singleElement()
           .asString()
-          .contains("[info] The data of pool vg0/thin on db1 was extended from 100 GiB to 120 GiB");
+          .contains(
+              "[info] The data of thin pool vg0/thin on db1 was extended from 100 GiB to 120 GiB");
     }
   }
 
@@ -174,7 +176,7 @@ class WatchTest {
           .asString()
           .contains(
               "PoolFullSoon",
-              "Pool vg0/thin on db1 may be full in 6 d",
+              "Thin pool vg0/thin on db1 may be full in 6 d",
               "(data)",
               "That is at 2026-03-");
       assertThat(station.watch.outlooks()).containsOnlyKeys("db1");
@@ -245,7 +247,7 @@ class WatchTest {
       assertThat(station.told())
           .singleElement()
           .asString()
-          .contains("Data of pool vg0/thin on db1 is 60 % full");
+          .contains("Data of thin pool vg0/thin on db1 is 60 % full");
       station.configuration =
           station.configured(
               Station.CHANNEL
@@ -297,7 +299,7 @@ class WatchTest {
           .asString()
           .contains("vg0/thin metadata on db1 could not be extended")
           .contains("towards its end. Why: because the test wants it.")
-          .contains("Pool vg0/thin on db1 is to be extended by LVM, and LVM will not do it")
+          .contains("Thin pool vg0/thin on db1 is to be extended by LVM, and LVM will not do it")
           .contains("The record of what was done is broken")
           .contains("Policy p could not remove its expired snapshots on db1")
           .doesNotContain("were begun and not ended");
@@ -318,7 +320,7 @@ class WatchTest {
       assertThat(station.told())
           .singleElement()
           .asString()
-          .contains("LVM's next extension of pool vg0/thin on db1 passes the limits")
+          .contains("LVM's next extension of thin pool vg0/thin on db1 passes the limits")
           .contains("lumeo grow explain --host db1")
           .doesNotContain("dmeventd");
       station.troubles.clear("db1", Trouble.Kind.SELF_EXTENSION_BEYOND_LIMIT, "vg0/thin data");
@@ -390,6 +392,41 @@ class WatchTest {
       station.poll();
       assertThat(station.told().toString())
           .contains("No snapshot of policy nightly on db1 has been verified for 10 d");
+    }
+  }
+
+  @Test
+  void aNewPolicyIsOverdueAndUnverifiedFromItsBeginning() throws IOException, InterruptedException {
+    try (var station =
+        station(
+            TOLD
+                + "policies: [{id: p, volumes: [{name: a}], schedule: '@daily', verification: {schedule: '@weekly', maximumAge: 8d}}]\n")) {
+      station.hosts.add(Fleet.host("db1"));
+      station.runs.handledUpTo(Task.snapshot("p"), "db1", station.now);
+      station.now = station.now.plus(Duration.ofDays(9));
+      station.poll();
+      assertThat(station.told().toString())
+          .contains(
+              "Policy p on db1 has not succeeded",
+              "No snapshot of policy p on db1 has been verified for 9 d 0 h");
+    }
+  }
+
+  @Test
+  void anAuditLogThatWasAlteredIsToldWithinADay() throws IOException, InterruptedException {
+    try (var station = station(TOLD)) {
+      station.hosts.add(Fleet.host("db1"));
+      for (var reason : List.of("first", "second")) {
+        station.audit.append(
+            AuditEntry.of("ann", "local", "volume.trim", AuditResult.DONE, reason));
+      }
+      station.poll();
+      assertThat(station.told()).isEmpty();
+      var log = folder.resolve("audit.jsonl");
+      Files.writeString(log, Files.readString(log).replace("first", "frost"));
+      station.now = station.now.plus(Duration.ofDays(1));
+      station.poll();
+      assertThat(station.told().toString()).contains("The record of what was done is broken");
     }
   }
 
@@ -549,7 +586,7 @@ class WatchTest {
       assertThat(station.told().toString())
           .contains("Growth rule typo lets nothing grow on any host")
           .contains("Nobody deletes the 1 snapshots that policy no-more has left on db1")
-          .contains("Metadata of pool vg0/thin on db1 suffice for only 83")
+          .contains("Metadata of thin pool vg0/thin on db1 suffice for only 83")
           .doesNotContain("Growth rule later");
       station.hosts.clear();
       station.restart();
@@ -627,11 +664,10 @@ class WatchTest {
       assertThat(failures(station).getFirst().entry().reason())
           .contains("was not taken by team at attempt 12")
           .contains("/usr/bin/tell ended with 3: the phone is dead");
-      assertThat(station.watch.test("team").result()).isEqualTo(Delivery.Result.GIVEN_UP);
-      assertThatThrownBy(() -> station.watch.test("nobody"))
-          .hasMessageContaining("there are: team");
+      assertThat(station.test("team").result()).isEqualTo(Delivery.Result.GIVEN_UP);
+
       station.programEnds = 0;
-      assertThat(station.watch.test("team").result()).isEqualTo(Delivery.Result.DELIVERED);
+      assertThat(station.test("team").result()).isEqualTo(Delivery.Result.DELIVERED);
       assertThat(station.told().getLast()).contains("This is a test of channel team");
     }
   }

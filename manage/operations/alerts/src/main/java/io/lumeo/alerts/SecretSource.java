@@ -1,6 +1,5 @@
-package io.lumeo.configuration;
+package io.lumeo.alerts;
 
-import io.lumeo.alerts.Secret;
 import java.nio.file.Path;
 
 /// The source of a secret. It is read when it is used, so that a changed password needs no reload.

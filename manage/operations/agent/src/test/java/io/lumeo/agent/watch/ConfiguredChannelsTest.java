@@ -1,9 +1,7 @@
 package io.lumeo.agent.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.alerts.Alerting;
 import io.lumeo.alerts.Delivery;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
@@ -22,7 +20,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class ChannelMappingTest {
+class ConfiguredChannelsTest {
   private static final Instant NOW = Instant.parse("2026-03-01T00:00:00Z");
 
   @TempDir Path folder;
@@ -81,9 +79,9 @@ class ChannelMappingTest {
           channel("kind: alertmanager, token: env:TOKEN, url: '%s'".formatted(receiver.address()));
       assertThat(test(configuration).result()).isEqualTo(Delivery.Result.DELIVERED);
       assertThat(receiver.paths).containsExactly("/secret/api/v2/alerts");
-      var route = mapping().routes(configuration).getFirst();
-      assertThat(route.channel().wantsWhatStands()).isTrue();
-      assertThat(route.retries().attempts()).isEqualTo(12);
+      var channel = configuration.channels().getFirst();
+      assertThat(channel.wantsWhatStands()).isTrue();
+      assertThat(channel.retries()).isEqualTo(11);
     }
   }
 
@@ -96,7 +94,7 @@ class ChannelMappingTest {
                   + security
                   + ", user: u, passwordFile: /nowhere, from: a@example.com, to: [b@example.com]");
       assertThat(test(configuration).reason()).contains("there is no secret in /nowhere");
-      assertThat(mapping().routes(configuration).getFirst().retries().attempts()).isEqualTo(12);
+      assertThat(configuration.channels().getFirst().retries()).isEqualTo(11);
     }
   }
 
@@ -107,7 +105,7 @@ class ChannelMappingTest {
     assertThat(programs.ran().getFirst().arguments()).containsExactly("/bin/page", "storage");
     programs = ScriptedCommands.answering(command -> ScriptedCommands.failure(4, "busy"));
     assertThat(test(configuration).reason()).contains("ended with 4: busy");
-    programs = ScriptedCommands.answering(ChannelMappingTest::hang);
+    programs = ScriptedCommands.answering(ConfiguredChannelsTest::hang);
     assertThat(test(configuration).reason()).contains("could not be run: it hangs");
     programs =
         ScriptedCommands.answering(command -> {
@@ -121,26 +119,13 @@ class ChannelMappingTest {
     throw new CommandFailure.TimedOut("it hangs");
   }
 
-  @Test
-  void aChannelThatIsNotThereIsNamedWithThoseThatAre() {
-    var configuration = channel("kind: command, command: [/bin/page]");
-    assertThat(OnDemandMonitoring.test(configuration, "c", secrets(), programs, () -> NOW).result())
-        .isEqualTo(Delivery.Result.DELIVERED);
-    assertThatThrownBy(
-            () -> OnDemandMonitoring.test(configuration, "d", secrets(), programs, () -> NOW))
-        .hasMessage("there is no channel 'd'; there are: c");
-  }
-
   private static Configuration channel(String settings) {
     return Configured.with("channels: [{name: c, %s}]\n".formatted(settings));
   }
 
   private Delivery test(Configuration configuration) {
-    return Alerting.test(mapping().channel(configuration.channels().getFirst()), NOW);
-  }
-
-  private ChannelMapping mapping() {
-    return new ChannelMapping(secrets(), new Programs(programs), () -> NOW);
+    return OnDemandMonitoring.test(
+        configuration.channels().getFirst(), secrets(), programs, () -> NOW);
   }
 
   private Secrets secrets() {
