@@ -1,7 +1,7 @@
 package io.lumeo.reports;
 
-import io.lumeo.alerts.Status;
 import io.lumeo.alerts.StatusBoard;
+import io.lumeo.alerts.Thresholds;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
@@ -9,8 +9,6 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// A host's section of a report.
@@ -46,19 +44,16 @@ public record HostReport(
       Map<String, Growth> growths,
       List<PolicyReport> policies,
       StatusBoard statuses) {
-    var names =
-        inventory.pools().stream()
-            .collect(Collectors.toMap(Pool::uuid, Function.identity(), (a, b) -> a));
     return new HostReport(
         inventory.system(),
         isReachable,
         inventory.takenAt(),
         inventory.pools().stream()
-            .map(pool -> pool(pool, names, growths, statuses.of(inventory.system(), pool)))
+            .map(pool -> pool(pool, inventory, growths.get(pool.uuid()), statuses))
             .sorted(PoolReport.WORST_FIRST)
             .toList(),
         inventory.volumes().stream()
-            .map(volume -> volume(volume, names, statuses.of(inventory.system(), volume)))
+            .map(volume -> volume(volume, inventory, statuses))
             .sorted(VolumeReport.WORST_FIRST)
             .toList(),
         policies.stream()
@@ -82,33 +77,32 @@ public record HostReport(
   }
 
   private static PoolReport pool(
-      Pool pool, Map<String, Pool> names, Map<String, Growth> growths, Status status) {
+      Pool pool, Inventory inventory, @Nullable Growth growth, StatusBoard statuses) {
     return new PoolReport(
-        path(pool, names),
+        inventory.nameOf(pool),
         pool.traits().term(),
         pool.data(),
+        pool.isThin() ? statuses.poolData() : Thresholds.NONE,
         pool.metadata(),
+        pool.isThin() ? statuses.poolMetadata() : Thresholds.NONE,
         pool.health(),
-        status,
-        growths.get(pool.uuid()));
+        statuses.of(inventory.system(), pool),
+        growth);
   }
 
-  private static VolumeReport volume(Volume volume, Map<String, Pool> names, Status status) {
-    var pool = names.get(volume.pool());
+  private static VolumeReport volume(Volume volume, Inventory inventory, StatusBoard statuses) {
+    var place = inventory.pool(volume.pool()).map(pool -> inventory.nameOf(pool) + "/");
     var fileSystem = volume.fileSystem();
+    var hasStore = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT;
     return new VolumeReport(
-        (pool == null ? "" : path(pool, names) + "/") + volume.name(),
+        place.orElse("") + volume.name(),
         volume.kind(),
         volume.sizeBytes(),
         volume.data(),
         fileSystem == null ? null : fileSystem.mountPoint(),
         fileSystem == null ? null : fileSystem.usage(),
+        hasStore ? statuses.snapshotStore() : statuses.fileSystem(),
         volume.health(),
-        status);
-  }
-
-  private static String path(Pool pool, Map<String, Pool> names) {
-    var parent = pool.parent() == null ? null : names.get(pool.parent());
-    return parent == null ? pool.name() : parent.name() + "/" + pool.name();
+        statuses.of(inventory.system(), volume));
   }
 }

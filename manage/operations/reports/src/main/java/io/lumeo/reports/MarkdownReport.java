@@ -1,183 +1,101 @@
 package io.lumeo.reports;
 
-import io.lumeo.storage.Words;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
-/// A report as Markdown, for tickets and chats: the same as [HtmlReport], without its pictures.
-public final class MarkdownReport {
-  private final ReportData data;
-  private final Phrases phrases;
-  private final Markdown page = new Markdown();
+/// Renders a report as GitHub-flavoured Markdown, for tickets and chats. Text is escaped, so it
+/// cannot become a heading, table border, link or tag.
+public final class MarkdownReport implements ReportPage {
+  private static final Pattern SPECIAL = Pattern.compile("[\\\\`*_\\[\\]<>|~&#@!]");
+  private static final Pattern LINK = Pattern.compile("(?i)(://|www\\.)");
+  private static final Pattern MARK = Pattern.compile("^(\\s*)([-+=]|\\d+[.)])");
+  private static final Pattern UNSEEN =
+      Pattern.compile("[\\p{Cc}\\u2028\\u2029\\u202a-\\u202e\\u2066-\\u2069]");
 
-  private MarkdownReport(ReportData data) {
-    this.data = data;
-    this.phrases = new Phrases(data.zone());
-  }
+  private final List<String> blocks = new ArrayList<>();
+
+  private MarkdownReport() {}
 
   /// The whole text.
   public static String of(ReportData data) {
-    var report = new MarkdownReport(data);
-    report.write();
-    return report.page.toString();
+    var page = new MarkdownReport();
+    new ReportLayout(data, page).write();
+    return String.join("\n\n", page.blocks) + "\n";
   }
 
-  private void write() {
-    page.heading(1, data.title());
-    page.sentence(phrases.period(data));
-    page.heading(2, "What needs a person");
-    if (data.concerns().isEmpty()) {
-      page.sentence("Nothing needs a person.");
-    }
-    data.concernsWorstFirst().forEach(this::concern);
-    forecasts();
-    plans();
-    page.heading(2, "Hosts");
-    data.hostsWorstFirst().forEach(this::host);
-    measured();
-    page.heading(2, "What was done");
-    actions();
+  @Override
+  public void heading(int level, String text) {
+    blocks.add("#".repeat(level) + " " + escape(text));
   }
 
-  private void concern(ReportedProblem concern) {
-    page.heading(
-        3, "%s: %s".formatted(concern.severity().word().toUpperCase(Locale.ROOT), concern.title()));
-    page.sentence("%s Since %s.".formatted(concern.meaning(), phrases.time(concern.since())));
-    page.commands(concern.next());
+  @Override
+  public void paragraph(Text text) {
+    blocks.add(escape(text.text()));
   }
 
-  private void forecasts() {
-    var foreseen = data.firstToBeFull();
-    if (foreseen.isEmpty()) {
-      return;
-    }
-    page.heading(2, "First to be full");
-    page.table(
-        List.of("Host", "Pool", "Full", "Growth", "Confidence"),
-        foreseen.stream()
-            .map(one ->
-                List.of(
-                    one.host().name(),
-                    one.pool().name(),
-                    phrases.full(one.full()),
-                    Phrases.perDay(one.growth().bytesPerDay()),
-                    one.growth().confidence()))
-            .toList());
+  @Override
+  public void summary(List<Figure> figures) {
+    list(figures.stream().map(figure -> escape(figure.caption() + ": " + figure.value())).toList());
   }
 
-  private void plans() {
-    if (!data.plans().isEmpty()) {
-      page.heading(2, "What to buy");
-      page.sentence(Phrases.PLANS);
-      page.table(
-          Phrases.planTitles(data.plans()), data.plans().stream().map(Phrases::plan).toList());
+  @Override
+  public void problem(ReportedProblem problem, String title, String since) {
+    heading(3, title);
+    blocks.add(escape(problem.meaning() + " " + since));
+    list(problem.next().stream().map(MarkdownReport::code).toList());
+  }
+
+  @Override
+  public void table(List<String> titles, List<List<Text>> rows) {
+    var lines = new ArrayList<String>();
+    lines.add(row(titles));
+    lines.add("| --- ".repeat(titles.size()) + "|");
+    rows.forEach(cells -> lines.add(row(cells.stream().map(Text::text).toList())));
+    blocks.add(String.join("\n", lines));
+  }
+
+  @Override
+  public void charts(List<Chart> charts) {}
+
+  private void list(List<String> items) {
+    if (!items.isEmpty()) {
+      blocks.add("- " + String.join("\n- ", items));
     }
   }
 
-  private void measured() {
-    if (!data.measured().isEmpty()) {
-      page.heading(2, "What was measured");
-      page.sentence(Phrases.MEASURED);
-      page.table(Phrases.MEASURED_TITLES, data.measured().stream().map(phrases::measured).toList());
-    }
+  private static String row(List<String> cells) {
+    return cells.stream()
+        .map(MarkdownReport::escape)
+        .collect(Collectors.joining(" | ", "| ", " |"));
   }
 
-  private void host(HostReport host) {
-    page.heading(3, host.name());
-    if (!host.isReachable()) {
-      page.sentence(phrases.unreachable(host));
-    }
-    host.warnings().forEach(page::sentence);
-    pools(host);
-    policies(host);
-    host.notes().forEach(page::sentence);
-    volumes(host);
+  static String escape(String words) {
+    var plain = UNSEEN.matcher(words).replaceAll(" ");
+    var special = SPECIAL.matcher(plain).replaceAll("\\\\$0");
+    var unlinked =
+        LINK.matcher(special)
+            .replaceAll(link ->
+                link.group().equals("://") ? "\\\\://" : link.group().replace(".", "\\\\."));
+    return MARK.matcher(unlinked)
+        .replaceAll(mark -> {
+          var sign = mark.group(2);
+          return mark.group(1)
+              + sign.substring(0, sign.length() - 1)
+              + "\\\\"
+              + sign.substring(sign.length() - 1);
+        });
   }
 
-  private void pools(HostReport host) {
-    var rows = new ArrayList<List<String>>();
-    for (var pool : host.pools()) {
-      var growth = pool.growth();
-      rows.add(
-          List.of(
-              pool.name(),
-              pool.kind(),
-              Phrases.use(pool.data()),
-              Phrases.use(pool.metadata()),
-              growth == null ? Phrases.NONE : Phrases.perDay(growth.bytesPerDay()),
-              Phrases.health(pool.health(), pool.status())));
+  /// In as many backticks as it takes.
+  static String code(String words) {
+    var plain = UNSEEN.matcher(words).replaceAll(" ");
+    var fence = "`";
+    while (plain.contains(fence)) {
+      fence += "`";
     }
-    table(List.of("Pool", "Kind", "Data", "Metadata", "Growth", "Health"), rows);
-  }
-
-  private void policies(HostReport host) {
-    var rows = new ArrayList<List<String>>();
-    for (var policy : host.policies()) {
-      rows.add(
-          List.of(
-              policy.name(),
-              phrases.time(policy.lastSuccess()) + (policy.isOverdue() ? " (overdue)" : ""),
-              phrases.time(policy.lastVerified()),
-              phrases.copies(policy.copies()),
-              Integer.toString(policy.snapshots())));
-    }
-    table(List.of("Policy", "Last success", "Last verified", "Copied up to", "Snapshots"), rows);
-    for (var policy : host.policies()) {
-      if (!policy.verdicts().isEmpty()) {
-        page.heading(4, policy.title());
-        verdicts(policy);
-      }
-    }
-  }
-
-  private void verdicts(PolicyReport policy) {
-    table(
-        List.of("Snapshot", "What becomes of it", "Because"),
-        policy.verdicts().stream()
-            .map(verdict -> List.of(verdict.snapshot(), verdict.word(), verdict.reason()))
-            .toList());
-  }
-
-  private void volumes(HostReport host) {
-    var rows = new ArrayList<List<String>>();
-    for (var volume : host.volumes()) {
-      var mounted = volume.mountPoint() == null ? "" : volume.mountPoint() + ": ";
-      rows.add(
-          List.of(
-              volume.name(),
-              Phrases.kind(volume.kind()),
-              Words.roughBytes(volume.sizeBytes()),
-              Phrases.use(volume.data()),
-              mounted + Phrases.use(volume.fileSystem()),
-              Phrases.health(volume.health(), volume.status())));
-    }
-    table(List.of("Volume", "Kind", "Size", "In use", "File system", "Health"), rows);
-  }
-
-  private void actions() {
-    if (data.done().isEmpty()) {
-      page.sentence("Nothing was done in this time.");
-      return;
-    }
-    table(
-        List.of("When", "Host", "Who", "What", "To what", "Result", "In detail"),
-        data.doneNewestFirst().stream()
-            .map(action ->
-                List.of(
-                    phrases.time(action.at()),
-                    action.host(),
-                    action.actor(),
-                    action.what(),
-                    action.target(),
-                    action.result(),
-                    action.detail()))
-            .toList());
-  }
-
-  private void table(List<String> titles, List<List<String>> rows) {
-    if (!rows.isEmpty()) {
-      page.table(titles, rows);
-    }
+    var space = plain.startsWith("`") || plain.endsWith("`") ? " " : "";
+    return fence + space + plain + space + fence;
   }
 }

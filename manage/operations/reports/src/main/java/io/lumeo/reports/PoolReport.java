@@ -1,6 +1,7 @@
 package io.lumeo.reports;
 
 import io.lumeo.alerts.Status;
+import io.lumeo.alerts.Thresholds;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Usage;
 import java.util.Comparator;
@@ -16,7 +17,9 @@ public record PoolReport(
     String name,
     String kind,
     Usage data,
+    Thresholds dataThresholds,
     @Nullable Usage metadata,
+    Thresholds metadataThresholds,
     Health health,
     Status status,
     @Nullable Growth growth) {

@@ -1,6 +1,7 @@
 package io.lumeo.reports;
 
 import io.lumeo.alerts.Status;
+import io.lumeo.alerts.Thresholds;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// @param data what it uses: of a classic snapshot, of its store; null if unknown
 /// @param mountPoint null when it is not mounted
 /// @param fileSystem use of the file system on it; null if unknown
+/// @param thresholds of a classic snapshot's store, else of the file system
 public record VolumeReport(
     String name,
     Volume.Kind kind,
@@ -20,6 +22,7 @@ public record VolumeReport(
     @Nullable Usage data,
     @Nullable String mountPoint,
     @Nullable Usage fileSystem,
+    Thresholds thresholds,
     Health health,
     Status status) {
 

@@ -70,13 +70,13 @@ class MarkdownReportTest {
         "a#1~a\\#1"
       })
   void onlyWhatMeansSomethingIsEscaped(String text, String escaped) {
-    assertThat(Markdown.escape(text)).isEqualTo(escaped);
+    assertThat(MarkdownReport.escape(text)).isEqualTo(escaped);
   }
 
   @ParameterizedTest
   @CsvSource({"lvs, `lvs`", "a`b, ``a`b``", "`a, `` `a ``", "a``b, ```a``b```"})
   void codeIsFencedByMoreThanItHolds(String code, String fenced) {
-    assertThat(Markdown.code(code)).isEqualTo(fenced);
+    assertThat(MarkdownReport.code(code)).isEqualTo(fenced);
   }
 
   @Test

@@ -1,0 +1,338 @@
+package io.lumeo.reports;
+
+import static io.lumeo.reports.ReportPage.Text.name;
+import static io.lumeo.reports.ReportPage.Text.plain;
+
+import io.lumeo.alerts.Severity;
+import io.lumeo.alerts.Status;
+import io.lumeo.alerts.Thresholds;
+import io.lumeo.reports.ReportPage.Chart;
+import io.lumeo.reports.ReportPage.Figure;
+import io.lumeo.reports.ReportPage.Style;
+import io.lumeo.reports.ReportPage.Text;
+import io.lumeo.storage.Health;
+import io.lumeo.storage.Usage;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.Words;
+import java.time.Instant;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// The sections of a report and their wording, the same for every format.
+final class ReportLayout {
+  private static final DateTimeFormatter MINUTE = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm");
+  private static final String NONE = "–";
+
+  private final ReportData data;
+  private final ReportPage page;
+
+  ReportLayout(ReportData data, ReportPage page) {
+    this.data = data;
+    this.page = page;
+  }
+
+  void write() {
+    page.heading(1, data.title());
+    remark(
+        "From %s to %s, made %s (%s)."
+            .formatted(time(data.from()), time(data.until()), time(data.madeAt()), data.zone()));
+    summary();
+    problems();
+    forecasts();
+    purchases();
+    page.heading(2, "Hosts");
+    data.hostsWorstFirst().forEach(this::host);
+    measurements();
+    actions();
+  }
+
+  private void summary() {
+    var up = data.hosts().stream().filter(HostReport::isReachable).count();
+    page.summary(
+        List.of(
+            new Figure("%d of %d".formatted(up, data.hosts().size()), "hosts answer"),
+            new Figure(count(Severity.CRITICAL), "critical"),
+            new Figure(count(Severity.WARNING), "warnings"),
+            data.firstToBeFull().stream()
+                .findFirst()
+                .map(first ->
+                    new Figure(date(first.full().early()), first.pool().name() + " may be full"))
+                .orElse(new Figure("none", "pool full within sight"))));
+  }
+
+  private String count(Severity severity) {
+    return Long.toString(
+        data.concerns().stream().filter(concern -> concern.severity() == severity).count());
+  }
+
+  private void problems() {
+    page.heading(2, "What needs a person");
+    if (data.concerns().isEmpty()) {
+      page.paragraph(new Text("Nothing needs a person.", Style.GOOD));
+    }
+    for (var problem : data.concernsWorstFirst()) {
+      page.problem(
+          problem,
+          problem.severity().word().toUpperCase(Locale.ROOT) + ": " + problem.title(),
+          "Since " + time(problem.since()) + ".");
+    }
+  }
+
+  private void forecasts() {
+    var foreseen = data.firstToBeFull();
+    if (foreseen.isEmpty()) {
+      return;
+    }
+    page.heading(2, "First to be full");
+    remark(
+        "With one chance in ten it is full before the first date, with one in ten after the second.");
+    table(
+        List.of("Host", "Pool", "Full", "Growth", "Confidence"),
+        foreseen,
+        one ->
+            List.of(
+                name(one.host().name()),
+                name(one.pool().name()),
+                plain(full(one.full())),
+                perDay(one.growth()),
+                plain(one.growth().confidence())));
+  }
+
+  private void purchases() {
+    if (data.plans().isEmpty()) {
+      return;
+    }
+    page.heading(2, "What to buy");
+    remark(
+        "How large each pool must be to suffice in nine of ten cases, with a fifth of all that fills"
+            + " in it free.");
+    var titles = new ArrayList<>(List.of("Host", "Pool", "Has"));
+    for (var need : data.plans().getFirst().needs()) {
+      titles.add("In %d months".formatted(need.months()));
+    }
+    table(titles, data.plans(), ReportLayout::purchase);
+  }
+
+  private static List<Text> purchase(CapacityPlan plan) {
+    var row = new ArrayList<Text>();
+    row.add(plan.host().isEmpty() ? plain("all") : name(plan.host()));
+    row.add(plan.group().isEmpty() ? plain("all") : name(plan.group()));
+    var unknown = " (%d of its parts too new to foresee)".formatted(plan.unknown());
+    row.add(plain(Words.roughBytes(plan.haveBytes()) + (plan.unknown() == 0 ? "" : unknown)));
+    for (var need : plan.needs()) {
+      var missing = ": buy " + Words.roughBytes(need.missingBytes());
+      row.add(plain(Words.roughBytes(need.bytes()) + (need.missingBytes() == 0 ? "" : missing)));
+    }
+    return row;
+  }
+
+  private void host(HostReport host) {
+    page.heading(3, host.name());
+    if (!host.isReachable()) {
+      var why =
+          host.seenAt() == null
+              ? "It has never answered."
+              : "It does not answer. What follows was seen %s.".formatted(time(host.seenAt()));
+      page.paragraph(new Text(why, Style.BAD));
+    }
+    host.warnings().forEach(warning -> page.paragraph(new Text(warning, Style.WARN)));
+    pools(host.pools());
+    if (!host.policies().isEmpty()) {
+      policies(host.policies());
+    }
+    if (!host.notes().isEmpty()) {
+      page.heading(4, "Worth knowing");
+      host.notes().forEach(note -> page.paragraph(plain(note)));
+    }
+    if (!host.volumes().isEmpty()) {
+      page.heading(4, "Volumes and snapshots");
+      table(
+          List.of("Volume", "Kind", "Size", "In use", "File system", "Health"),
+          host.volumes(),
+          ReportLayout::volume);
+    }
+  }
+
+  private void pools(List<PoolReport> pools) {
+    table(
+        List.of("Pool", "Kind", "Data", "Metadata", "Growth", "Health"),
+        pools,
+        pool ->
+            List.of(
+                name(pool.name()),
+                plain(pool.kind()),
+                bar("", pool.data(), pool.dataThresholds()),
+                bar("", pool.metadata(), pool.metadataThresholds()),
+                perDay(pool.growth()),
+                health(pool.health(), pool.status())));
+    var charts = new ArrayList<Chart>();
+    for (var pool : pools) {
+      var growth = pool.growth();
+      if (growth != null) {
+        charts.add(
+            new Chart(
+                pool.name(),
+                growth,
+                growth.full() == null ? "not full within sight" : full(growth.full()),
+                "Confidence: %s. %s".formatted(growth.confidence(), growth.basis())));
+      }
+    }
+    page.charts(charts);
+  }
+
+  private void policies(List<PolicyReport> policies) {
+    page.heading(4, "Policies");
+    table(
+        List.of("Policy", "Last success", "Last verified", "Copied up to", "Snapshots"),
+        policies,
+        policy ->
+            List.of(
+                name(policy.name()),
+                policy.isOverdue()
+                    ? new Text(time(policy.lastSuccess()) + " (overdue)", Style.BAD)
+                    : new Text(time(policy.lastSuccess()), Style.GOOD),
+                plain(time(policy.lastVerified())),
+                plain(copies(policy.copies())),
+                plain(Integer.toString(policy.snapshots()))));
+    for (var policy : policies) {
+      if (!policy.verdicts().isEmpty()) {
+        page.heading(4, policy.title());
+        table(
+            List.of("Snapshot", "What becomes of it", "Because"),
+            policy.verdicts(),
+            one -> List.of(name(one.snapshot()), plain(one.word()), plain(one.reason())));
+      }
+    }
+  }
+
+  private static List<Text> volume(VolumeReport volume) {
+    return List.of(
+        name(volume.name()),
+        plain(volume.kind().name().toLowerCase(Locale.ROOT).replace('_', ' ')),
+        plain(Words.roughBytes(volume.sizeBytes())),
+        volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT
+            ? bar("", volume.data(), volume.thresholds())
+            : plain(use(volume.data())),
+        bar(
+            volume.mountPoint() == null ? "" : volume.mountPoint() + ": ",
+            volume.fileSystem(),
+            volume.thresholds()),
+        health(volume.health(), volume.status()));
+  }
+
+  private void measurements() {
+    if (data.measured().isEmpty()) {
+      return;
+    }
+    page.heading(2, "What was measured");
+    remark("What lumeo tune found, on scratch volumes of the same disks.");
+    table(
+        List.of("Study", "Machine", "With", "Found", "When"),
+        data.measured(),
+        one ->
+            List.of(
+                name(one.study()),
+                name(one.machine()),
+                name(one.with()),
+                name(one.figures()),
+                plain(date(one.at()))));
+  }
+
+  private void actions() {
+    page.heading(2, "What was done");
+    if (data.done().isEmpty()) {
+      remark("Nothing was done in this time.");
+    }
+    table(
+        List.of("When", "Host", "Who", "What", "To what", "Result", "In detail"),
+        data.doneNewestFirst(),
+        action ->
+            List.of(
+                plain(time(action.at())),
+                name(action.host()),
+                name(action.actor()),
+                name(action.what()),
+                name(action.target()),
+                plain(action.result()),
+                plain(action.detail())));
+  }
+
+  private void remark(String text) {
+    page.paragraph(new Text(text, Style.SOFT));
+  }
+
+  private <T> void table(List<String> titles, List<T> items, Function<T, List<Text>> row) {
+    if (!items.isEmpty()) {
+      page.table(titles, items.stream().map(row).toList());
+    }
+  }
+
+  // --- cells
+
+  private String time(@Nullable Instant at) {
+    return at == null ? NONE : MINUTE.format(at.atZone(data.zone()));
+  }
+
+  private String date(Instant at) {
+    return at.atZone(data.zone()).toLocalDate().toString();
+  }
+
+  /// `2026-03-01 12:00 on backup`.
+  private String copies(List<PolicyReport.Copies> copies) {
+    return copies.isEmpty()
+        ? NONE
+        : copies.stream()
+            .map(copy ->
+                copy.upTo() == null
+                    ? "nothing yet on " + copy.host()
+                    : "%s on %s".formatted(time(copy.upTo()), copy.host()))
+            .collect(Collectors.joining(", "));
+  }
+
+  /// When something is full, from the earliest to the latest it may be.
+  private String full(Growth.Full full) {
+    var late = full.late() == null ? "later than can be foreseen" : date(full.late());
+    var middle = full.middle() == null ? "" : ", most likely around " + date(full.middle());
+    return "%s between %s and %s%s".formatted(full.what(), date(full.early()), late, middle);
+  }
+
+  private static Text perDay(@Nullable Growth growth) {
+    if (growth == null) {
+      return plain(NONE);
+    }
+    var bytes = growth.bytesPerDay();
+    return plain((bytes < 0 ? "−" : "+") + Words.roughBytes(Math.abs(bytes)) + " a day");
+  }
+
+  private static Text bar(String label, @Nullable Usage usage, Thresholds thresholds) {
+    return usage == null
+        ? plain(label + NONE)
+        : new Text(label + use(usage), Style.of(thresholds.status(usage.ratio())), usage.ratio());
+  }
+
+  private static String use(@Nullable Usage usage) {
+    return usage == null
+        ? NONE
+        : "%s of %s (%s)"
+            .formatted(
+                Words.roughBytes(usage.usedBytes()),
+                Words.roughBytes(usage.sizeBytes()),
+                Words.percent(usage.ratio()));
+  }
+
+  /// The reason if the health is bad, else the status by the alerts.
+  private static Text health(Health health, Status status) {
+    var word =
+        (health.isOk() ? status.name() : health.state().name())
+            .toLowerCase(Locale.ROOT)
+            .replace('_', ' ');
+    return new Text(
+        health.reason().isEmpty() ? word : word + ": " + health.reason(),
+        status == Status.OK && !health.isOk() ? Style.WARN : Style.of(status));
+  }
+}
