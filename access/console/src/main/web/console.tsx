@@ -10,7 +10,7 @@ import { OverviewPage } from './pages/overview.tsx';
 import { ChangePassword } from './pages/password.tsx';
 import { PoliciesPage, PolicyPage } from './pages/policies.tsx';
 import { PoolPage, PoolsPage } from './pages/pools.tsx';
-import { ReportsPage } from './pages/reports.tsx';
+import { ReportsPage, TranslatedReport } from './pages/reports.tsx';
 import { SettingsPage } from './pages/settings.tsx';
 import { TasksPage } from './pages/tasks.tsx';
 import { TrashPage } from './pages/trash.tsx';
@@ -23,7 +23,7 @@ import { SessionGate, useSession } from './session.tsx';
 import { chooseLanguage, chooseLight, useLanguage, useLight } from './settings.ts';
 import { Mark, SignIn } from './sign-in.tsx';
 import type { Words } from './words/index.ts';
-import { useWords } from './words/index.ts';
+import { loadCatalog, useWords } from './words/index.ts';
 
 export function Console() {
   return (
@@ -53,7 +53,7 @@ const PAGES: Record<keyof Words['pages'], (rest: string[]) => ReactNode> = {
   trash: () => <TrashPage />,
   policies: ([id]) => (id === undefined ? <PoliciesPage /> : <PolicyPage key={id} id={id} />),
   tasks: () => <TasksPage />,
-  reports: () => <ReportsPage />,
+  reports: ([id]) => (id ? <TranslatedReport id={id} /> : <ReportsPage />),
   audit: () => <AuditPage />,
   settings: ([part]) => <SettingsPage part={part} />,
 };
@@ -165,7 +165,10 @@ function Person() {
           <select
             aria-label={t.settings.language}
             value={language}
-            onChange={(event) => chooseLanguage(event.target.value as typeof language)}
+            onChange={(event) => {
+              const next = event.target.value as typeof language;
+              void loadCatalog(next).finally(() => chooseLanguage(next));
+            }}
           >
             <option value="en">English</option>
             <option value="zh-CN">简体中文</option>

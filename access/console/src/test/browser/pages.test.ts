@@ -1,6 +1,7 @@
 import { mkdirSync } from 'node:fs';
+import type { FrameLocator, Page } from 'playwright-core';
 import { expect } from 'vitest';
-import type { Volume } from '../../main/web/api/model.ts';
+import type { Report, Volume } from '../../main/web/api/model.ts';
 import { LOCAL, api, createVolume } from './api.ts';
 import type { Look } from './visit.ts';
 import { DESK, NIGHT, PAGES, PHONE, Visit, test } from './visit.ts';
@@ -57,6 +58,17 @@ test('the overview says what will be full first, and when', async ({ browser }) 
   await visit.end();
 });
 
+/** Commands, and what the demonstration data say in their own words. */
+const WRITTEN = /'lumeo [^']*'|Everything, once a day|take snapshots of everything/g;
+
+/** The texts with three English words in a row. */
+async function englishIn(page: Page | FrameLocator): Promise<string[]> {
+  const texts = await page
+    .locator('body *:not(code, [translate=no])')
+    .evaluateAll((all) => all.flatMap((each) => [...each.childNodes].map((node) => node.nodeValue ?? '')));
+  return texts.filter((text) => /\b[a-z]+ [a-z]+ [a-z]+\b/i.test(text.replaceAll(WRITTEN, '')));
+}
+
 test('the console speaks Chinese to those who do', async ({ browser }) => {
   const visit = await Visit.signedIn(browser, 'administrator', DESK, 'zh-CN');
   expect(await visit.page.locator('html').getAttribute('lang')).toBe('zh-CN');
@@ -65,9 +77,10 @@ test('the console speaks Chinese to those who do', async ({ browser }) => {
   await visit.go('/audit');
   expect(await visit.page.locator('.result.done').first().textContent()).toBe('完成');
   await visit.go('/alerts');
-  await visit.page.getByText(/^local 上的?存储池 pool /).first().waitFor();
-  await visit.page.getByRole('button', { name: /^扩容到/ }).click();
-  await visit.page.getByRole('dialog').getByText(/的数据空间将扩大到/).waitFor();
+  await visit.page.getByText(/^local 上的?存储池/).first().waitFor();
+  await visit.page.getByRole('button', { name: /^扩容到/ }).first().click();
+  await visit.page.getByRole('dialog').getByText(/^存储池的数据空间增加/).waitFor();
+  expect(await englishIn(visit.page)).toEqual([]);
   await visit.page.getByRole('button', { name: '取消' }).click();
 
   await visit.go('/volumes');
@@ -75,8 +88,21 @@ test('the console speaks Chinese to those who do', async ({ browser }) => {
   await visit.page.getByLabel('名称').fill('db');
   await visit.page.getByRole('dialog').getByText('名称已存在').waitFor();
   expect(await visit.page.getByRole('button', { name: '创建', exact: true }).isDisabled()).toBe(true);
+  await visit.page.getByRole('dialog').getByText('卷“db”已存在；请换一个名称').waitFor();
   visit.forgive(/409 \(/);
   await visit.page.getByRole('button', { name: '取消' }).click();
+
+  for (const address of ['/', '/alerts', '/pools/local/pool', '/hosts/local', '/policies/daily', '/audit']) {
+    await visit.go(address);
+    expect(await englishIn(visit.page), address).toEqual([]);
+  }
+  const { id } = await api<Report>('POST', '/reports', { days: 1 });
+  await visit.go(`/reports/${id}`);
+  const report = visit.page.frameLocator('iframe');
+  await report.getByRole('heading', { name: '需要人工处理的事项' }).waitFor();
+  expect(await englishIn(report)).toEqual([]);
+
+  await visit.go('/volumes');
   await visit.page.getByLabel('语言').selectOption('en');
   expect(await visit.page.locator('h1').textContent()).toBe('Volumes');
   await visit.end();

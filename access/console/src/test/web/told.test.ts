@@ -1,9 +1,8 @@
 import { expect, test } from 'vitest';
-import { alertText, commandIn } from '../../main/web/alert-text.ts';
+import { adviceOf, commandIn } from '../../main/web/alert-text.ts';
 import type { Alert } from '../../main/web/api/model.ts';
 import { deed, named } from '../../main/web/deeds.ts';
 import { en } from '../../main/web/words/en.ts';
-import { zh } from '../../main/web/words/zh.ts';
 
 const ALERT: Alert = {
   id: '1',
@@ -23,20 +22,9 @@ const ALERT: Alert = {
   labels: { host: 'db1', vg: 'vg0', lv: 'before', pool: '' },
 };
 
-test('an alert is told in the language of who reads it', () => {
-  expect(alertText(ALERT, en, 'en').title).toBe(ALERT.summary);
-  const told = alertText(ALERT, zh, 'zh-CN');
-  expect(told.title).toBe('db1 上的快照 vg0/before 已用掉其存储区的 71.2%');
-  expect(told.meaning).toContain('原因：many writes.');
-  expect(told.next).toEqual(['lvextend -L +1G vg0/before']);
-  const soon = alertText({ ...ALERT, rule: 'PoolFullSoon', value: 3 * 86_400, labels: { host: 'a', pool: 'pool' } }, zh, 'zh-CN');
-  expect(soon.title).toBe('a 上的存储池 pool 可能在 3天内写满');
-  expect(alertText({ ...ALERT, rule: 'OfTomorrow' }, zh, 'zh-CN').title).toBe(ALERT.summary);
-});
-
 test('the command of a remedy is not repeated among the advice', () => {
   const remedy = { id: '1', action: 'extend', change: null, volume: null, sizeBytes: 1, policy: null, command: 'lvextend -L +1G vg0/before' } as const;
-  expect(alertText({ ...ALERT, remedies: [remedy] }, en, 'en').next).toEqual(['Or remove it if it is no longer needed.']);
+  expect(adviceOf({ ...ALERT, remedies: [remedy] })).toEqual(['Or remove it if it is no longer needed.']);
 });
 
 test('a command is told from a sentence', () => {

@@ -1,8 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { en } from '../../main/web/words/en.ts';
 import { zh } from '../../main/web/words/zh.ts';
-import { alerts } from '../../main/web/words/zh-alerts.ts';
 
 const GAPS = ['①', '②', '③'];
 
@@ -29,17 +27,4 @@ test('every sentence is in Chinese, and tells the same things', () => {
       GAPS.filter((gap) => sentence.includes(gap)),
     );
   }
-});
-
-test('every rule has its alert in Chinese', () => {
-  const rules = readFileSync('../../docs/prometheus/lumeo.rules.yaml', 'utf8');
-  const names = new Set([...rules.matchAll(/alert: (\w+)/g)].map(([, name = '']) => name));
-  expect(names.size).toBeGreaterThan(30);
-  expect([...names].filter((name) => !(name in alerts))).toEqual([]);
-});
-
-test('every type of problem is in Chinese', () => {
-  const source = readFileSync('../rest/src/main/java/io/lumeo/rest/Problem.java', 'utf8');
-  const kinds = [...source.matchAll(/^ +([A-Z_]+)\(\d{3}, /gm)].map(([, name = '']) => name.toLowerCase().replaceAll('_', '-'));
-  expect(Object.keys(zh.problemTexts).toSorted()).toEqual(kinds.toSorted());
 });

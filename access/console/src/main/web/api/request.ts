@@ -4,21 +4,18 @@ import type { Task } from './model.ts';
 export class Problem extends Error {
   readonly status: number;
   readonly title: string;
-  /** The end of its type, such as `not-found`. */
-  readonly kind: string;
 
-  constructor(status: number, title: string, detail: string, type = '') {
+  constructor(status: number, title: string, detail: string) {
     super(detail);
     this.name = 'Problem';
     this.status = status;
     this.title = title;
-    this.kind = type.replace('urn:lumeo:problem:', '');
   }
 }
 
 /** The failure of a task, as that of a request. */
-export function problemOf({ status, title, detail, type }: NonNullable<Task['problem']>): Problem {
-  return new Problem(status, title, detail, type);
+export function problemOf({ status, title, detail }: NonNullable<Task['problem']>): Problem {
+  return new Problem(status, title, detail);
 }
 
 /** The server could not be asked at all. */
@@ -121,8 +118,8 @@ async function problem(response: Response, path: string): Promise<Problem> {
   }
   const text = await response.text();
   try {
-    const { type, title, detail } = JSON.parse(text) as { type?: string; title?: string; detail?: string };
-    return new Problem(response.status, title ?? response.statusText, detail ?? text, type);
+    const { title, detail } = JSON.parse(text) as { title?: string; detail?: string };
+    return new Problem(response.status, title ?? response.statusText, detail ?? text);
   } catch {
     // Something before the server answered, such as a proxy: what it said is all there is to show.
     return new Problem(response.status, response.statusText, text.slice(0, 300));

@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import { alertText, commandIn } from '../alert-text.ts';
+import { adviceOf, commandIn, withLocalTimes } from '../alert-text.ts';
 import { refresh, useResource } from '../api/live.ts';
 import type { Alert, Remedy, Silence } from '../api/model.ts';
 import { change } from '../api/request.ts';
@@ -71,8 +71,8 @@ export function Alerts({ alerts }: { alerts: Alert[] }) {
 }
 
 function AlertItem({ alert }: { alert: Alert }) {
-  const { t, language } = useWords();
-  const { title, meaning, next } = alertText(alert, t, language);
+  const { t, language, say } = useWords();
+  const title = say(alert.summary);
   const isOver = alert.state === 'resolved';
   const remarks = [alert.state !== 'firing' && t.alerts.states[alert.state], alert.silencedBy && t.alerts.silenced].filter(Boolean);
   return (
@@ -81,14 +81,14 @@ function AlertItem({ alert }: { alert: Alert }) {
       <div>
         <strong>{title}</strong>
         {remarks.length > 0 && ` · ${remarks.join(' · ')}`}
-        <p>{meaning}</p>
+        <p>{withLocalTimes(say(alert.detail), language)}</p>
         {!isOver && (
           <ul className="steps">
             {alert.remedies.map((remedy, place) => (
               // A size that changes must not close the dialog.
               <RemedyItem key={`${remedy.change} ${remedy.volume}`} alert={alert} remedy={remedy} isBest={place === 0} />
             ))}
-            {next.map((step) => (
+            {adviceOf(alert).map((step) => (
               <Step key={step} text={step} />
             ))}
           </ul>
@@ -126,8 +126,7 @@ function RemedyItem({ alert, remedy, isBest }: { alert: Alert; remedy: Remedy; i
             title={t.changes.of(action, name)}
             action={action}
             wish={{ method: 'POST', path: to('alerts', alert.id, 'remedies', remedy.id) }}
-            facts={{ name, size }}
-            isFinal={isDelete}
+            confirm={isDelete ? name : undefined}
             isLong
             onClose={onClose}
           />
@@ -140,10 +139,11 @@ function RemedyItem({ alert, remedy, isBest }: { alert: Alert; remedy: Remedy; i
 
 /** Advice that no button carries out: a sentence, a command, or both. */
 function Step({ text }: { text: string }) {
+  const { say } = useWords();
   const found = commandIn(text);
   return (
     <li>
-      {found?.sentence ?? text}
+      {say(found?.sentence ?? text)}
       {found && <Command text={found.command} />}
     </li>
   );
@@ -152,7 +152,7 @@ function Step({ text }: { text: string }) {
 const HOURS = [1, 4, 24, 72, 168];
 
 function SilenceAlert({ alert, onClose }: { alert: Alert; onClose: () => void }) {
-  const { t, language } = useWords();
+  const { t, say } = useWords();
   const [hours, setHours] = useState(4);
   const [comment, setComment] = useState('');
   return (
@@ -168,7 +168,7 @@ function SilenceAlert({ alert, onClose }: { alert: Alert; onClose: () => void })
       }}
     >
       <p>
-        <strong>{alertText(alert, t, language).title}</strong>
+        <strong>{say(alert.summary)}</strong>
       </p>
       <p>{t.alerts.silenceAbout}</p>
       <Choice

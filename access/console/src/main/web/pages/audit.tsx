@@ -18,7 +18,7 @@ interface Verdict {
 }
 
 export function AuditPage() {
-  const { t, language } = useWords();
+  const { t, language, say } = useWords();
   const [text, setText] = useState('');
   const [query, setQuery] = useState('');
   const [verdict, setVerdict] = useState<Verdict | null>(null);
@@ -53,7 +53,7 @@ export function AuditPage() {
           <State tone={verdict.valid ? 'good' : 'critical'}>
             {verdict.valid ? t.audit.valid : t.audit.broken}
           </State>{' '}
-          {verdict.problem ?? t.audit.validAbout(count(verdict.entries, language))}
+          {verdict.problem ? say(verdict.problem) : t.audit.validAbout(count(verdict.entries, language))}
           {verdict.withoutOutcome.length > 0 &&
             ` ${t.audit.withoutOutcome(verdict.withoutOutcome.map((line) => line.sequence).join(', '))}`}
         </p>
@@ -116,7 +116,7 @@ function Records({ query, newest }: { query: string; newest: AuditRecord[] }) {
 }
 
 function Record({ record }: { record: AuditRecord }) {
-  const { t, language } = useWords();
+  const { t, language, say } = useWords();
   return (
     <li>
       <details>
@@ -125,7 +125,7 @@ function Record({ record }: { record: AuditRecord }) {
           <span className="actor">{record.actor}</span>
           <span>
             <strong>{deed(record.verb, t)}</strong> {named(record.object)}
-            {record.reason && language === 'en' && <small>{record.reason}</small>}
+            {record.reason && <small>{say(record.reason)}</small>}
           </span>
           <span className={`result ${record.result}`}>{t.results[record.result] ?? record.result}</span>
         </summary>
@@ -148,7 +148,7 @@ function Record({ record }: { record: AuditRecord }) {
           </div>
           <div>
             <dt>{t.audit.reason}</dt>
-            <dd lang="en">{record.reason || '–'}</dd>
+            <dd>{say(record.reason || '–')}</dd>
           </div>
         </dl>
         <div className="two">

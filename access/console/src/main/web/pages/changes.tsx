@@ -33,7 +33,6 @@ export function CreateVolume({ onClose }: Closing) {
       title={t.volumes.create}
       action={t.create}
       wish={pool && name && sizeBytes ? { method: 'POST', path: at(pool.system, 'volumes'), body } : null}
-      facts={{ name, size }}
       onClose={onClose}
       leave={(uuid) => go(to('volumes', pool?.system ?? '', uuid))}
     >
@@ -68,7 +67,6 @@ export function TakeSnapshot({ choices, onClose }: Closing & { choices: Located<
       title={t.snapshots.takeOf(volume.name)}
       action={t.snapshots.take}
       wish={name && /^\d+$/.test(percent) ? { method: 'POST', path: at(volume.system, 'snapshots'), body } : null}
-      facts={{ name: volume.name, other: name }}
       onClose={onClose}
     >
       {choices.length > 1 && (
@@ -88,7 +86,6 @@ export function Clone({ volume, onClose }: OfVolume) {
       title={t.changes.of(t.changes.clone, volume.name)}
       action={t.changes.clone}
       wish={name ? { method: 'POST', path: at(volume.system, 'volumes'), body: { name, origin: volume.uuid } } : null}
-      facts={{ name: volume.name, other: name }}
       onClose={onClose}
       leave={(uuid) => go(to('volumes', volume.system, uuid))}
     >
@@ -140,7 +137,6 @@ function Grow({ verb, name, path, field, nowBytes, onClose }: GrowProps) {
       title={t.changes.of(t.actions[verb], name)}
       action={t.actions[verb]}
       wish={mistake ? null : { method: 'PATCH', path, body: { [field]: sizeBytes } }}
-      facts={{ name, size }}
       isLong
       onClose={onClose}
     >
@@ -157,7 +153,6 @@ export function Rename({ volume, onClose }: OfVolume) {
       title={t.changes.of(t.changes.rename, volume.name)}
       action={t.changes.rename}
       wish={name && name !== volume.name ? { method: 'PATCH', path: pathOf(volume), body: { name } } : null}
-      facts={{ name: volume.name, other: name }}
       onClose={onClose}
     >
       <TextField label={t.name} value={name} onChange={setName} />
@@ -174,7 +169,6 @@ export function SetTags({ volume, onClose }: OfVolume) {
       title={t.changes.tagsOf(volume.name)}
       action={t.save}
       wish={text === volume.tags.join(' ') ? null : { method: 'PATCH', path: pathOf(volume), body: { tags } }}
-      facts={{ name: volume.name, other: text }}
       onClose={onClose}
     >
       <TextField label={t.tags} value={text} onChange={setText} hint={t.volumes.tagsHint} />
@@ -190,7 +184,6 @@ export function Simple({ volume, verb, action, onClose }: OfVolume & { verb: str
       title={t.changes.of(action, volume.name)}
       action={action}
       wish={{ method: 'POST', path: `${pathOf(volume)}/${verb}` }}
-      facts={{ name: volume.name }}
       isLong
       onClose={onClose}
     />
@@ -205,8 +198,7 @@ export function Delete({ volume, onClose }: OfVolume) {
       title={t.changes.of(t.delete, volume.name)}
       action={t.delete}
       wish={{ method: 'DELETE', path: pathOf(volume), query: isNow ? { now: 'true' } : {} }}
-      facts={{ name: volume.name }}
-      isFinal={isNow}
+      confirm={isNow ? volume.name : undefined}
       isLong={isNow}
       onClose={onClose}
       leave={() => go(volume.isSnapshot ? '/snapshots' : '/volumes', 'replace')}
@@ -230,8 +222,7 @@ export function RollBack({ volume, snapshots, onClose }: OfVolume & { snapshots:
       title={t.changes.of(t.changes.rollBack, volume.name)}
       action={t.changes.rollBack}
       wish={{ method: 'POST', path: `${pathOf(volume)}/rollback`, body: { snapshot: snapshot?.uuid, keepContent } }}
-      facts={{ name: volume.name, other: snapshot?.name ?? '', isKept: keepContent }}
-      isFinal
+      confirm={volume.name}
       isLong
       onClose={onClose}
     >

@@ -10,7 +10,7 @@ import { useWords } from '../words/index.ts';
 
 /** The file that everything follows: its text, checked while one types, and all that it ever was. */
 export function ConfigurationPart() {
-  const { t } = useWords();
+  const { t, say } = useWords();
   const { may } = useSession();
   const configuration = useResource<Configuration>('/configuration');
   const versions = useResource<ConfigurationVersion[]>('/configuration/versions');
@@ -33,7 +33,7 @@ export function ConfigurationPart() {
                   <li key={version.number}>
                     <div>
                       <strong>
-                        {version.number}. {version.comment ?? '–'}
+                        {version.number}. {say(version.comment ?? '–')}
                       </strong>
                       <p>{version.author}</p>
                     </div>
@@ -60,7 +60,7 @@ export function ConfigurationPart() {
 }
 
 function Editor({ text: saved, isReadOnly }: { text: string; isReadOnly: boolean }) {
-  const { t } = useWords();
+  const { t, say } = useWords();
   const [text, setText] = useState(saved);
   const [found, setFound] = useState<Mistake[]>([]);
   const mistakes = text === saved ? [] : found;
@@ -107,7 +107,7 @@ function Editor({ text: saved, isReadOnly }: { text: string; isReadOnly: boolean
             <button type="button" className="plain" onClick={() => show(mistake)}>
               {t.settings.line(mistake.line)}
             </button>{' '}
-            {mistake.message}
+            {say(mistake.message)}
           </li>
         ))}
       </ul>

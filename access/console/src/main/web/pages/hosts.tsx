@@ -7,7 +7,6 @@ import { Fact, Facts, State, Status, Time, byStatus } from '../parts/small.tsx';
 import type { Column } from '../parts/table.tsx';
 import { Table } from '../parts/table.tsx';
 import { Link, to } from '../router.tsx';
-import type { Words } from '../words/index.ts';
 import { useWords } from '../words/index.ts';
 import { AlertsOf } from './alerts.tsx';
 import { Pools } from './pools.tsx';
@@ -23,12 +22,12 @@ export function HostsPage() {
 }
 
 export function Systems() {
-  const { t } = useWords();
+  const { t, say } = useWords();
   const systems = useResource<System[]>('/systems');
   const columns: Column<System>[] = [
     { key: 'state', title: t.state, show: (each) => <SystemStatus system={each} />, by: byStatus },
     { key: 'name', title: t.name, show: (each) => each.name, by: (each) => each.name },
-    { key: 'where', title: t.hosts.where, show: (each) => whereIs(each, t), isExtra: true },
+    { key: 'where', title: t.hosts.where, show: (each) => say(each.where), isExtra: true },
     { key: 'free', title: t.free, show: known((each) => bytes(each.freeBytes)), by: (each) => each.freeBytes, isNumber: true },
     { key: 'size', title: t.size, show: known((each) => bytes(each.sizeBytes)), by: (each) => each.sizeBytes, isNumber: true, isExtra: true },
     { key: 'volumes', title: t.pages.volumes, show: known((each) => each.volumes), by: (each) => each.volumes, isNumber: true, isExtra: true },
@@ -48,13 +47,6 @@ export function Systems() {
       }
     </Loaded>
   );
-}
-
-/** What the server calls its own machine. */
-const HERE = 'this machine';
-
-function whereIs(system: System, t: Words): string {
-  return system.where === HERE ? t.hosts.here : system.where;
 }
 
 /** The figures of a system that never answered are unknown, not zero. */
@@ -95,18 +87,18 @@ export function HostPage({ name }: { name: string }) {
 }
 
 function Details({ system }: { system: System }) {
-  const { t } = useWords();
+  const { t, say } = useWords();
   return (
     <>
       {system.problem && (
         <div className="failure" role="alert">
           <strong>{t.hosts.unanswered(system.name)}</strong>
-          <p lang="en">{system.problem}</p>
+          <p>{say(system.problem)}</p>
         </div>
       )}
       <AlertsOf system={system.name} />
       <Facts>
-        <Fact name={t.hosts.where}>{whereIs(system, t)}</Fact>
+        <Fact name={t.hosts.where}>{say(system.where)}</Fact>
         <Fact name={t.hosts.lookedAt}>
           <Time at={system.lookedAt} none={t.never} />
         </Fact>

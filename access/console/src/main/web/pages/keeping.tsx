@@ -2,7 +2,6 @@ import { useState } from 'react';
 import { refresh } from '../api/live.ts';
 import type { RunLine, Volume } from '../api/model.ts';
 import { change } from '../api/request.ts';
-import { deed } from '../deeds.ts';
 import { Dialog, TextField } from '../parts/dialog.tsx';
 import { Failure, Section } from '../parts/page.tsx';
 import type { Tone } from '../parts/small.tsx';
@@ -16,7 +15,7 @@ const RESULTS: Record<string, Tone> = { done: 'good', refused: 'warning', failed
 
 /** Why a snapshot stays, who wants it to, and whether it can be read. */
 export function Keeping({ snapshot }: { snapshot: Located<Volume> }) {
-  const { t, language } = useWords();
+  const { t, say } = useWords();
   const { may, session } = useSession();
   const [isHolding, setHolding] = useState(false);
   const [isVerifying, setVerifying] = useState(false);
@@ -60,7 +59,7 @@ export function Keeping({ snapshot }: { snapshot: Located<Volume> }) {
       {line && (
         <p className="calm" role="status">
           <State tone={RESULTS[line.result] ?? 'quiet'}>{t.results[line.result] ?? line.result}</State>{' '}
-          {language === 'en' || line.result !== 'done' ? <span lang="en">{line.reason}</span> : deed(line.verb, t)}
+          {say(line.reason ?? '')}
         </p>
       )}
       <Facts>

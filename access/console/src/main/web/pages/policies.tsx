@@ -67,10 +67,10 @@ function Paused() {
 const RESULTS: Record<string, Tone> = { succeeded: 'good', done: 'good', failed: 'critical' };
 
 function LastRun({ policy }: { policy: Policy }) {
-  const { t } = useWords();
+  const { t, say } = useWords();
   const run = policy.lastRun;
   return run ? (
-    <span title={run.reason ?? ''}>
+    <span title={say(run.reason ?? '')}>
       <State tone={RESULTS[run.result ?? ''] ?? 'quiet'}>{run.result ? (t.results[run.result] ?? run.result) : t.tasks.states.running}</State> <Time at={run.at} />
     </span>
   ) : (
@@ -123,7 +123,7 @@ function Actions({ policy }: { policy: Policy }) {
       <Opener
         label={t.policies.run}
         dialog={(onClose) => (
-          <Planned title={t.changes.of(t.actions.run, name)} action={t.policies.run} wish={{ method: 'POST', path: `${path}/run` }} facts={{ name }} onClose={onClose} />
+          <Planned title={t.changes.of(t.actions.run, name)} action={t.policies.run} wish={{ method: 'POST', path: `${path}/run` }} onClose={onClose} />
         )}
       />
       <Opener label={turn} dialog={asking(turn, turnAbout, () => write('PATCH', path, { paused: policy.enabled }))} />
@@ -303,7 +303,7 @@ function because(reason: string, t: Words): string {
 }
 
 function Calendar({ preview, zone }: { preview: PolicyPreview; zone: string }) {
-  const { t, language } = useWords();
+  const { t, language, say } = useWords();
   const [chosen, setChosen] = useState<string | null>(null);
   const days = calendarOf(preview);
   const first = days[0];
@@ -346,7 +346,7 @@ function Calendar({ preview, zone }: { preview: PolicyPreview; zone: string }) {
         {kept.map((snapshot) => (
           <li key={snapshot.at}>
             <strong>{clock(snapshot.at, language, zone)}</strong>{' '}
-            {snapshot.reasons.map((reason) => because(reason, t)).join(', ')}
+            {snapshot.reasons.map((reason) => say(because(reason, t))).join(', ')}
             {snapshot.until && ` · ${t.policies.until(moment(snapshot.until, language, zone))}`}
           </li>
         ))}

@@ -37,7 +37,7 @@ export function TrashPage() {
 function Item({ item }: { item: Located<TrashItem> }) {
   const { t } = useWords();
   const path = at(item.system, 'trash', item.uuid);
-  const dialog = (action: string) => ({ title: t.changes.of(action, item.was), action, facts: { name: item.was } });
+  const dialog = (action: string) => ({ title: t.changes.of(action, item.was), action });
   return (
     <li>
       <div>
@@ -57,7 +57,7 @@ function Item({ item }: { item: Located<TrashItem> }) {
         of={item.was}
         style="dangerous"
         dialog={(onClose) => (
-          <Planned {...dialog(t.trash.purge)} wish={{ method: 'DELETE', path, query: { now: 'true' } }} isFinal isLong onClose={onClose} />
+          <Planned {...dialog(t.trash.purge)} wish={{ method: 'DELETE', path, query: { now: 'true' } }} confirm={item.was} isLong onClose={onClose} />
         )}
       />
     </li>

@@ -93,18 +93,15 @@ interface FailureProps {
 }
 
 export function Failure({ problem, retry, isOld = false }: FailureProps) {
-  const { t } = useWords();
-  const own =
-    problem instanceof Problem
-      ? t.problemTexts[problem.kind]
-      : problem instanceof Unreachable
-        ? { title: t.failure.unreachable, meaning: t.failure.unreachableAbout }
-        : { title: t.failure.unexpected, meaning: problem.message };
+  const { t, say } = useWords();
+  const [title, meaning] =
+    problem instanceof Unreachable
+      ? [t.failure.unreachable, t.failure.unreachableAbout]
+      : [problem instanceof Problem ? say(problem.title) : t.failure.unexpected, say(problem.message)];
   return (
     <div className="failure" role="alert">
-      <strong>{own?.title ?? (problem as Problem).title}</strong>
-      {own && <p>{own.meaning}</p>}
-      {problem instanceof Problem && <p lang="en">{problem.message}</p>}
+      <strong>{title}</strong>
+      <p>{meaning}</p>
       {isOld && <p>{t.failure.old}</p>}
       {retry && (
         <button type="button" onClick={() => void retry()}>

@@ -3,7 +3,6 @@ import { useEffect, useState } from 'react';
 import type { Change, Plan, RemedyResult, RunLine } from '../api/model.ts';
 import { change } from '../api/request.ts';
 import { deed } from '../deeds.ts';
-import type { ChangeFacts } from '../words/index.ts';
 import { useWords } from '../words/index.ts';
 import { Dialog } from './dialog.tsx';
 import { Failure } from './page.tsx';
@@ -24,10 +23,8 @@ interface PlannedProps {
   action: string;
   /** Null while the input is incomplete. */
   wish: Wish | null;
-  /** For the languages that the server does not speak. */
-  facts: ChangeFacts;
-  /** It cannot be undone, so the name has to be typed. */
-  isFinal?: boolean;
+  /** The name that has to be typed, for a change that cannot be undone. */
+  confirm?: string | undefined;
   /** It may take minutes, so it goes on as a task. */
   isLong?: boolean;
   children?: ReactNode;
@@ -36,7 +33,7 @@ interface PlannedProps {
   leave?: (uuid: string) => void;
 }
 
-export function Planned({ title, action, wish, facts, isFinal, isLong, children, onClose, leave }: PlannedProps) {
+export function Planned({ title, action, wish, confirm, isLong, children, onClose, leave }: PlannedProps) {
   const { t } = useWords();
   // A change alters the lists that its wish is made from. That must not start another plan.
   const [applied, setApplied] = useState<Wish | null>(null);
@@ -60,14 +57,14 @@ export function Planned({ title, action, wish, facts, isFinal, isLong, children,
     <Dialog
       title={title}
       action={action}
-      confirm={isFinal ? facts.name : undefined}
+      confirm={confirm}
       isReady={plan ? plan.steps.length > 0 : runs !== undefined}
       onDo={apply}
       onClose={onClose}
     >
       {children}
       {problem && <Failure problem={problem} />}
-      {plan && <Steps plan={plan} facts={facts} />}
+      {plan && <Steps plan={plan} />}
       {runs && <Runs runs={runs} />}
       {wish && !(plan ?? runs ?? problem) && (
         <p className="hint" role="status">
@@ -120,31 +117,28 @@ function dryRunOf(answer: Change | RemedyResult | RunLine[]): DryRun {
   return 'plan' in answer ? { plan: answer.plan } : dryRunOf(answer.change ?? answer.runs);
 }
 
-/** The server's notes are shown in every language: they may warn of something that only the driver knows. */
-function Steps({ plan, facts }: { plan: Plan; facts: ChangeFacts }) {
-  const { t } = useWords();
+function Steps({ plan }: { plan: Plan }) {
+  const { t, say } = useWords();
   if (plan.steps.length === 0) {
     return <p>{t.plan.nothing}</p>;
   }
-  const translated = t.changeTexts[plan.change]?.(facts);
-  const summary = translated ?? plan.loss;
-  const lines = [...(translated ? [] : plan.expected), ...plan.notes];
+  const lines = [...plan.expected, ...plan.notes];
   return (
     <>
-      {summary && <p className={plan.loss ? 'mistake' : ''}>{summary}</p>}
+      {plan.loss && <p className="mistake">{say(plan.loss)}</p>}
       {lines.length > 0 && (
-        <ul className="preview" lang="en" aria-label={t.plan.title}>
+        <ul className="preview" aria-label={t.plan.title}>
           {lines.map((line) => (
-            <li key={line}>{line}</li>
+            <li key={line}>{say(line)}</li>
           ))}
         </ul>
       )}
       <details>
         <summary>{t.plan.commands}</summary>
-        <ol className="commands" lang="en">
+        <ol className="commands">
           {plan.steps.map((step) => (
             <li key={step.title}>
-              {step.title}
+              {say(step.title)}
               {step.arguments.length > 0 && <code>{step.arguments.join(' ')}</code>}
             </li>
           ))}
@@ -155,7 +149,7 @@ function Steps({ plan, facts }: { plan: Plan; facts: ChangeFacts }) {
 }
 
 function Runs({ runs }: { runs: RunLine[] }) {
-  const { t, language } = useWords();
+  const { t, say } = useWords();
   return runs.length === 0 ? (
     <p>{t.plan.nothing}</p>
   ) : (
@@ -163,11 +157,7 @@ function Runs({ runs }: { runs: RunLine[] }) {
       {runs.map((line) => (
         <li key={`${line.host} ${line.verb} ${line.object}`} className={line.result === 'would' ? '' : 'mistake'}>
           <strong>{deed(line.verb, t)}</strong> {[line.host, line.object].filter(Boolean).join(':')}
-          {(language === 'en' || line.result !== 'would') && (
-            <p className="hint" lang="en">
-              {line.reason}
-            </p>
-          )}
+          <p className="hint">{say(line.reason ?? '')}</p>
         </li>
       ))}
     </ul>

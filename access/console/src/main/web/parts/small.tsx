@@ -32,10 +32,10 @@ export const TONES: Record<Severity, Tone> = {
 
 /** The state of a system, pool or volume: as bad as its worst alert, and named after its health if that is the cause. */
 export function Status({ of: { status, health = 'ok', healthReason } }: { of: { status: Level; health?: string; healthReason?: string } }) {
-  const { t, language } = useWords();
+  const { t, say } = useWords();
   const isAlerted = status !== 'ok' && (health === 'ok' || health === 'unknown');
   return (
-    <span title={language === 'en' ? healthReason : undefined}>
+    <span title={healthReason && say(healthReason)}>
       <State tone={status === 'ok' ? (health === 'ok' ? 'good' : 'quiet') : status}>
         {isAlerted ? t.severities[status] : (t.healths[health] ?? health)}
       </State>

@@ -1,5 +1,3 @@
-import type { ChangeFacts } from './index.ts';
-
 const days = (count: number): string => (count === 1 ? '1 day' : `${count} days`);
 
 export const en = {
@@ -231,15 +229,9 @@ export const en = {
     user: { title: 'Add a user for yourself', about: 'The link that let you in works only once.' },
   },
 
-  /** By kind of change and by type of problem: of those that are missing, what the server says. */
-  changeTexts: {} as Record<string, (facts: ChangeFacts) => string>,
-  problemTexts: {} as Record<string, { title: string; meaning: string }>,
   actions: { grow: 'Grow', extend: 'Extend', trim: 'Trim', delete: 'Delete', run: 'Run', fix: 'Fix' },
 
-  /** By rule: of those that are missing, what the server says. */
-  alertTexts: {} as Record<string, { title: string; meaning: string }>,
   alerts: {
-    because: (why: string): string => ` Why: ${why}`,
     about: 'What is wrong now. An alert ends by itself once its cause is gone.',
     none: 'No alerts',
     noneAbout: 'No rule has anything to report.',
@@ -352,7 +344,6 @@ export const en = {
   hosts: {
     about: 'Everything that this server looks after.',
     none: 'No hosts yet',
-    here: 'this machine',
     noneNext: 'Name the machines whose LVM is to be looked after, and the folders of pools, under ‘hosts’.',
     toConfiguration: 'Open the configuration',
     one: 'Host',

@@ -1,6 +1,4 @@
 import type { Words } from './index.ts';
-import { alerts } from './zh-alerts.ts';
-import { changes, problems } from './zh-server.ts';
 
 const days = (count: number): string => `${count} 天`;
 
@@ -228,13 +226,9 @@ export const zh: Words = {
     user: { title: '为自己添加用户', about: '让您进入的链接只能使用一次。' },
   },
 
-  changeTexts: changes,
-  problemTexts: problems,
   actions: { grow: '扩大', extend: '扩容', trim: '回收', delete: '删除', run: '运行', fix: '修复' },
 
-  alertTexts: alerts,
   alerts: {
-    because: (why) => `原因：${why}`,
     about: '当前的问题。原因消除后，告警会自动消失。',
     none: '没有告警',
     noneAbout: '所有规则均正常。',
@@ -347,7 +341,6 @@ export const zh: Words = {
   hosts: {
     about: '此服务器管理的全部对象。',
     none: '还没有主机',
-    here: '本机',
     noneNext: '在配置的 hosts 中写明要管理其 LVM 的机器，以及存储池所在的文件夹。',
     toConfiguration: '打开配置',
     one: '主机',

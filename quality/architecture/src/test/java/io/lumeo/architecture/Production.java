@@ -50,6 +50,13 @@ final class Production {
     return files;
   }
 
+  /// The `.class` files of all modules.
+  static List<Path> classFiles() {
+    return outputs().stream()
+        .flatMap(output -> walk(output, file -> file.toString().endsWith(".class")).stream())
+        .toList();
+  }
+
   private static List<Path> outputs() {
     return modules().stream().map(module -> module.resolve("target/classes")).toList();
   }
