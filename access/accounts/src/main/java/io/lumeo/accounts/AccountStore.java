@@ -12,6 +12,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jdbi.v3.core.Handle;
 import org.jdbi.v3.core.JdbiException;
+import org.jdbi.v3.core.mapper.RowMapper;
+import org.jdbi.v3.core.statement.StatementContext;
 import org.jspecify.annotations.Nullable;
 
 /// SQL store of users, sessions, links and tokens.
@@ -65,34 +67,35 @@ final class AccountStore {
 
   private final Database database;
 
-  private AccountStore(Database database) {
+  AccountStore(Database database) throws StateException {
+    database.migrate("accounts", SCRIPTS);
     this.database = database;
   }
 
-  static AccountStore open(Database database) throws StateException {
-    database.migrate("accounts", SCRIPTS);
-    return new AccountStore(database);
+  private <T> List<T> list(RowMapper<T> mapper, String query, Object... arguments) {
+    return database.read(handle -> handle.select(query, arguments).map(mapper).list());
+  }
+
+  private <T> Optional<T> find(RowMapper<T> mapper, String query, Object... arguments) {
+    return list(mapper, query, arguments).stream().findFirst();
+  }
+
+  /// Returns how many rows it has changed.
+  private int execute(String statement, @Nullable Object... arguments) {
+    return database.write(handle -> handle.execute(statement, arguments));
   }
 
   // Users
 
   List<User> users() {
-    return database.read(handle ->
-        handle
-            .select("SELECT * FROM account_user ORDER BY name")
-            .map((row, _) -> user(row))
-            .list());
+    return list(AccountStore::toUser, "SELECT * FROM account_user ORDER BY name");
   }
 
   Optional<User> user(String name) {
-    return database.read(handle ->
-        handle
-            .select("SELECT * FROM account_user WHERE name = ?", name)
-            .map((row, _) -> user(row))
-            .findOne());
+    return find(AccountStore::toUser, "SELECT * FROM account_user WHERE name = ?", name);
   }
 
-  private static User user(ResultSet row) throws SQLException {
+  private static User toUser(ResultSet row, StatementContext context) throws SQLException {
     return new User(
         row.getString("name"),
         Role.valueOf(row.getString("role")),
@@ -109,22 +112,17 @@ final class AccountStore {
 
   /// The user whom a provider calls by this subject.
   Optional<User> user(String provider, String subject) {
-    return database.read(handle ->
-        handle
-            .select(
-                "SELECT * FROM account_user WHERE provider = ? AND subject = ?", provider, subject)
-            .map((row, _) -> user(row))
-            .findOne());
+    return find(
+        AccountStore::toUser,
+        "SELECT * FROM account_user WHERE provider = ? AND subject = ?",
+        provider,
+        subject);
   }
 
   /// The hash of a user's password, if it has one.
   Optional<String> password(String user) {
-    return database
-        .read(handle ->
-            handle
-                .select("SELECT password FROM account_user WHERE name = ?", user)
-                .mapTo(String.class)
-                .findOne())
+    return find(
+            (row, _) -> row.getString(1), "SELECT password FROM account_user WHERE name = ?", user)
         .filter(hash -> !hash.equals(NO_PASSWORD));
   }
 
@@ -139,8 +137,7 @@ final class AccountStore {
   }
 
   private boolean add(User user, String password, @Nullable String subject) {
-    return database.write(handle ->
-        handle.execute(
+    return execute(
             "INSERT INTO account_user (name, role, password, created, provider, subject)"
                 + " VALUES (?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
             user.name(),
@@ -148,7 +145,7 @@ final class AccountStore {
             password,
             user.createdAt().toEpochMilli(),
             user.provider(),
-            subject))
+            subject)
         == 1;
   }
 
@@ -160,8 +157,7 @@ final class AccountStore {
   }
 
   void setRole(String user, Role role) {
-    database.write(handle ->
-        handle.execute("UPDATE account_user SET role = ? WHERE name = ?", role.name(), user));
+    execute("UPDATE account_user SET role = ? WHERE name = ?", role.name(), user);
   }
 
   void setDisabled(String user, boolean isDisabled) {
@@ -212,20 +208,17 @@ final class AccountStore {
   /// A session that has not ended and was used since `idleSince`. Its use is noted.
   Optional<Session> session(String hash, Instant now, Instant idleSince) {
     var found =
-        database.read(handle ->
-            handle
-                .select(
-                    "SELECT s.user, s.csrf, s.ends, s.seen, u.role FROM account_session s"
-                        + " LEFT JOIN account_user u ON u.name = s.user"
-                        + " WHERE s.hash = ? AND (u.disabled = 0 OR s.user = ?)"
-                        + " AND s.ends > ? AND s.seen > ?",
-                    hash,
-                    Accounts.OWNER,
-                    now.toEpochMilli(),
-                    idleSince.toEpochMilli())
-                .map((row, _) -> storedSession(row))
-                .findOne());
-    if (found.isPresent() && found.get().seen().plus(LAST_USE_INTERVAL).isBefore(now)) {
+        find(
+            AccountStore::toSession,
+            "SELECT s.user, s.csrf, s.ends, s.seen, u.role FROM account_session s"
+                + " LEFT JOIN account_user u ON u.name = s.user"
+                + " WHERE s.hash = ? AND (u.disabled = 0 OR s.user = ?)"
+                + " AND s.ends > ? AND s.seen > ?",
+            hash,
+            Accounts.OWNER,
+            now.toEpochMilli(),
+            idleSince.toEpochMilli());
+    if (found.isPresent() && isDue(found.get().seen(), now)) {
       noteUse(handle -> {
         noteUser(handle, found.get().session().user(), now);
         return handle.execute(
@@ -236,7 +229,8 @@ final class AccountStore {
   }
 
   /// The owner came by a link, and is no user of the table.
-  private static StoredSession storedSession(ResultSet row) throws SQLException {
+  private static StoredSession toSession(ResultSet row, StatementContext context)
+      throws SQLException {
     var role = row.getString("role");
     return new StoredSession(
         new Session(
@@ -261,29 +255,21 @@ final class AccountStore {
   }
 
   void removeSession(String hash) {
-    database.write(handle -> handle.execute("DELETE FROM account_session WHERE hash = ?", hash));
+    execute("DELETE FROM account_session WHERE hash = ?", hash);
   }
 
   // Links
 
   void addLink(String hash, Instant ends) {
-    database.write(handle ->
-        handle.execute("INSERT INTO account_link VALUES (?, ?)", hash, ends.toEpochMilli()));
+    execute("INSERT INTO account_link VALUES (?, ?)", hash, ends.toEpochMilli());
   }
 
   /// Consumes a link, and says whether it was valid. A wrong guess causes no write.
   boolean takeLink(String hash, Instant now) {
-    var isKnown =
-        database.read(handle ->
-            handle
-                    .select("SELECT count(*) FROM account_link WHERE hash = ?", hash)
-                    .mapTo(Integer.class)
-                    .one()
-                == 1);
-    return isKnown && remove(hash, now);
-  }
+    if (find((_, _) -> true, "SELECT 1 FROM account_link WHERE hash = ?", hash).isEmpty()) {
+      return false;
+    }
 
-  private boolean remove(String hash, Instant now) {
     return database.write(handle -> {
       handle.execute("DELETE FROM account_link WHERE ends <= ?", now.toEpochMilli());
       return handle.execute("DELETE FROM account_link WHERE hash = ?", hash) == 1;
@@ -293,14 +279,10 @@ final class AccountStore {
   // Tokens
 
   List<ApiToken> tokens() {
-    return database.read(handle ->
-        handle
-            .select("SELECT * FROM account_token ORDER BY created, id")
-            .map((row, _) -> token(row))
-            .list());
+    return list(AccountStore::toToken, "SELECT * FROM account_token ORDER BY created, id");
   }
 
-  private static ApiToken token(ResultSet row) throws SQLException {
+  private static ApiToken toToken(ResultSet row, StatementContext context) throws SQLException {
     return new ApiToken(
         row.getString("id"),
         row.getString("name"),
@@ -314,31 +296,27 @@ final class AccountStore {
 
   void addToken(String hash, ApiToken token) {
     var ends = token.expiresAt();
-    database.write(handle ->
-        handle.execute(
-            "INSERT INTO account_token (hash, id, name, role, created, author, ends, scopes)"
-                + " VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
-            hash,
-            token.id(),
-            token.name(),
-            token.role().name(),
-            token.createdAt().toEpochMilli(),
-            token.createdBy(),
-            ends == null ? null : ends.toEpochMilli(),
-            token.scopes().stream().map(Scope::path).collect(Collectors.joining("\n"))));
+    execute(
+        "INSERT INTO account_token (hash, id, name, role, created, author, ends, scopes)"
+            + " VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
+        hash,
+        token.id(),
+        token.name(),
+        token.role().name(),
+        token.createdAt().toEpochMilli(),
+        token.createdBy(),
+        ends == null ? null : ends.toEpochMilli(),
+        token.scopes().stream().map(Scope::path).collect(Collectors.joining("\n")));
   }
 
   /// A token that has not ended. Its use is noted.
   Optional<ApiToken> token(String hash, Instant now) {
     var found =
-        database.read(handle ->
-            handle
-                .select(
-                    "SELECT * FROM account_token WHERE hash = ? AND (ends IS NULL OR ends > ?)",
-                    hash,
-                    now.toEpochMilli())
-                .map((row, _) -> token(row))
-                .findOne());
+        find(
+            AccountStore::toToken,
+            "SELECT * FROM account_token WHERE hash = ? AND (ends IS NULL OR ends > ?)",
+            hash,
+            now.toEpochMilli());
     if (found.isPresent() && isDue(found.get().lastUsedAt(), now)) {
       noteUse(handle ->
           handle.execute(
@@ -352,7 +330,6 @@ final class AccountStore {
   }
 
   boolean removeToken(String id) {
-    return database.write(handle -> handle.execute("DELETE FROM account_token WHERE id = ?", id))
-        == 1;
+    return execute("DELETE FROM account_token WHERE id = ?", id) == 1;
   }
 }

@@ -40,7 +40,6 @@ public final class Accounts {
   private final AccountStore store;
   private final InstantSource clock;
   private final Passwords passwords;
-  private final Secrets secrets = new Secrets();
   private final LogInRateLimit rateLimit = new LogInRateLimit();
 
   private Accounts(AccountStore store, InstantSource clock, Passwords passwords) {
@@ -59,7 +58,7 @@ public final class Accounts {
 
   /// @param cost of hashing a password
   static Accounts open(Database database, InstantSource clock, int cost) throws StateException {
-    return new Accounts(AccountStore.open(database), clock, new Passwords(cost));
+    return new Accounts(new AccountStore(database), clock, new Passwords(cost));
   }
 
   // Users
@@ -234,12 +233,11 @@ public final class Accounts {
           "none of the groups of '%s' has a role here; ask an administrator for one"
               .formatted(identity.name()));
     }
-    return known.isPresent() ? logInKnownUser(known.get(), role) : logInNewUser(identity, role);
-  }
-
-  private LogIn logInKnownUser(User user, Role role) {
-    store.setRole(user.name(), role);
-    return enter(user, role, EXTERNAL_SESSION, now());
+    if (known.isEmpty()) {
+      return logInNewUser(identity, role);
+    }
+    store.setRole(known.get().name(), role);
+    return enter(known.get(), role, EXTERNAL_SESSION, now());
   }
 
   /// An existing user keeps the name; otherwise a provider that lets people choose names would
@@ -263,7 +261,7 @@ public final class Accounts {
   /// A one-time code that logs in [OWNER] within ten minutes. People may have to copy it in a URL,
   /// so it is half as long as other secrets; 128 bits cannot be guessed in that time.
   public String link() {
-    var code = secrets.next().substring(0, 32);
+    var code = Secrets.next().substring(0, 32);
     store.addLink(Secrets.hash(code), now().plus(LINK));
     return code;
   }
@@ -281,8 +279,8 @@ public final class Accounts {
   }
 
   private LogIn begin(String user, Role role, Duration lasts, Instant now) {
-    var secret = secrets.next();
-    var session = new Session(user, role, secrets.next(), now.plus(lasts));
+    var secret = Secrets.next();
+    var session = new Session(user, role, Secrets.next(), now.plus(lasts));
     store.addSession(Secrets.hash(secret), session, now);
     return new LogIn.Done(session, secret);
   }
@@ -328,7 +326,7 @@ public final class Accounts {
       throw new StorageException.InvalidArgument(
           "the token would have ended at %s already; give a later time".formatted(expiresAt));
     }
-    var secret = TOKEN_PREFIX + secrets.next();
+    var secret = TOKEN_PREFIX + Secrets.next();
     var hash = Secrets.hash(secret);
     var token =
         new ApiToken(

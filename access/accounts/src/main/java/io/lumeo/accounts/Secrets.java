@@ -9,18 +9,21 @@ import java.util.HexFormat;
 /// Generates and hashes random secrets.
 ///
 /// They have 256 random bits, so nobody can guess them from their hash and a fast one will do.
-final class Secrets {
+public final class Secrets {
   private static final int BITS = 256;
 
-  private final SecureRandom random = new SecureRandom();
+  private static final SecureRandom RANDOM = new SecureRandom();
 
-  String next() {
+  private Secrets() {}
+
+  /// A new secret, in hexadecimal.
+  public static String next() {
     var bytes = new byte[BITS / Byte.SIZE];
-    random.nextBytes(bytes);
+    RANDOM.nextBytes(bytes);
     return HexFormat.of().formatHex(bytes);
   }
 
-  /// What is kept in place of the secret.
+  /// The SHA-256 in hexadecimal, which is kept in place of a secret.
   static String hash(String secret) {
     try {
       var digest = MessageDigest.getInstance("SHA-256");

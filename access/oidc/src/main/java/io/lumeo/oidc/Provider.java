@@ -16,8 +16,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -50,8 +50,12 @@ public final class Provider {
   private final Client client;
   private final InstantSource clock;
   private final ProviderHttpClient http;
-  private final ReentrantLock lock = new ReentrantLock();
-  private @Nullable Found found;
+
+  /// The cached discovery or its failure, and when it expires.
+  private @Nullable Known known;
+
+  private @Nullable Unavailable failure;
+  private Instant expiresAt = Instant.MIN;
 
   public Provider(Client client, InstantSource clock) {
     this(client, clock, TIMEOUT);
@@ -126,14 +130,14 @@ public final class Provider {
     if (code == null) {
       throw new Refused("%s lets nobody in: %s".formatted(issuer(), shown(reply.error())));
     }
-    var known = find();
-    var response = redeem(code, attempt, back, known.endpoints());
+    var found = find();
+    var response = redeem(code, attempt, back, found.endpoints());
     if (!(response.get("id_token") instanceof String token)) {
       throw new Unavailable("%s gives no 'id_token' for a code".formatted(issuer()));
     }
-    var claims = new HashMap<>(known.tokens().check(token, attempt).getClaims());
+    var claims = new HashMap<>(found.tokens().check(token, attempt).getClaims());
     if (groups(claims).isEmpty()) {
-      fetchUserInfo(response, claims, known.endpoints()).forEach(claims::putIfAbsent);
+      fetchUserInfo(response, claims, found.endpoints()).forEach(claims::putIfAbsent);
     }
     return new Identity(String.valueOf(claims.get("sub")), name(claims), groups(claims), token);
   }
@@ -146,37 +150,24 @@ public final class Provider {
 
   // Discovery
 
-  /// A cached discovery or its failure.
-  private record Found(@Nullable Known known, @Nullable Unavailable failure, Instant until) {}
-
   private record Known(Endpoints endpoints, IdTokens tokens) {}
 
   /// One thread fetches and the others wait, so a hanging provider delays each only once.
-  private Known find() throws Unavailable {
-    lock.lock();
-    try {
-      if (found == null || !clock.instant().isBefore(found.until())) {
-        found = discover();
+  private synchronized Known find() throws Unavailable {
+    if (!clock.instant().isBefore(expiresAt)) {
+      try {
+        var endpoints = Endpoints.discover(client.issuer(), http);
+        known = new Known(endpoints, new IdTokens(client, endpoints.keys(), http, clock));
+        failure = null;
+      } catch (Unavailable e) {
+        failure = e;
       }
-      if (found.known() != null) {
-        return found.known();
-      }
-      throw new Unavailable(
-          found.failure() == null ? "" : String.valueOf(found.failure().getMessage()),
-          found.failure());
-    } finally {
-      lock.unlock();
+      expiresAt = clock.instant().plus(failure == null ? KEPT : FAILURE_KEPT);
     }
-  }
-
-  private Found discover() {
-    try {
-      var endpoints = Endpoints.discover(client.issuer(), http);
-      var tokens = new IdTokens(client, endpoints.keys(), http, clock);
-      return new Found(new Known(endpoints, tokens), null, clock.instant().plus(KEPT));
-    } catch (Unavailable e) {
-      return new Found(null, e, clock.instant().plus(FAILURE_KEPT));
+    if (failure != null) {
+      throw new Unavailable(String.valueOf(failure.getMessage()), failure);
     }
+    return Objects.requireNonNull(known);
   }
 
   // Token and UserInfo

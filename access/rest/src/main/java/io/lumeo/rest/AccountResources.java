@@ -11,6 +11,17 @@ import io.lumeo.accounts.Scope;
 import io.lumeo.accounts.Session;
 import io.lumeo.accounts.User;
 import io.lumeo.block.StorageException;
+import io.lumeo.rest.AccountBodies.LinkView;
+import io.lumeo.rest.AccountBodies.LogInRequest;
+import io.lumeo.rest.AccountBodies.PasswordChange;
+import io.lumeo.rest.AccountBodies.ProviderStart;
+import io.lumeo.rest.AccountBodies.ProviderView;
+import io.lumeo.rest.AccountBodies.SessionEnd;
+import io.lumeo.rest.AccountBodies.SessionView;
+import io.lumeo.rest.AccountBodies.TokenRequest;
+import io.lumeo.rest.AccountBodies.TokenView;
+import io.lumeo.rest.AccountBodies.UserChange;
+import io.lumeo.rest.AccountBodies.UserRequest;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -18,11 +29,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The REST routes for sessions, users and API tokens.
-final class AccountResources implements ResourceGroup {
+///
+/// @param provider by which people can log in too, or null
+/// @param all the routes of all groups
+record AccountResources(
+    Accounts accounts,
+    @Nullable ProviderLogIn provider,
+    String instance,
+    String version,
+    boolean isEncrypted,
+    List<Route> all)
+    implements ResourceGroup {
   private static final String SESSION = "/api/v1/session";
   private static final String PROVIDER = SESSION + "/provider";
   private static final String USERS = "/api/v1/users";
@@ -31,30 +51,6 @@ final class AccountResources implements ResourceGroup {
 
   /// As long as one may take to log in at a provider.
   private static final Duration ATTEMPT = Duration.ofMinutes(10);
-
-  private final Accounts accounts;
-  private final @Nullable ProviderLogIn provider;
-  private final String instance;
-  private final String version;
-  private final boolean isEncrypted;
-  private final Supplier<List<Route>> all;
-
-  /// @param provider by which people can log in too, or null
-  /// @param all the routes of all groups
-  AccountResources(
-      Accounts accounts,
-      @Nullable ProviderLogIn provider,
-      String instance,
-      String version,
-      boolean isEncrypted,
-      Supplier<List<Route>> all) {
-    this.accounts = accounts;
-    this.provider = provider;
-    this.instance = instance;
-    this.version = version;
-    this.isEncrypted = isEncrypted;
-    this.all = all;
-  }
 
   @Override
   public List<Route> routes() {
@@ -67,7 +63,7 @@ final class AccountResources implements ResourceGroup {
         Route.of("DELETE", SESSION, "logs out", this::logOut)
             .needs(Role.VIEWER)
             .giving(one(SessionEnd.class)),
-        Route.of("GET", PROVIDER, "by whom else people can log in", _ -> provider())
+        Route.of("GET", PROVIDER, "by whom else people can log in", _ -> providerName())
             .open()
             .giving(one(ProviderView.class)),
         Route.of("POST", PROVIDER, "begins to log in there", this::beginAtProvider)
@@ -111,14 +107,12 @@ final class AccountResources implements ResourceGroup {
 
   private Answer session(Call call) throws IOException {
     var caller = call.caller();
-    var secret = shown(call);
-    if (caller.via() == Caller.Via.SESSION && secret.isPresent()) {
-      var session = accounts.session(secret.get());
-      if (session.isPresent()) {
-        return Answer.ok(view(session.get()));
-      }
-    }
-    return Answer.ok(new SessionView(caller.name(), caller.role(), "", version, instance, null));
+    var session =
+        shown(call).filter(_ -> caller.via() == Caller.Via.SESSION).flatMap(accounts::session);
+    return Answer.ok(
+        session.isPresent()
+            ? view(session.get())
+            : new SessionView(caller.name(), caller.role(), "", version, instance, null));
   }
 
   private SessionView view(Session session) {
@@ -131,8 +125,8 @@ final class AccountResources implements ResourceGroup {
     return switch (attempt(request, call)) {
       case LogIn.Done(var session, var secret) ->
           Answer.ok(view(session))
-              .with("Set-Cookie", cookie(call).keep(secret))
-              .keeping(accountOf(session));
+              .with("Set-Cookie", cookie(call).keep(secret, Accounts.SESSION))
+              .keeping(new Entered(session.user(), session.role()));
       case LogIn.Refused() ->
           throw new HttpProblem(
               Problem.Kind.UNAUTHORIZED,
@@ -163,7 +157,7 @@ final class AccountResources implements ResourceGroup {
         : accounts.logIn(String.valueOf(link), address);
   }
 
-  private Answer provider() {
+  private Answer providerName() {
     return Answer.ok(new ProviderView(provider == null ? null : provider.name()));
   }
 
@@ -186,16 +180,12 @@ final class AccountResources implements ResourceGroup {
   /// Of a session, all that is no secret.
   private record Entered(String user, Role role) {}
 
-  private static Entered accountOf(Session session) {
-    return new Entered(session.user(), session.role());
-  }
-
   private Answer logOut(Call call) throws IOException {
     var secret = shown(call);
     secret.ifPresent(accounts::logOut);
     var elsewhere = secret.isPresent() ? elsewhere(secret.get(), call) : Optional.<URI>empty();
     return Answer.ok(new SessionEnd(elsewhere.map(URI::toString).orElse(null)))
-        .with("Set-Cookie", cookie(call).forget());
+        .with("Set-Cookie", cookie(call).keep("", Duration.ZERO));
   }
 
   /// Otherwise the provider would silently log in whoever sits there next.
@@ -294,7 +284,7 @@ final class AccountResources implements ResourceGroup {
   /// A slip of the pen would make a token that is for nothing.
   private Scope scope(String text) throws StorageException {
     var scope = Scope.of(text);
-    if (all.get().stream().noneMatch(route -> route.liesIn(scope))) {
+    if (all.stream().noneMatch(route -> route.liesIn(scope))) {
       throw new StorageException.InvalidArgument(
           "nothing here has the path '%s'; /api/v1/openapi.json has all there are".formatted(text));
     }

@@ -81,25 +81,22 @@ public record Answer(
     if (!(content instanceof Flowing(var source))) {
       return this;
     }
-    Source moved =
-        out ->
-            Workers.call(() -> {
-              source.writeTo(out);
-              return out;
-            });
-    return new Answer(status, mediaType, new Flowing(moved), kept, headers);
+    return writtenBy(out ->
+        Workers.call(() -> {
+          source.writeTo(out);
+          return out;
+        }));
   }
 
   /// The same; a long response ends when the caller loses access.
   Answer guardedBy(GuardedOutput.Guard guard) {
     return content instanceof Flowing(var source)
-        ? new Answer(
-            status,
-            mediaType,
-            new Flowing(out -> source.writeTo(new GuardedOutput(out, guard))),
-            kept,
-            headers)
+        ? writtenBy(out -> source.writeTo(new GuardedOutput(out, guard)))
         : this;
+  }
+
+  private Answer writtenBy(Source source) {
+    return new Answer(status, mediaType, new Flowing(source), kept, headers);
   }
 
   /// The same with one more header.

@@ -24,7 +24,11 @@ public interface Auditor {
   /// @param targets the paths of what is changed or made, and the uuid if there is one
   /// @throws IOException if it cannot be written down; the change is not made then
   default Ending begin(Caller caller, String verb, List<String> targets) throws IOException {
-    return Ending.withoutIntent(this);
+    return events -> {
+      for (var event : events) {
+        saw(event);
+      }
+    };
   }
 
   /// Counts a change of storage, which has recorded itself, towards the limits of its caller.
@@ -36,15 +40,6 @@ public interface Auditor {
     /// Records one event for each thing that was changed.
     ///
     /// @throws IOException if they cannot be written down
-    void saw(List<AuditEvent> deeds) throws IOException;
-
-    /// Passes each event to an auditor separately.
-    static Ending withoutIntent(Auditor auditor) {
-      return deeds -> {
-        for (var event : deeds) {
-          auditor.saw(event);
-        }
-      };
-    }
+    void saw(List<AuditEvent> events) throws IOException;
   }
 }

@@ -15,25 +15,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A foreign page can point any name here (DNS rebinding) and make the browser send a cookie
 /// (CSRF); it cannot put our name into `Host`, nor know the token that a change needs.
-final class Authenticator {
+///
+/// @param hosts by which this server may be called, in lower case
+/// @param token of its owner
+/// @param accounts of others, if there can be any
+record Authenticator(Set<String> hosts, Token token, @Nullable Accounts accounts) {
   static final String CSRF = "X-CSRF-Token";
 
   /// A request to an IP address cannot be DNS rebinding.
   private static final Pattern ADDRESS =
       Pattern.compile("\\d{1,3}(?:\\.\\d{1,3}){3}|\\[[0-9a-f:.]+]");
-
-  private final Set<String> hosts;
-  private final Token token;
-  private final @Nullable Accounts accounts;
-
-  /// @param hosts by which this server may be called, in lower case
-  /// @param token of its owner
-  /// @param accounts of others, if there can be any
-  Authenticator(Set<String> hosts, Token token, @Nullable Accounts accounts) {
-    this.hosts = hosts;
-    this.token = token;
-    this.accounts = accounts;
-  }
 
   /// Rejects a foreign host name or a cross-site request.
   void checkWay(Request request) throws HttpProblem {

@@ -47,16 +47,15 @@ final class Bulkheads {
 
   private record Key(Caller.Via via, String account, Lane lane) {}
 
-  /// Runs `action` for a call of `route`.
+  /// Has a worker answer a call that changes nothing.
   ///
   /// @throws HttpProblem if the deadline passes while it waits for a slot, or while it runs
-  Answer answer(Route route, Call call, Exchange exchange, Route.Action action) throws IOException {
-    long endNanos = System.nanoTime() + route.deadline().toNanos();
+  Answer answer(Route route, Call call, Exchange exchange) throws IOException {
+    long endNanos = System.nanoTime() + route.deadline.toNanos();
     var lane = route.method().equals("GET") ? Lane.READ : Lane.COMPUTATION;
-    var leave = enter(route, call.caller(), lane);
-    exchange.onClose(leave);
+    var leave = enter(route, call.caller(), lane, exchange);
     var progress = new Cancellable(call.progress());
-    var task = Workers.start(() -> action.answer(call.watchedBy(progress)), leave);
+    var task = Workers.start(() -> EntityTag.tagged(route, call.watchedBy(progress)), leave);
     try {
       return task.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS).writtenByWorker();
     } catch (ExecutionException e) {
@@ -67,7 +66,7 @@ final class Bulkheads {
       throw new HttpProblem(
           Problem.Kind.DEADLINE_EXCEEDED,
           "%s %s was not done within %d s and was given up; ask for less, or try again later"
-              .formatted(route.method(), route.template(), route.deadline().toSeconds()));
+              .formatted(route.method(), route.template(), route.deadline.toSeconds()));
     } finally {
       progress.cancel();
       task.cancel(true);
@@ -78,8 +77,7 @@ final class Bulkheads {
   Answer change(
       Route route, Caller caller, Exchange exchange, PendingAnswer pending, Callable<Answer> change)
       throws IOException {
-    var leave = enter(route, caller, Lane.CHANGE);
-    exchange.onClose(leave);
+    var leave = enter(route, caller, Lane.CHANGE, exchange);
     var over = new CountDownLatch(1);
     changes.put(pending, over);
     Runnable ended =
@@ -107,9 +105,9 @@ final class Bulkheads {
     }
   }
 
-  /// Takes a slot. It is free again when both the worker and the exchange have run what is
-  /// returned.
-  private Runnable enter(Route route, Caller caller, Lane lane) throws IOException {
+  /// Takes a slot. It is free again when the exchange is closed and the worker has run the result.
+  private Runnable enter(Route route, Caller caller, Lane lane, Exchange exchange)
+      throws IOException {
     var key = new Key(caller.via(), caller.name(), lane);
     int most =
         switch (lane) {
@@ -119,7 +117,7 @@ final class Bulkheads {
         };
     var free = slots.computeIfAbsent(key, _ -> new Semaphore(most, true));
     try {
-      if (!free.tryAcquire(route.deadline().toNanos(), TimeUnit.NANOSECONDS)) {
+      if (!free.tryAcquire(route.deadline.toNanos(), TimeUnit.NANOSECONDS)) {
         throw new HttpProblem(
             Problem.Kind.TOO_MANY,
             "%s has %d such requests under way; read their responses, then ask again"
@@ -131,11 +129,14 @@ final class Bulkheads {
       throw Workers.stopping();
     }
     var holders = new AtomicInteger(2);
-    return () -> {
-      if (holders.decrementAndGet() == 0) {
-        free.release();
-      }
-    };
+    Runnable leave =
+        () -> {
+          if (holders.decrementAndGet() == 0) {
+            free.release();
+          }
+        };
+    exchange.onClose(leave);
+    return leave;
   }
 
   /// Stops work that was given up, and keeps it from writing to a response that is no longer its

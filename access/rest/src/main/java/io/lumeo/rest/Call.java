@@ -6,6 +6,8 @@ import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
 import io.lumeo.thin.Progress;
 import java.io.IOException;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -27,7 +29,6 @@ public record Call(
     Body body,
     Progress progress,
     AtomicBoolean isRecorded) {
-
   Call(
       Caller caller,
       Map<String, String> path,
@@ -71,8 +72,8 @@ public record Call(
   /// Links the request's task to its plan, so that recovering the plan after a crash ends the task
   /// too.
   public void isDoneBy(String plan) {
-    if (progress instanceof Tasks.Errand errand) {
-      errand.isDoneBy(plan);
+    if (progress instanceof Tasks.Running task) {
+      task.isDoneBy(plan);
     }
   }
 
@@ -104,5 +105,41 @@ public record Call(
           throw new StorageException.InvalidArgument(
               "query parameter '" + name + "' must be true or false");
     };
+  }
+
+  /// A query parameter that is a whole number, if it is given.
+  public Optional<Long> number(String name) throws StorageException {
+    var text = query(name);
+    if (text.isPresent() && !text.get().matches("\\d{1,18}")) {
+      throw new StorageException.InvalidArgument(
+          "query parameter '%s' is a whole number, not '%s'".formatted(name, text.get()));
+    }
+    return text.map(Long::valueOf);
+  }
+
+  /// A query parameter from 1 to `most`, if it is given.
+  public Optional<Integer> count(String name, int most) throws StorageException {
+    var text = query(name);
+    if (text.isPresent()
+        && (!text.get().matches("[1-9]\\d{0,8}") || Integer.parseInt(text.get()) > most)) {
+      throw new StorageException.InvalidArgument(
+          "query parameter '%s' must be a whole number from 1 to %d".formatted(name, most));
+    }
+    return text.map(Integer::valueOf);
+  }
+
+  /// A query parameter that names a constant of an enum, if it is given.
+  ///
+  /// @param refusal the message for another word, with `%s` for that word and for the choices
+  public <E extends Enum<E>> Optional<E> word(String name, Class<E> type, String refusal)
+      throws StorageException {
+    var constants = new LinkedHashMap<String, E>();
+    EnumSet.allOf(type).forEach(constant -> constants.put(Records.word(constant), constant));
+    var word = query(name);
+    if (word.isPresent() && !constants.containsKey(word.get())) {
+      throw new StorageException.InvalidArgument(
+          refusal.formatted(word.get(), String.join(", ", constants.keySet())));
+    }
+    return word.flatMap(known -> Optional.ofNullable(constants.get(known)));
   }
 }

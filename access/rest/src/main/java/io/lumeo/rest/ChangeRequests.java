@@ -3,9 +3,9 @@ package io.lumeo.rest;
 import io.lumeo.accounts.Caller;
 import io.lumeo.accounts.Role;
 import io.lumeo.block.StorageException;
+import io.lumeo.storage.Json;
 import io.lumeo.storage.Sha256;
 import io.lumeo.thin.Progress;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -23,7 +23,7 @@ final class ChangeRequests {
   private static final int LOCKS = 64;
 
   private final Router router;
-  private final RequestAudit audit;
+  private final Auditor auditor;
   private final @Nullable Tasks tasks;
   private final @Nullable IdempotencyCache replies;
   private final Bulkheads bulkheads;
@@ -39,7 +39,7 @@ final class ChangeRequests {
       @Nullable IdempotencyCache replies,
       Bulkheads bulkheads) {
     this.router = router;
-    this.audit = new RequestAudit(auditor);
+    this.auditor = auditor;
     this.tasks = tasks;
     this.replies = replies;
     this.bulkheads = bulkheads;
@@ -56,8 +56,8 @@ final class ChangeRequests {
   /// On a worker, and within the route's deadline. Logging in has limits of its own, and nothing
   /// may keep somebody from logging out.
   Answer make(Route route, Call call, Request request) throws IOException {
-    audit.admit(route, request, call.caller());
-    if (route.role() == null || Verb.of(route).equals(AuditEvent.LOG_OUT)) {
+    new RequestAudit(auditor, route, request, call.caller()).admit();
+    if (route.role == null || Verb.of(route).equals(AuditEvent.LOG_OUT)) {
       return once(route, call, request, Start.ALWAYS);
     }
     request.body().raw(); // no worker, lock or intent waits for a client that sends slowly
@@ -72,8 +72,8 @@ final class ChangeRequests {
 
   private Answer once(Route route, Call call, Request request, Start start) throws IOException {
     var key = call.headers().find("Idempotency-Key");
-    if (key.isEmpty() || route.role() == null) {
-      return soonOrNow(route, call, request, start);
+    if (key.isEmpty() || route.role == null) {
+      return asTaskOrNow(route, call, request, start);
     }
     if (replies == null) {
       throw new StorageException.Unsupported(
@@ -86,25 +86,21 @@ final class ChangeRequests {
         // A caller whose rights changed, or who only has the same name, gets no cached answer.
         "%s %s %s %s".formatted(caller.via(), caller.name(), caller.role(), caller.scopes()),
         fingerprint(request),
-        () -> soonOrNow(route, call, request, start));
+        () -> asTaskOrNow(route, call, request, start));
   }
 
   private static String fingerprint(Request request) throws IOException {
-    var text = new ByteArrayOutputStream();
-    text.writeBytes(
-        "%s %s %s\n"
-            .formatted(request.method(), request.rawPath(), new TreeMap<>(request.query()))
-            .getBytes(StandardCharsets.UTF_8));
-    text.writeBytes(request.body().raw());
-    return Sha256.hex(text.toByteArray());
+    var head =
+        "%s %s %s\n".formatted(request.method(), request.rawPath(), new TreeMap<>(request.query()));
+    return Sha256.hex(head + new String(request.body().raw(), StandardCharsets.UTF_8));
   }
 
   /// As a task, if the caller would rather not wait.
-  private Answer soonOrNow(Route route, Call call, Request request, Start start)
+  private Answer asTaskOrNow(Route route, Call call, Request request, Start start)
       throws IOException {
-    var isAsked = request.header("Prefer").contains("respond-async") && route.role() != null;
+    var isAsked = request.header("Prefer").contains("respond-async") && route.role != null;
     if (tasks == null || !isAsked) {
-      return inTurn(route, call, request, start);
+      return serialized(route, call, request, start);
     }
     request.body().raw(); // while the client still sends it
     start.allow();
@@ -112,30 +108,30 @@ final class ChangeRequests {
     var task =
         tasks.start(
             call.caller(),
-            route.summary() + ": " + object,
+            route.summary + ": " + object,
             Verb.of(route),
             object,
             progress -> {
-              var answer = inTurn(route, call.watchedBy(progress), request, Start.ALWAYS);
+              var answer = serialized(route, call.watchedBy(progress), request, Start.ALWAYS);
               // Everybody sees tasks.
-              return route.role() == Role.ADMINISTRATOR ? null : answer.keptTree();
+              return route.role == Role.ADMINISTRATOR ? null : answer.keptTree();
             });
     return Answer.accepted(TaskResources.TASKS + "/" + task.id(), task);
   }
 
   /// Field updates are serialized per object, or two could both match the same version. Other
   /// changes may take long, and wait only if they name a version.
-  private Answer inTurn(Route route, Call call, Request request, Start start) throws IOException {
-    var match = call.headers().find("If-Match");
-    if (match.isEmpty() && !route.isUpdate()) {
-      return witnessed(route, call, request, match, start);
+  private Answer serialized(Route route, Call call, Request request, Start start)
+      throws IOException {
+    if (call.headers().find("If-Match").isEmpty() && !route.isUpdate()) {
+      return audited(route, call, request, start);
     }
     request.body().raw(); // or whoever sends slowly would keep the others waiting
     var object = identity(route, request, call.caller());
     var lock = locks.get(Math.floorMod(object.hashCode(), LOCKS));
     awaitTurn(lock, route);
     try {
-      return witnessed(route, call, request, match, start);
+      return audited(route, call, request, start);
     } finally {
       lock.unlock();
     }
@@ -143,16 +139,15 @@ final class ChangeRequests {
 
   /// The same however the path is written, and whether it has a name or a uuid.
   private Object identity(Route route, Request request, Caller caller) throws StorageException {
-    return route.isStorageChange()
-            && look(route, request, caller).tree() instanceof Map<?, ?> fields
-            && fields.get("uuid") instanceof String uuid
+    return route.isStorageChange
+            && Json.at(look(route, request, caller).tree(), "uuid") instanceof String uuid
         ? uuid
         : Router.decode(route.pathOfObject(request.rawPath()));
   }
 
   private static void awaitTurn(ReentrantLock lock, Route route) throws IOException {
     try {
-      if (!lock.tryLock(route.deadline().toNanos(), TimeUnit.NANOSECONDS)) {
+      if (!lock.tryLock(route.deadline.toNanos(), TimeUnit.NANOSECONDS)) {
         throw PendingAnswer.notBegun(route);
       }
     } catch (InterruptedException _) {
@@ -160,40 +155,31 @@ final class ChangeRequests {
     }
   }
 
-  private Answer witnessed(
-      Route route, Call call, Request request, Optional<String> match, Start start)
-      throws IOException {
-    var event = audit.begin(route, request, call.caller());
+  private Answer audited(Route route, Call call, Request request, Start start) throws IOException {
+    var match = call.headers().find("If-Match");
+    var audit = new RequestAudit(auditor, route, request, call.caller());
     try {
-      var isNeeded = match.isPresent() || !route.isStorageChange();
+      var isNeeded = match.isPresent() || !route.isStorageChange;
       var before = isNeeded ? look(route, request, call.caller()) : Look.NOTHING;
       if (match.isPresent()) {
         requireVersion(match.get(), before, request);
       }
-      requireSomethingToDelete(route, before);
+      if (before.absence() != null && route.method().equals("DELETE")) {
+        throw before.absence(); // before an intent takes room
+      }
       start.allow();
-      if (route.isStorageChange()) {
-        var answer = route.action().answer(call);
-        event.doneElsewhere();
+      if (route.isStorageChange) {
+        var answer = route.answer(call);
+        audit.doneElsewhere();
         return answer;
       }
-      event.intend(before.tree());
-      var answer = route.action().answer(call);
-      event.done(answer, before.tree(), look(route, request, call.caller()).tree());
+      audit.intend(before.tree());
+      var answer = route.answer(call);
+      audit.done(answer, before.tree(), look(route, request, call.caller()).tree());
       return answer;
     } catch (IOException | RuntimeException e) {
-      if (call.isRecorded().get()) {
-        event.recordedElsewhere();
-      }
-      event.failed(e);
+      audit.failed(e, call.isRecorded().get());
       throw e;
-    }
-  }
-
-  /// Refuses before an intent takes room.
-  private static void requireSomethingToDelete(Route route, Look now) throws StorageException {
-    if (now.absence() != null && route.method().equals("DELETE")) {
-      throw now.absence();
     }
   }
 
@@ -219,19 +205,24 @@ final class ChangeRequests {
   /// Reads the object of a change, if it has one. A failure is ignored here: the change itself will
   /// report it.
   private Look look(Route route, Request request, Caller caller) {
-    return route.hasObject() ? look(route.pathOfObject(request.rawPath()), caller) : Look.NOTHING;
-  }
-
-  private Look look(String rawPath, Caller caller) {
     try {
-      var found = router.find("GET", rawPath);
-      if (!(found instanceof Router.Found.Resource(var get, var named))) {
+      var get =
+          route.hasObject()
+              ? router.find("GET", route.pathOfObject(request.rawPath())).orElse(null)
+              : null;
+      if (get == null) {
         return Look.NOTHING;
       }
-      var body = ReceivedBody.none();
-      var call = new Call(caller, named, Map.of(), _ -> Optional.empty(), body, Progress.NONE);
-      var tree = get.action().answer(call).keptTree();
-      return new Look(tree, EntityTag.of(get, tree), null);
+      var call =
+          new Call(
+              caller,
+              get.path(),
+              Map.of(),
+              _ -> Optional.empty(),
+              () -> new byte[0],
+              Progress.NONE);
+      var tree = get.route().answer(call).keptTree();
+      return new Look(tree, EntityTag.of(get.route(), tree), null);
     } catch (StorageException.NotFound absence) {
       return new Look(null, Optional.empty(), absence);
     } catch (IOException e) {

@@ -18,10 +18,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /// Bounds the open connections: those of an address until somebody authenticates on them, and from
-/// then on those of that account.
+/// then on those of that account. Also bounds the time of their transfers.
 ///
 /// Each connection takes memory of the process that also serves the volumes. A client over its
 /// limit loses its own oldest connection, so idle clients lock nobody out.
@@ -41,6 +45,10 @@ final class ConnectionLimits implements SocketOptions {
   private final Set<InetAddress> proxies;
   private final SequencedMap<Ends, Connection> connections = new LinkedHashMap<>();
 
+  private final ScheduledThreadPoolExecutor timer =
+      new ScheduledThreadPoolExecutor(
+          1, Thread.ofPlatform().daemon().name("transfer-deadline").factory());
+
   /// The identity of a connection.
   record Ends(SocketAddress local, SocketAddress remote) {}
 
@@ -51,9 +59,12 @@ final class ConnectionLimits implements SocketOptions {
   ConnectionLimits(HttpLimits limits, Set<InetAddress> proxies) {
     this.limits = limits;
     this.proxies = proxies;
+    timer.setRemoveOnCancelPolicy(true);
+    // Once the server has stopped, no connection is left to close.
+    timer.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
   }
 
-  /// Somebody comes.
+  /// Called for each accepted connection.
   @Override
   public void configureSocket(SocketChannel channel) {
     USUAL.configureSocket(channel);
@@ -104,8 +115,15 @@ final class ConnectionLimits implements SocketOptions {
         .forEach(this::close);
   }
 
+  /// Closes a connection if a transfer on it takes too long, unless the result is cancelled first.
+  /// A socket has no time limit for a client that stopped reading, or a body that trickles in.
+  Future<?> closeAfterTimeout(Ends ends) {
+    return timer.schedule(
+        () -> close(ends), limits.transferTimeout().toNanos(), TimeUnit.NANOSECONDS);
+  }
+
   /// Closes a connection; whoever is reading or writing it fails.
-  synchronized void close(Ends ends) {
+  private synchronized void close(Ends ends) {
     var connection = connections.remove(ends);
     if (connection != null) {
       try {
@@ -119,6 +137,7 @@ final class ConnectionLimits implements SocketOptions {
   /// Closes what is still open.
   synchronized void closeAll() {
     keep(0, _ -> true);
+    timer.shutdownNow();
   }
 
   @Override

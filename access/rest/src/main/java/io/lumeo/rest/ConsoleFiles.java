@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// Serves the web console's files from the class path.
 ///
@@ -96,15 +97,12 @@ final class ConsoleFiles {
   }
 
   private synchronized Optional<byte[]> read(String name) {
-    if (!shared.containsKey(name)) {
-      load(name).ifPresent(bytes -> shared.put(name, bytes));
-    }
-    return Optional.ofNullable(shared.get(name));
+    return Optional.ofNullable(shared.computeIfAbsent(name, this::load));
   }
 
-  private Optional<byte[]> load(String name) {
+  private byte @Nullable [] load(String name) {
     try (var in = files.getResourceAsStream(ROOT + name)) {
-      return in == null ? Optional.empty() : Optional.of(in.readAllBytes());
+      return in == null ? null : in.readAllBytes();
     } catch (IOException e) {
       throw new UncheckedIOException("the console's " + name + " cannot be read", e);
     }

@@ -8,8 +8,6 @@ import org.jspecify.annotations.Nullable;
 
 /// A field-by-field diff of two versions of an object, as text.
 public record Difference(Map<String, String> before, Map<String, String> after) {
-  static final Difference NONE = new Difference(Map.of(), Map.of());
-
   private static final int LONGEST = 500;
 
   /// Compares them.

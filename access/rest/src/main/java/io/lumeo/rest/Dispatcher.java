@@ -6,11 +6,15 @@ import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.util.Map;
 import java.util.regex.Pattern;
 
 /// Authenticates, routes and runs requests, independently of the web server.
-final class Dispatcher {
+record Dispatcher(
+    Authenticator authenticator,
+    Router router,
+    ChangeRequests changes,
+    ConsoleFiles console,
+    Bulkheads bulkheads) {
   /// What is not of the console.
   private static final Pattern RESOURCE = Pattern.compile("/(?:api|metrics|health|debug)(?:/.*)?");
 
@@ -19,25 +23,6 @@ final class Dispatcher {
       Pattern.compile("/api/v1/((?:pools|volumes|snapshots|exports)(?:/.*)?)");
 
   private static final Logger LOG = System.getLogger(Dispatcher.class.getName());
-
-  private final Authenticator authenticator;
-  private final Router router;
-  private final ChangeRequests changes;
-  private final ConsoleFiles console;
-  private final Bulkheads bulkheads;
-
-  Dispatcher(
-      Authenticator authenticator,
-      Router router,
-      ChangeRequests changes,
-      ConsoleFiles console,
-      Bulkheads bulkheads) {
-    this.authenticator = authenticator;
-    this.router = router;
-    this.changes = changes;
-    this.console = console;
-    this.bulkheads = bulkheads;
-  }
 
   /// Whatever happens, there is an answer.
   Answer answer(Request request, Progress progress) {
@@ -63,30 +48,30 @@ final class Dispatcher {
 
   /// An unauthorized caller learns nothing of what exists.
   private Answer resource(Request request, Progress progress) throws IOException {
-    var found = router.find(request.method(), request.rawPath());
-    var isOpen = found instanceof Router.Found.Resource(var route, _) && route.role() == null;
+    var match = router.find(request.method(), request.rawPath()).orElse(null);
+    var isOpen = match != null && match.route().role == null;
     var caller = isOpen ? Caller.nobody(request.address()) : authenticator.identify(request);
     if (isOpen) {
       request.body().isOfStranger();
     } else {
       request.exchange().authenticated(caller);
     }
-    return switch (found) {
-      case Router.Found.Resource(var asked, var named) ->
-          resource(request, asked, call(request, caller, named, progress));
-      case Router.Found.OtherMethods(var allowed) -> throw otherMethods(request, allowed);
-      case Router.Found.Nothing() -> throw nothing(request);
-    };
-  }
-
-  private static Call call(
-      Request request, Caller caller, Map<String, String> named, Progress progress) {
-    return new Call(caller, named, request.query(), request.headers(), request.body(), progress);
+    if (match == null) {
+      var allowed = router.methods(request.rawPath());
+      throw allowed.isEmpty()
+          ? nothing(request)
+          : otherMethods(request, String.join(", ", allowed));
+    }
+    return resource(
+        request,
+        match.route(),
+        new Call(
+            caller, match.path(), request.query(), request.headers(), request.body(), progress));
   }
 
   private Answer resource(Request request, Route route, Call call) throws IOException {
     refuseUnknown(request, route);
-    if (route.isChange() && !isRehearsal(route, call)) {
+    if (route.isChange && !isDryRun(route, call)) {
       return changes.make(route, call, request);
     }
     route.admit(call.caller(), request.rawPath());
@@ -96,31 +81,23 @@ final class Dispatcher {
 
   /// Public responses are small and ready, and events are shared: neither needs a slot.
   private Answer read(Request request, Route route, Call call) throws IOException {
-    if (route.role() == null || route.gives().equals(Shape.other(EventStream.MEDIA_TYPE))) {
-      return tagged(route, call);
+    if (route.role == null || route.gives.equals(new Shape.Other(Events.MEDIA_TYPE))) {
+      return EntityTag.tagged(route, call);
     }
     if (request.isChange()) {
       request.body().raw(); // no worker waits for a client that sends slowly
     }
-    return bulkheads.answer(route, call, request.exchange(), asked -> tagged(route, asked));
+    return bulkheads.answer(route, call, request.exchange());
   }
 
-  private static Answer tagged(Route route, Call call) throws IOException {
-    var answer = route.action().answer(call);
-    return route.gives() instanceof Shape.One && !route.isChange()
-        ? EntityTag.of(route, answer).map(tag -> answer.with("ETag", tag)).orElse(answer)
-        : answer;
-  }
-
-  /// Whether it is only asked what would be done: that changes nothing, and is not written down as
-  /// if it had.
-  private static boolean isRehearsal(Route route, Call call) throws StorageException {
-    return route.queries().containsKey(Route.DRY_RUN) && call.flag(Route.DRY_RUN);
+  /// A dry run changes nothing, so it is not audited as a change.
+  private static boolean isDryRun(Route route, Call call) throws StorageException {
+    return route.queries.containsKey(Route.DRY_RUN) && call.flag(Route.DRY_RUN);
   }
 
   private static void refuseUnknown(Request request, Route route) throws StorageException {
     for (var name : request.query().keySet()) {
-      if (!route.queries().containsKey(name)) {
+      if (!route.queries.containsKey(name)) {
         throw new StorageException.InvalidArgument(
             "query parameter '%s' is not known to %s".formatted(name, route.template()));
       }

@@ -1,10 +1,10 @@
 package io.lumeo.rest;
 
-import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Sha256;
-import java.util.ArrayList;
+import java.io.IOException;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -14,25 +14,23 @@ import org.jspecify.annotations.Nullable;
 final class EntityTag {
   private EntityTag() {}
 
-  /// The version in an answer to a GET; empty when that is no object.
-  ///
-  /// @param route that answered
-  static Optional<String> of(Route route, Answer answer) throws InvalidJson {
-    return answer.status() == 200 ? of(route, answer.keptTree()) : Optional.empty();
+  /// Answers a call that changes nothing, with an ETag if the response is one object.
+  static Answer tagged(Route route, Call call) throws IOException {
+    var answer = route.answer(call);
+    return route.gives instanceof Shape.One && !route.isChange && answer.status() == 200
+        ? of(route, answer.keptTree()).map(tag -> answer.with("ETag", tag)).orElse(answer)
+        : answer;
   }
 
   static Optional<String> of(Route route, @Nullable Object tree) {
     if (!(tree instanceof Map<?, ?> object)) {
       return Optional.empty();
     }
-    var values = new ArrayList<@Nullable Object>();
-    if (route.versionedBy().isEmpty()) {
-      values.add(object);
-    }
-    for (var field : route.versionedBy()) {
-      values.add(object.get(field));
-    }
-    return Optional.of("\"" + Sha256.hex(Json.write(values)).substring(0, 24) + "\"");
+    var values =
+        route.versionedBy.isEmpty()
+            ? List.of(object)
+            : route.versionedBy.stream().map(object::get).toList();
+    return Optional.of("\"" + Sha256.hex(Json.text(values)).substring(0, 24) + "\"");
   }
 
   /// Whether an `If-Match` header names this version.

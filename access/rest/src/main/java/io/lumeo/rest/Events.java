@@ -1,28 +1,43 @@
 package io.lumeo.rest;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/// The event bus: each change publishes the new state, and all subscribers get it in the same
-/// order.
+/// The event bus, sent as server-sent events: each change publishes the new state, and all
+/// subscribers get it in the same order.
 ///
 /// The latest events are buffered, so a subscriber can resume after a lost connection. There is no
-/// queue per subscriber: one that falls behind the buffer is told to start over. Safe for use by
-/// several threads.
+/// queue per subscriber: one that has missed events gets `reset`, and must read its state again.
+/// Safe for use by several threads.
 public final class Events implements AutoCloseable {
-  public Events() {}
+  static final String MEDIA_TYPE = "text/event-stream";
+
+  private static final int MOST_KEPT = 1024;
+
+  /// An idle stream sends a comment this often, as a keep-alive.
+  private static final Duration HEARTBEAT = Duration.ofSeconds(15);
+
+  /// A subscriber reconnects by itself, and is authorized again then.
+  private static final Duration LONGEST_STREAM = Duration.ofMinutes(10);
+
+  /// Names this run: a number of an earlier one means nothing here.
+  private final String run = Long.toString(System.currentTimeMillis(), Character.MAX_RADIX);
+
+  private final ArrayDeque<Event> kept = new ArrayDeque<>();
+  private final AtomicInteger watchers = new AtomicInteger();
+  private long published;
+  private boolean isClosed;
 
   /// What an event is about.
   public enum Type {
@@ -34,48 +49,25 @@ public final class Events implements AutoCloseable {
     SYSTEM
   }
 
-  private static final int MOST_KEPT = 1024;
-
-  /// Names this run: a number of an earlier one means nothing here.
-  private final String run = Long.toString(System.currentTimeMillis(), Character.MAX_RADIX);
-
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition changed = lock.newCondition();
-  private final ArrayDeque<Event> kept = new ArrayDeque<>();
-  private final AtomicInteger watchers = new AtomicInteger();
-  private long published;
-  private boolean isClosed;
-
-  /// One server-sent event, encoded once for all subscribers. Never compared, so the array does no
-  /// harm.
+  /// One event, encoded once for all subscribers. Never compared, so the array does no harm.
   @SuppressWarnings("ArrayRecordComponent")
-  record Event(long number, byte[] text) {}
+  private record Event(long number, byte[] text) {}
 
-  /// What a watcher is to send next.
-  ///
-  /// @param events that came, in order; none when nothing came in time
-  /// @param isBroken whether there were others before them that are no longer kept
-  record Next(List<Event> events, boolean isBroken) {}
-
-  /// Who is gone, as an event tells it.
+  /// The event of a deleted object.
   private record Gone(String name, boolean gone) {}
+
+  public Events() {}
 
   /// Publishes the state of `object`, as its GET shows it.
   public void publish(Type type, Object object) {
-    // JSON on one line needs no more care: it has no line breaks.
-    var data = Json.text(object);
-    lock.lock();
-    try {
+    var data = Json.text(object); // needs no escaping: it has no line breaks
+    synchronized (this) {
       published++;
-      var text =
-          "id: %s\nevent: %s\ndata: %s\n\n".formatted(id(published), Records.word(type), data);
-      kept.addLast(new Event(published, text.getBytes(StandardCharsets.UTF_8)));
+      kept.addLast(new Event(published, encode(published, Records.word(type), data)));
       if (kept.size() > MOST_KEPT) {
         kept.removeFirst();
       }
-      changed.signalAll();
-    } finally {
-      lock.unlock();
+      notifyAll();
     }
   }
 
@@ -84,53 +76,63 @@ public final class Events implements AutoCloseable {
     publish(type, new Gone(name, true));
   }
 
-  /// Sends what comes to one watcher, until it is gone or this is closed.
+  private byte[] encode(long number, String name, String data) {
+    return "id: %s\nevent: %s\ndata: %s\n\n".formatted(id(number), name, data).getBytes(UTF_8);
+  }
+
+  /// Sends events to one subscriber, for a while or until this is closed.
   ///
   /// @param seen the id of the last event that it knows
+  /// @throws IOException when the subscriber is gone
   void stream(Optional<String> seen, OutputStream out) throws IOException {
     watchers.incrementAndGet();
     try {
-      new EventStream(this, out).run(seen);
+      var known = seen.flatMap(this::number);
+      long last = known.orElseGet(this::latest);
+      out.write("retry: 2000\n\n".getBytes(UTF_8));
+      if (seen.isPresent() && known.isEmpty()) {
+        out.write(encode(last, "reset", "{}"));
+      }
+      out.flush();
+      follow(last, out);
+    } catch (InterruptedException _) {
+      throw Workers.stopping();
     } finally {
       watchers.decrementAndGet();
     }
   }
 
-  /// How many watch now.
-  int watchers() {
-    return watchers.get();
+  private void follow(long seen, OutputStream out) throws IOException, InterruptedException {
+    long endNanos = System.nanoTime() + LONGEST_STREAM.toNanos();
+    long last = seen;
+    for (var next = after(last); next != null && System.nanoTime() < endNanos; next = after(last)) {
+      if (next.isEmpty()) {
+        out.write(":\n\n".getBytes(UTF_8));
+      } else if (next.getFirst().number() > last + 1) {
+        out.write(encode(last, "reset", "{}"));
+      }
+      for (var event : next) {
+        out.write(event.text());
+        last = event.number();
+      }
+      out.flush();
+    }
   }
 
-  /// What came after `number`, or what comes within `wait`; null when nothing will come any more.
-  @Nullable Next after(long number, Duration wait) throws InterruptedIOException {
-    lock.lock();
-    try {
-      long left = wait.toNanos();
-      while (published == number && !isClosed && left > 0) {
-        left = changed.awaitNanos(left);
-      }
-      if (isClosed) {
-        return null;
-      }
-      var events =
-          kept.reversed().stream().takeWhile(event -> event.number() > number).toList().reversed();
-      return new Next(events, !events.isEmpty() && events.getFirst().number() > number + 1);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("stopped while waiting for events");
-    } finally {
-      lock.unlock();
+  /// The events after `number`, waiting a heartbeat at most for one; null once this is closed.
+  private synchronized @Nullable List<Event> after(long number) throws InterruptedException {
+    long endNanos = System.nanoTime() + HEARTBEAT.toNanos();
+    while (published == number && !isClosed && System.nanoTime() < endNanos) {
+      TimeUnit.NANOSECONDS.timedWait(this, endNanos - System.nanoTime());
     }
+    return isClosed
+        ? null
+        : kept.reversed().stream().takeWhile(event -> event.number() > number).toList().reversed();
   }
 
   /// The number of the latest event.
-  long latest() {
-    lock.lock();
-    try {
-      return published;
-    } finally {
-      lock.unlock();
-    }
+  synchronized long latest() {
+    return published;
   }
 
   String id(long number) {
@@ -138,22 +140,22 @@ public final class Events implements AutoCloseable {
   }
 
   /// The number in an id that this run gave.
-  Optional<Long> number(String id) {
+  private Optional<Long> number(String id) {
     var digits = id.startsWith(run + "-") ? id.substring(run.length() + 1) : "";
     return digits.matches("\\d{1,18}")
         ? Optional.of(Long.parseLong(digits)).filter(number -> number <= latest())
         : Optional.empty();
   }
 
-  /// Lets everybody who watches go.
+  /// How many subscribers there are.
+  int watchers() {
+    return watchers.get();
+  }
+
+  /// Ends all streams.
   @Override
-  public void close() {
-    lock.lock();
-    try {
-      isClosed = true;
-      changed.signalAll();
-    } finally {
-      lock.unlock();
-    }
+  public synchronized void close() {
+    isClosed = true;
+    notifyAll();
   }
 }

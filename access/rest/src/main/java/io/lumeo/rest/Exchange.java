@@ -13,13 +13,12 @@ final class Exchange implements AutoCloseable {
 
   private final ConnectionLimits connections;
   private final ConnectionLimits.Ends ends;
-  private final TransferDeadline deadline;
+
   private final List<Runnable> releases = new ArrayList<>();
 
-  Exchange(ConnectionLimits connections, ConnectionLimits.Ends ends, TransferDeadline deadline) {
+  Exchange(ConnectionLimits connections, ConnectionLimits.Ends ends) {
     this.connections = connections;
     this.ends = ends;
-    this.deadline = deadline;
   }
 
   /// The client has shown who it is.
@@ -61,9 +60,19 @@ final class Exchange implements AutoCloseable {
     };
   }
 
+  /// A read or a write.
+  interface Transfer {
+    void run() throws IOException;
+  }
+
   /// Closes the connection if `transfer` takes too long.
-  void inTime(TransferDeadline.Transfer transfer) throws IOException {
-    deadline.hold(transfer, () -> connections.close(ends));
+  void inTime(Transfer transfer) throws IOException {
+    var timeout = connections.closeAfterTimeout(ends);
+    try {
+      transfer.run();
+    } finally {
+      timeout.cancel(false);
+    }
   }
 
   @Override

@@ -21,7 +21,7 @@ import jdk.jfr.consumer.RecordingFile;
 final class FlightRecording {
   static final String MEDIA_TYPE = "application/octet-stream";
 
-  private static final String DEFAULT_SECONDS = "30";
+  private static final int DEFAULT_SECONDS = 30;
   private static final int MOST_SECONDS = 300;
 
   /// Events that hold environments, command lines, properties or the messages of exceptions.
@@ -49,7 +49,7 @@ final class FlightRecording {
 
   /// Records for the time that the call names, and then sends it.
   Answer answer(Call call) throws IOException {
-    var duration = Duration.ofSeconds(seconds(call.query("seconds").orElse(DEFAULT_SECONDS)));
+    var duration = Duration.ofSeconds(call.count("seconds", MOST_SECONDS).orElse(DEFAULT_SECONDS));
     if (!turn.tryAcquire()) {
       throw new StorageException.Busy("a recording is under way; wait until it is done");
     }
@@ -59,14 +59,6 @@ final class FlightRecording {
     } finally {
       turn.release();
     }
-  }
-
-  private static int seconds(String text) throws StorageException {
-    if (!text.matches("[1-9]\\d{0,2}") || Integer.parseInt(text) > MOST_SECONDS) {
-      throw new StorageException.InvalidArgument(
-          "query parameter 'seconds' must be a whole number from 1 to " + MOST_SECONDS);
-    }
-    return Integer.parseInt(text);
   }
 
   private static byte[] record(Duration duration) throws IOException {

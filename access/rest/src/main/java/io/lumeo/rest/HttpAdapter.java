@@ -28,26 +28,24 @@ final class HttpAdapter {
   private static final Logger LOG = System.getLogger(HttpAdapter.class.getName());
 
   private final Token token;
-  private final Dispatcher reception;
+  private final Dispatcher dispatcher;
   private final SlowRequests slow;
   private final Proxies proxies;
   private final ConnectionLimits connections;
-  private final TransferDeadline deadline;
+
   private final AtomicLong count = new AtomicLong();
 
   HttpAdapter(
       Token token,
-      Dispatcher reception,
+      Dispatcher dispatcher,
       SlowRequests slow,
       Proxies proxies,
-      ConnectionLimits connections,
-      TransferDeadline deadline) {
+      ConnectionLimits connections) {
     this.token = token;
-    this.reception = reception;
+    this.dispatcher = dispatcher;
     this.slow = slow;
     this.proxies = proxies;
     this.connections = connections;
-    this.deadline = deadline;
   }
 
   /// Answers a request, by whose number the log names it, and the list of slow ones.
@@ -56,7 +54,7 @@ final class HttpAdapter {
     var ends =
         new ConnectionLimits.Ends(received.localPeer().address(), received.remotePeer().address());
     try (var _ = MDC.putCloseable("request", Long.toString(number));
-        var exchange = new Exchange(connections, ends, deadline)) {
+        var exchange = new Exchange(connections, ends)) {
       answer(number, received, response, exchange);
     } catch (CloseConnectionException | SocketWriterException | UncheckedIOException e) {
       throw e; // the client is gone, or is to go
@@ -73,7 +71,7 @@ final class HttpAdapter {
     prove(received, response);
     var request = request(received, exchange);
     var lines = new ProgressLines(() -> exchange.body(begin(response)));
-    var answer = reception.answer(request, isWatched(request) ? lines : Progress.NONE);
+    var answer = dispatcher.answer(request, isWatched(request) ? lines : Progress.NONE);
     if (!(answer.content() instanceof Answer.Flowing)) {
       slow.done(number, request, System.nanoTime() - begun);
     }
@@ -121,7 +119,7 @@ final class HttpAdapter {
         new ReceivedBody(
             headers.first(HeaderNames.CONTENT_TYPE).orElse(""),
             () -> received.content().inputStream(),
-            exchange::inTime),
+            exchange),
         exchange);
   }
 
@@ -165,11 +163,8 @@ final class HttpAdapter {
       response.header("Content-Type", answer.mediaType());
       response.send();
     } else {
-      sendHead(
-          Answer.of(
-              new HttpProblem(
-                  Problem.Kind.METHOD_NOT_ALLOWED, "this is only sent whole", "Allow", "GET")),
-          response);
+      var problem = Problem.of(Problem.Kind.METHOD_NOT_ALLOWED, "this is only sent whole");
+      sendHead(Answer.of(problem).with("Allow", "GET"), response);
     }
   }
 

@@ -47,14 +47,10 @@ final class IdempotencyCache {
   /// Tells what is under way from what was when the process was killed.
   private final String run = UUID.randomUUID().toString();
 
-  private IdempotencyCache(Database database, InstantSource clock) {
+  IdempotencyCache(Database database, InstantSource clock) throws StateException {
+    database.migrate("replies", SCRIPTS);
     this.database = database;
     this.clock = clock;
-  }
-
-  static IdempotencyCache open(Database database, InstantSource clock) throws StateException {
-    database.migrate("replies", SCRIPTS);
-    return new IdempotencyCache(database, clock);
   }
 
   /// A change that may have been made already.
@@ -137,7 +133,6 @@ final class IdempotencyCache {
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Kept(
       String request, String run, int status, String type, String headers, byte[] body) {
-
     Answer answer(String asked, String now) throws IOException {
       if (!request.equals(asked)) {
         throw new HttpProblem(

@@ -6,11 +6,6 @@ import io.lumeo.storage.Records;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
-import java.math.BigInteger;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
-import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -35,6 +30,25 @@ final class OpenApi {
       version that it names. A change that outlasts its deadline is answered with 504 and goes on.\
       """;
 
+  private static final Map<String, String> TOKEN =
+      Map.of(
+          "type",
+          "http",
+          "scheme",
+          "bearer",
+          "description",
+          "the content of the file 'token' in the server's directory, or one that was made; that one may have scopes, which are paths without /api/v1/: it is for these and what lies below them");
+  private static final Map<String, String> SESSION =
+      Map.of(
+          "type",
+          "apiKey",
+          "in",
+          "cookie",
+          "name",
+          "lumeo-session",
+          "description",
+          "what POST /api/v1/session sets; a change shows X-CSRF-Token besides");
+
   /// In the order of their names.
   private final Map<String, Object> schemas = new TreeMap<>();
 
@@ -53,45 +67,20 @@ final class OpenApi {
           .computeIfAbsent(route.template(), _ -> new LinkedHashMap<>())
           .put(route.method().toLowerCase(Locale.ROOT), operation(route));
     }
+    var schemes = Map.of("token", TOKEN, "session", SESSION);
     var document = new LinkedHashMap<String, Object>();
     document.put("openapi", "3.1.0");
     document.put("info", Map.of("title", "Lumeo", "version", version, "description", DESCRIPTION));
     document.put("security", List.of(Map.of("token", List.of()), Map.of("session", List.of())));
     document.put("paths", paths);
-    document.put(
-        "components",
-        Map.of(
-            "schemas",
-            schemas,
-            "securitySchemes",
-            Map.of(
-                "token",
-                Map.of(
-                    "type",
-                    "http",
-                    "scheme",
-                    "bearer",
-                    "description",
-                    "the content of the file 'token' in the server's directory, or one that was made;"
-                        + " that one may have scopes, which are paths without /api/v1/: it is for"
-                        + " these and what lies below them"),
-                "session",
-                Map.of(
-                    "type",
-                    "apiKey",
-                    "in",
-                    "cookie",
-                    "name",
-                    "lumeo-session",
-                    "description",
-                    "what POST /api/v1/session sets; a change shows X-CSRF-Token besides"))));
+    document.put("components", Map.of("schemas", schemas, "securitySchemes", schemes));
     return document;
   }
 
   private Map<String, Object> operation(Route route) {
     var operation = new LinkedHashMap<String, Object>();
-    operation.put("summary", route.summary());
-    var role = route.role();
+    operation.put("summary", route.summary);
+    var role = route.role;
     if (role == null) {
       operation.put("security", List.of());
     } else {
@@ -101,42 +90,28 @@ final class OpenApi {
     if (!parameters.isEmpty()) {
       operation.put("parameters", parameters);
     }
-    if (!(route.takes() instanceof Shape.Nothing)) {
-      operation.put("requestBody", Map.of("required", true, "content", content(route.takes())));
+    if (!(route.takes instanceof Shape.Nothing)) {
+      operation.put("requestBody", Map.of("required", true, "content", content(route.takes)));
     }
     var responses = new LinkedHashMap<String, Object>();
-    responses.put(Integer.toString(route.status()), response("done", route.gives()));
-    responses.put(
-        "default",
-        Map.of(
-            "description",
-            "it failed",
-            "content",
-            Map.of(Problem.MEDIA_TYPE, Map.of("schema", schema(Problem.class)))));
+    responses.put(Integer.toString(route.status), response("done", route.gives));
+    var problem = Map.of(Problem.MEDIA_TYPE, Map.of("schema", schema(Problem.class)));
+    responses.put("default", Map.of("description", "it failed", "content", problem));
     operation.put("responses", responses);
     return operation;
   }
 
   private static List<Object> parameters(Route route) {
     var parameters = new ArrayList<>();
-    for (var segment : Route.segments(route.template())) {
+    for (var segment : route.segments) {
       if (segment.startsWith("{")) {
+        var name = segment.substring(1, segment.length() - 1);
         parameters.add(
-            Map.of(
-                "name",
-                segment.substring(1, segment.length() - 1),
-                "in",
-                "path",
-                "required",
-                true,
-                "schema",
-                Map.of("type", "string")));
+            Map.of("name", name, "in", "path", "required", true, "schema", simple(String.class)));
       }
     }
-    route
-        .queries()
-        .forEach((name, type) ->
-            parameters.add(Map.of("name", name, "in", "query", "schema", Map.of("type", type))));
+    route.queries.forEach((name, type) ->
+        parameters.add(Map.of("name", name, "in", "query", "schema", Map.of("type", type))));
     return parameters;
   }
 
@@ -193,11 +168,8 @@ final class OpenApi {
       subtypes.add(reference);
       mapping.put(Records.typeName(subtype).orElseThrow(), requireNonNull(reference.get("$ref")));
     }
-    return Map.of(
-        "oneOf",
-        subtypes,
-        "discriminator",
-        Map.of("propertyName", Records.TYPE, "mapping", mapping));
+    var discriminator = Map.of("propertyName", Records.TYPE, "mapping", mapping);
+    return Map.of("oneOf", subtypes, "discriminator", discriminator);
   }
 
   private Map<String, Object> object(Class<?> record) {
@@ -262,36 +234,18 @@ final class OpenApi {
   }
 
   private static Map<String, Object> simple(Class<?> type) {
-    if (type == String.class || type == Path.class) {
-      return Map.of("type", "string");
-    }
-    if (type == Object.class) {
-      return Map.of();
-    }
-    if (type == LocalDate.class) {
-      return Map.of("type", "string", "format", "date");
-    }
-    if (type == Duration.class) {
-      return Map.of("type", "string", "format", "duration");
-    }
-    if (type == Instant.class) {
-      return Map.of("type", "string", "format", "date-time");
-    }
-    if (type == boolean.class || type == Boolean.class) {
-      return Map.of("type", "boolean");
-    }
-    if (type == double.class || type == Double.class) {
-      return Map.of("type", "number");
-    }
-    if (type == int.class || type == Integer.class) {
-      return Map.of("type", "integer", "format", "int32");
-    }
-    if (type == long.class || type == Long.class) {
-      return Map.of("type", "integer", "format", "int64");
-    }
-    if (type == BigInteger.class) {
-      return Map.of("type", "integer", "minimum", 0);
-    }
-    throw new IllegalArgumentException("nothing describes " + type);
+    return switch (type.getSimpleName()) {
+      case "Object" -> Map.of();
+      case "String", "Path" -> Map.of("type", "string");
+      case "LocalDate" -> Map.of("type", "string", "format", "date");
+      case "Duration" -> Map.of("type", "string", "format", "duration");
+      case "Instant" -> Map.of("type", "string", "format", "date-time");
+      case "boolean", "Boolean" -> Map.of("type", "boolean");
+      case "double", "Double" -> Map.of("type", "number");
+      case "int", "Integer" -> Map.of("type", "integer", "format", "int32");
+      case "long", "Long" -> Map.of("type", "integer", "format", "int64");
+      case "BigInteger" -> Map.of("type", "integer", "minimum", 0);
+      default -> throw new IllegalArgumentException("nothing describes " + type);
+    };
   }
 }

@@ -2,17 +2,18 @@ package io.lumeo.rest;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /// A page of a list: `limit` items after the one that `after` names, with the next page in `Link`.
 ///
@@ -42,13 +43,13 @@ public final class Page {
   /// Reads so many items that come after a place, or after the beginning if that is empty.
   @FunctionalInterface
   public interface Reader<T> {
-    List<T> read(Optional<String> after, int limit) throws IOException;
+    List<T> read(Optional<String> after, int limit) throws IOException, StorageFailure;
   }
 
   /// The requested page of a list that is never whole in memory; without a limit, the largest page
   /// allowed.
   public static <T> Answer read(Call call, Function<T, String> key, Reader<T> reader)
-      throws IOException {
+      throws IOException, StorageFailure {
     int limit = Math.min(limit(call), LARGEST);
     return of(call, reader.read(call.query("after"), limit + 1), key, limit);
   }
@@ -58,7 +59,7 @@ public final class Page {
       return Answer.ok(rest);
     }
     var page = rest.subList(0, limit);
-    return Answer.ok(page).with("Link", next(call, key.apply(page.getLast())));
+    return Answer.ok(page).with("Link", next(call, "", key.apply(page.getLast())));
   }
 
   /// The items that have what the query wants in these fields: `state=running,failed` either of
@@ -77,33 +78,23 @@ public final class Page {
             .allMatch(field ->
                 fields.get(field.getKey()) instanceof List<?> values
                     ? values.stream().anyMatch(field.getValue()::contains)
-                    : field.getValue().contains(text(fields.get(field.getKey()))));
-  }
-
-  private static String text(@Nullable Object value) {
-    return value == null ? "" : value.toString();
+                    : field.getValue().contains(Objects.toString(fields.get(field.getKey()), "")));
   }
 
   /// The most items that a call asks for.
   public static int limit(Call call) throws StorageException {
-    var text = call.query("limit");
-    if (text.isEmpty()) {
-      return Integer.MAX_VALUE;
-    }
-    if (!text.get().matches("[1-9]\\d{0,4}") || Integer.parseInt(text.get()) > LARGEST) {
-      throw new StorageException.InvalidArgument(
-          "query parameter 'limit' must be a whole number from 1 to " + LARGEST);
-    }
-    return Integer.parseInt(text.get());
+    return call.count("limit", LARGEST).orElse(Integer.MAX_VALUE);
   }
 
-  /// The same question about what comes after, as an address relative to this one.
-  private static String next(Call call, String last) {
+  /// The `Link` header for the page after the key `last`.
+  ///
+  /// @param path of the list; empty for an address relative to this one
+  public static String next(Call call, String path, String last) {
     var query = new TreeMap<>(call.query());
     query.put("after", last);
     return query.entrySet().stream()
         .map(entry -> encode(entry.getKey()) + "=" + encode(entry.getValue()))
-        .collect(Collectors.joining("&", "<?", ">; rel=\"next\""));
+        .collect(Collectors.joining("&", "<" + path + "?", ">; rel=\"next\""));
   }
 
   private static String encode(String text) {

@@ -30,7 +30,7 @@ final class PendingAnswer implements Progress {
   PendingAnswer(Route route, Progress watcher) {
     this.route = route;
     this.watcher = watcher;
-    this.endNanos = System.nanoTime() + route.deadline().toNanos();
+    this.endNanos = System.nanoTime() + route.deadline.toNanos();
   }
 
   /// The response to a change abandoned before it began.
@@ -38,7 +38,7 @@ final class PendingAnswer implements Progress {
     return new HttpProblem(
         Problem.Kind.DEADLINE_EXCEEDED,
         "%s %s could not begin within %d s, and nothing was done; try again later"
-            .formatted(route.method(), route.template(), route.deadline().toSeconds()));
+            .formatted(route.method(), route.template(), route.deadline.toSeconds()));
   }
 
   /// Runs the change, on the worker. A fault that no caller is left to hear of is logged.
@@ -72,7 +72,7 @@ final class PendingAnswer implements Progress {
     if (isAnswered || watcher.equals(Progress.NONE)) {
       return !isStopping;
     }
-    endNanos = System.nanoTime() + route.deadline().toNanos();
+    endNanos = System.nanoTime() + route.deadline.toNanos();
     return watcher.update(done, total);
   }
 
@@ -113,6 +113,6 @@ final class PendingAnswer implements Progress {
     return new HttpProblem(
         Problem.Kind.STILL_RUNNING,
         "%s %s is not done after %d s and goes on; see its outcome in the audit record, or repeat it with the same Idempotency-Key"
-            .formatted(route.method(), route.template(), route.deadline().toSeconds()));
+            .formatted(route.method(), route.template(), route.deadline.toSeconds()));
   }
 }

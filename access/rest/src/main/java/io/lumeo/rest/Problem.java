@@ -81,7 +81,7 @@ public record Problem(String type, String title, int status, String detail) {
 
   /// What a resource throws for a failure of a system: the same status on every system.
   public static IOException exception(StorageFailure failure) {
-    var detail = String.valueOf(failure.getMessage());
+    var detail = failure.getMessage();
     var kind =
         switch (failure) {
           case StorageFailure.AlreadyExists _ -> Kind.ALREADY_EXISTS;

@@ -19,24 +19,13 @@ final class ReceivedBody implements Call.Body {
 
   private final String type;
   private final Supplier<InputStream> content;
-  private final Timer timer;
+  private final Exchange exchange;
   private int longestBytes = LONGEST_BYTES;
   private byte @Nullable [] bytes;
 
-  /// Bounds the time that reading takes.
-  @FunctionalInterface
-  interface Timer {
-    void inTime(TransferDeadline.Transfer reading) throws IOException;
-  }
-
-  /// Of a request that the server makes of itself.
-  static ReceivedBody none() {
-    return new ReceivedBody("", InputStream::nullInputStream, TransferDeadline.Transfer::run);
-  }
-
   /// @param type as `Content-Type` says it
-  ReceivedBody(String type, Supplier<InputStream> content, Timer timer) {
-    this.timer = timer;
+  ReceivedBody(String type, Supplier<InputStream> content, Exchange exchange) {
+    this.exchange = exchange;
     this.type = type;
     this.content = content;
   }
@@ -60,7 +49,7 @@ final class ReceivedBody implements Call.Body {
   byte[] raw() throws IOException {
     if (bytes == null) {
       var read = new ByteArrayOutputStream();
-      timer.inTime(() -> read.writeBytes(read()));
+      exchange.inTime(() -> read.writeBytes(read()));
       if (read.size() > longestBytes) {
         throw tooLarge();
       }

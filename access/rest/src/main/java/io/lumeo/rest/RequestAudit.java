@@ -5,210 +5,157 @@ import io.lumeo.storage.Json;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.net.URLDecoder;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Reports each request's intent, outcome or refusal to the [Auditor].
+/// Reports one request's intent, outcome or refusal to the [Auditor].
 final class RequestAudit {
   private static final String API = "/api/v1/";
   private static final Logger LOG = System.getLogger(RequestAudit.class.getName());
 
   private final Auditor auditor;
+  private final Route route;
+  private final Request request;
+  private final Caller caller;
+  private final long begunNanos = System.nanoTime();
 
-  RequestAudit(Auditor auditor) {
+  /// Takes the outcome, once the intent is recorded.
+  private Auditor.@Nullable Ending ending;
+
+  RequestAudit(Auditor auditor, Route route, Request request, Caller caller) {
     this.auditor = auditor;
+    this.route = route;
+    this.request = request;
+    this.caller = caller;
   }
 
   /// What a request is about, as its path names it: `volumes/db`.
   static String object(Route route, Request request) {
     var path = Verb.isAct(route) ? route.pathOfObject(request.rawPath()) : request.rawPath();
-    var local = path.startsWith(API) ? path.substring(API.length()) : path.substring(1);
-    return URLDecoder.decode(local.replace("+", "%2B"), StandardCharsets.UTF_8);
+    return Router.unescape(path.substring(path.startsWith(API) ? API.length() : 1));
   }
 
   /// Refuses a change that is unauthorized, or whose record has no room.
-  void admit(Route route, Request request, Caller caller) throws IOException {
+  void admit() throws IOException {
     try {
       route.admit(caller, request.rawPath());
       auditor.admit(caller, Verb.of(route));
     } catch (IOException e) {
-      begin(route, request, caller).failed(e);
+      failed(e, false);
       throw e;
     }
   }
 
-  /// Somebody begins to do something.
-  Pending begin(Route route, Request request, Caller caller) {
-    return new Pending(route, request, caller, System.nanoTime());
+  /// Records the intent. Sessions have none: strangers must not be able to write one, and nothing
+  /// may block a log-out.
+  ///
+  /// @param before the object as it is, or null
+  /// @throws IOException if that cannot be recorded; the change must not be made then
+  void intend(@Nullable Object before) throws IOException {
+    var verb = Verb.of(route);
+    if (!verb.equals(AuditEvent.LOG_IN) && !verb.equals(AuditEvent.LOG_OUT)) {
+      var target = target(wantedName());
+      ending =
+          auditor.begin(
+              caller, verb, Stream.concat(Stream.of(target), uuidOf(before).stream()).toList());
+    }
   }
 
-  /// Something of which the end is not known yet.
-  final class Pending {
-    private final Route route;
-    private final Request request;
-    private final Caller caller;
-    private final long begunNanos;
-    private Auditor.Ending ending = Auditor.Ending.withoutIntent(auditor);
-    private boolean hasIntent;
+  /// Records a success.
+  ///
+  /// @param before the object as it was, or null
+  /// @param after the object now; null if it is gone, new or renamed: then the response has it
+  void done(Answer answer, @Nullable Object before, @Nullable Object after) throws IOException {
+    var old = isCreation() ? null : before;
+    var now = after == null && !route.method().equals("DELETE") ? answer.keptTree() : after;
+    var difference = Difference.of(old, now);
+    var name = isCreation() ? difference.after().getOrDefault("name", wantedName()) : "";
+    record(
+        new AuditEvent(
+            actor(difference.after().get("user")),
+            Verb.of(route),
+            target(name),
+            uuidOf(old).or(() -> uuidOf(now)).orElse(""),
+            difference.before(),
+            difference.after(),
+            AuditEvent.Outcome.DONE,
+            "",
+            Duration.ofNanos(System.nanoTime() - begunNanos)));
+  }
 
-    private Pending(Route route, Request request, Caller caller, long begunNanos) {
-      this.route = route;
-      this.request = request;
-      this.caller = caller;
-      this.begunNanos = begunNanos;
+  /// Counts the success of a change of storage, which has recorded itself.
+  void doneElsewhere() {
+    auditor.count(event(AuditEvent.Outcome.DONE, ""));
+  }
+
+  /// Records a refusal or failure. To spare the disk it skips those of a caller over the rate
+  /// limit, and anonymous requests other than log-ins.
+  ///
+  /// @param isRecorded whether a change of storage has recorded it; then it is only counted
+  void failed(Exception failure, boolean isRecorded) {
+    var problem = Problem.of(failure);
+    int status = problem.status();
+    boolean isNoise =
+        status == Problem.Kind.TOO_MANY.status()
+            || (caller.via() == Caller.Via.NOBODY && status != Problem.Kind.UNAUTHORIZED.status());
+    if (isNoise && ending == null) {
+      return;
     }
-
-    /// A change of storage has recorded itself: its outcome is only counted.
-    void recordedElsewhere() {
-      ending = deeds -> deeds.forEach(auditor::count);
+    var outcome = status < 500 ? AuditEvent.Outcome.REFUSED : AuditEvent.Outcome.FAILED;
+    if (isRecorded) {
+      auditor.count(event(outcome, problem.detail()));
+    } else {
+      record(event(outcome, problem.detail()));
     }
+  }
 
-    /// The same of one that was made.
-    void doneElsewhere() {
-      auditor.count(
-          event(
-              caller, object(route, request), null, Difference.NONE, AuditEvent.Outcome.DONE, ""));
-    }
+  private boolean isCreation() {
+    return route.method().equals("POST") && !Verb.isAct(route);
+  }
 
-    /// Records the intent. Sessions have none: strangers must not be able to write one, and nothing
-    /// may block a log-out.
-    ///
-    /// @param before the object as it is, or null
-    /// @throws IOException if that cannot be written down; it must not be done then
-    void intend(@Nullable Object before) throws IOException {
-      var verb = Verb.of(route);
-      if (verb.equals(AuditEvent.LOG_IN) || verb.equals(AuditEvent.LOG_OUT)) {
-        return;
-      }
-      var object = object(route, request);
-      var made = wantedNames().stream().map(name -> object + "/" + name).toList();
-      var changed = Stream.concat(Stream.of(object), uuidOf(before).stream()).toList();
-      ending = auditor.begin(caller, verb, made.isEmpty() ? changed : made);
-      hasIntent = true;
-    }
+  /// The name of what the request is to make; empty if it makes nothing that has one.
+  private String wantedName() throws IOException {
+    var hasBody = isCreation() && !(route.takes instanceof Shape.Nothing);
+    return hasBody && Json.at(Json.read(request.body().bytes()), "name") instanceof String name
+        ? name
+        : "";
+  }
 
-    /// It was done.
-    ///
-    /// @param before the object as it was, or null
-    /// @param after the same now; null when it is gone, or is now elsewhere: what is new or has
-    ///   another name is in the answer
-    void done(Answer answer, @Nullable Object before, @Nullable Object after) throws IOException {
-      var isElsewhere = after == null && !route.method().equals("DELETE");
-      var now = isElsewhere ? answer.keptTree() : after;
-      var deeds = new ArrayList<AuditEvent>();
-      if (isCreation() && now instanceof List<?> batch) {
-        for (var made : batch) {
-          deeds.add(done(null, made));
-        }
+  /// A new object's path is not in the request: `users` becomes `users/ada`.
+  private String target(String newName) {
+    return object(route, request) + (newName.isEmpty() ? "" : "/" + newName);
+  }
+
+  private static Optional<String> uuidOf(@Nullable Object tree) {
+    return Json.at(tree, "uuid") instanceof String uuid ? Optional.of(uuid) : Optional.empty();
+  }
+
+  /// Who logs in was nobody until then.
+  private Caller actor(@Nullable String user) {
+    return caller.via() == Caller.Via.NOBODY && user != null
+        ? new Caller(user, caller.role(), caller.via(), caller.from())
+        : caller;
+  }
+
+  private AuditEvent event(AuditEvent.Outcome outcome, String problem) {
+    var took = Duration.ofNanos(System.nanoTime() - begunNanos);
+    return new AuditEvent(
+        caller, Verb.of(route), target(""), "", Map.of(), Map.of(), outcome, problem, took);
+  }
+
+  private void record(AuditEvent event) {
+    try {
+      if (ending == null) {
+        auditor.saw(event);
       } else {
-        deeds.add(done(isCreation() ? null : before, now));
+        ending.saw(List.of(event));
       }
-      tell(deeds);
-    }
-
-    private AuditEvent done(@Nullable Object before, @Nullable Object after) throws IOException {
-      var difference = Difference.of(before, after);
-      var object = isCreation() ? madeObject(difference.after()) : object(route, request);
-      var uuid = uuidOf(before).or(() -> uuidOf(after)).orElse(null);
-      return event(
-          maker(difference.after()), object, uuid, difference, AuditEvent.Outcome.DONE, "");
-    }
-
-    private boolean isCreation() {
-      return route.method().equals("POST") && !Verb.isAct(route);
-    }
-
-    private static Optional<String> uuidOf(@Nullable Object tree) {
-      return tree instanceof Map<?, ?> fields && fields.get("uuid") instanceof String uuid
-          ? Optional.of(uuid)
-          : Optional.empty();
-    }
-
-    /// Who logs in was nobody until then.
-    private Caller maker(Map<String, String> made) {
-      var user = made.get("user");
-      return caller.via() == Caller.Via.NOBODY && user != null
-          ? new Caller(user, caller.role(), caller.via(), caller.from())
-          : caller;
-    }
-
-    /// A new object's path is not in the request: `volumes` becomes `volumes/db`. The name comes
-    /// from the response or the request body.
-    private String madeObject(Map<String, String> made) throws IOException {
-      var name = made.containsKey("name") ? made.get("name") : String.join("", wantedNames());
-      return name.isEmpty() ? object(route, request) : object(route, request) + "/" + name;
-    }
-
-    /// The names of what the request is to make; none if it makes nothing that has one.
-    List<String> wantedNames() throws IOException {
-      if (!isCreation() || route.takes() instanceof Shape.Nothing) {
-        return List.of();
-      }
-      var body = Json.read(request.body().bytes());
-      var names = new ArrayList<String>();
-      for (var one : body instanceof List<?> batch ? batch : Collections.singletonList(body)) {
-        if (one instanceof Map<?, ?> wanted && wanted.get("name") instanceof String name) {
-          names.add(name);
-        }
-      }
-      return names;
-    }
-
-    /// Records a refusal or failure. To spare the disk it skips some of a caller over the rate
-    /// limit, and anonymous requests other than log-ins.
-    void failed(Exception failure) {
-      var problem = Problem.of(failure);
-      boolean isNoise =
-          caller.via() == Caller.Via.NOBODY
-              && problem.status() != Problem.Kind.UNAUTHORIZED.status();
-      if (hasIntent || (!isNoise && problem.status() != Problem.Kind.TOO_MANY.status())) {
-        var outcome =
-            problem.status() < 500 ? AuditEvent.Outcome.REFUSED : AuditEvent.Outcome.FAILED;
-        tell(
-            List.of(
-                event(
-                    caller,
-                    object(route, request),
-                    null,
-                    Difference.NONE,
-                    outcome,
-                    problem.detail())));
-      }
-    }
-
-    private AuditEvent event(
-        Caller who,
-        String object,
-        @Nullable String uuid,
-        Difference difference,
-        AuditEvent.Outcome outcome,
-        String problem) {
-      return new AuditEvent(
-          who,
-          Verb.of(route),
-          object,
-          uuid == null ? "" : uuid,
-          difference.before(),
-          difference.after(),
-          outcome,
-          problem,
-          Duration.ofNanos(System.nanoTime() - begunNanos));
-    }
-
-    private void tell(List<AuditEvent> deeds) {
-      try {
-        ending.saw(deeds);
-      } catch (IOException e) {
-        LOG.log(Level.ERROR, "this could not be written down: " + deeds, e);
-      }
+    } catch (IOException e) {
+      LOG.log(Level.ERROR, "this could not be written down: " + event, e);
     }
   }
 }

@@ -3,6 +3,7 @@ package io.lumeo.rest;
 import io.helidon.http.DirectHandler;
 import io.helidon.http.HeaderNames;
 import io.helidon.http.Status;
+import io.helidon.webserver.ListenerConfig;
 import io.helidon.webserver.WebServer;
 import io.helidon.webserver.http.DirectHandlers;
 import io.lumeo.accounts.Accounts;
@@ -27,7 +28,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Serves resources and the console over HTTP/1.1.
@@ -51,72 +51,63 @@ public final class RestServer implements AutoCloseable {
   private final Events events;
   private final @Nullable Tasks tasks;
   private final ConnectionLimits connections;
-  private final TransferDeadline deadline;
+
   private final Bulkheads bulkheads = new Bulkheads();
   private final WebServer server;
   private final @Nullable Open open;
   private final Optional<CertificateWatch> certificates;
   private final List<Route> routes;
 
-  private RestServer(Builder wishes) throws IOException {
-    this.wanted = wishes.address;
-    this.events = wishes.events;
-    this.tasks = wishes.tasks;
-    this.routes = wishes.routes();
-    this.connections = new ConnectionLimits(wishes.limits, wishes.proxies);
-    this.deadline = new TransferDeadline(wishes.limits.transferTimeout());
-    var desk =
-        new HttpAdapter(
-            wishes.token,
-            wishes.reception(routes, bulkheads),
-            wishes.slow,
-            new Proxies(wishes.proxies),
-            connections,
-            deadline);
-    var builder =
-        WebServer.builder()
-            .address(wanted.getAddress())
-            .port(wanted.getPort())
-            .shutdownHook(false)
-            .shutdownGracePeriod(STOP_GRACE)
-            .connectionOptions(connections)
-            .maxPayloadSize(ReceivedBody.LONGEST_BYTES)
-            .directHandlers(RestServer::refuseAll)
-            .routing(routing -> routing.any(desk::handle));
-    this.open = wishes.open;
+  private RestServer(Builder settings) throws IOException {
+    this.wanted = settings.address;
+    this.events = settings.events;
+    this.tasks = settings.tasks;
+    this.open = settings.open;
+    this.routes = settings.routes();
+    this.connections = new ConnectionLimits(settings.limits, settings.proxies);
+    var router = new Router(routes);
+    var dispatcher =
+        new Dispatcher(
+            new Authenticator(settings.names, settings.token, settings.accounts),
+            router,
+            new ChangeRequests(router, settings.auditor, tasks, settings.replies, bulkheads),
+            new ConsoleFiles(RestServer.class.getClassLoader()),
+            bulkheads);
+    var proxies = new Proxies(settings.proxies);
+    var adapter = new HttpAdapter(settings.token, dispatcher, settings.slow, proxies, connections);
+    var builder = WebServer.builder().shutdownHook(false).shutdownGracePeriod(STOP_GRACE);
+    listen(builder, wanted);
+    builder.routing(routing -> routing.any(adapter::handle));
     if (open == null) {
       this.server = builder.build();
       this.certificates = Optional.empty();
-    } else {
-      var tls = open.certificates().read();
-      this.server =
-          builder
-              .putSocket(
-                  OPEN,
-                  socket ->
-                      socket
-                          .address(open.address().getAddress())
-                          .port(open.address().getPort())
-                          .connectionOptions(connections)
-                          .maxPayloadSize(ReceivedBody.LONGEST_BYTES)
-                          .directHandlers(RestServer::refuseAll)
-                          .useNio(false) // which would ask a name server about each who comes
-                          .tls(tls))
-              .routing(OPEN, routing -> routing.any(desk::handle))
-              .build();
-      this.certificates =
-          Optional.of(
-              new CertificateWatch(open.certificates(), next -> server.reloadTls(OPEN, next)));
+      return;
     }
+    // With NIO it would ask a name server about each client.
+    var socket = ListenerConfig.builder().name(OPEN).useNio(false).tls(open.certificates().read());
+    listen(socket, open.address());
+    builder.putSocket(OPEN, socket.build()).routing(OPEN, routing -> routing.any(adapter::handle));
+    this.server = builder.build();
+    this.certificates =
+        Optional.of(
+            new CertificateWatch(open.certificates(), next -> server.reloadTls(OPEN, next)));
   }
 
-  private static void refuseAll(DirectHandlers.Builder handlers) {
+  /// Gives both listeners the same limits.
+  private void listen(ListenerConfig.BuilderBase<?, ?> socket, InetSocketAddress address) {
+    var refusals = DirectHandlers.builder();
     for (var event : DirectHandler.EventType.values()) {
-      handlers.addHandler(event, RestServer::refuse);
+      refusals.addHandler(event, RestServer::refuse);
     }
+    socket
+        .address(address.getAddress())
+        .port(address.getPort())
+        .connectionOptions(connections)
+        .maxPayloadSize(ReceivedBody.LONGEST_BYTES)
+        .directHandlers(refusals.build());
   }
 
-  /// The door for other machines.
+  /// The listener for other machines.
   private record Open(InetSocketAddress address, Certificates certificates) {}
 
   /// Preloads the web server's classes. It is slow and depends on nothing, so it can run beside
@@ -210,7 +201,7 @@ public final class RestServer implements AutoCloseable {
     ///
     /// @param state open for writing, for as long as this serves
     public Builder state(Database state, InstantSource clock) throws StateException {
-      replies = IdempotencyCache.open(state, clock);
+      replies = new IdempotencyCache(state, clock);
       return this;
     }
 
@@ -277,34 +268,20 @@ public final class RestServer implements AutoCloseable {
       return rest;
     }
 
-    private Dispatcher reception(List<Route> routes, Bulkheads bulkheads) {
-      var router = new Router(routes);
-      return new Dispatcher(
-          new Authenticator(names, token, accounts),
-          router,
-          new ChangeRequests(router, auditor, tasks, replies, bulkheads),
-          new ConsoleFiles(RestServer.class.getClassLoader()),
-          bulkheads);
-    }
-
+    /// The groups that describe all routes get the list while it is filled, and read it later.
     private List<Route> routes() {
       var all = new ArrayList<Route>();
-      groups(() -> all).forEach(group -> all.addAll(group.routes()));
-      return all;
-    }
-
-    private List<ResourceGroup> groups(Supplier<List<Route>> all) {
-      var served = new ArrayList<ResourceGroup>();
-      served.add(new ServerResources(instance, version, pool, metrics, events, slow, all));
+      all.addAll(new ServerResources(instance, version, pool, metrics, events, slow, all).routes());
       if (accounts != null) {
-        served.add(new AccountResources(accounts, provider, instance, version, open != null, all));
+        var isEncrypted = open != null;
+        all.addAll(
+            new AccountResources(accounts, provider, instance, version, isEncrypted, all).routes());
       }
       if (tasks != null) {
-        served.add(new TaskResources(tasks));
+        all.addAll(new TaskResources(tasks).routes());
       }
-
-      served.addAll(groups);
-      return served;
+      groups.forEach(group -> all.addAll(group.routes()));
+      return all;
     }
   }
 
@@ -346,7 +323,6 @@ public final class RestServer implements AutoCloseable {
     server.stop();
     connections.closeAll();
     bulkheads.stopChanges();
-    deadline.close();
   }
 
   /// What never reached a resource: a request that is not HTTP, too large, or of another version.

@@ -5,6 +5,7 @@ import io.lumeo.accounts.Role;
 import io.lumeo.accounts.Scope;
 import io.lumeo.block.StorageException;
 import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -19,28 +20,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Reading needs a viewer and changing an operator, unless the route [says otherwise][#needs].
 ///
-/// @param summary what it does, in some words
-/// @param role that the caller must have, or null when everybody may ask
-/// @param isChange whether it can change anything, and is written down
-/// @param versionedBy the fields of the answer that others change, when they are not all
-/// @param queries the query parameters it knows, with their JSON types
-/// @param takes the body of the request
-/// @param status of the answer, when it goes well
-/// @param gives the body of the answer
-/// @param deadline after which the caller is answered; only a change that has begun goes on
-public record Route(
-    String method,
-    String template,
-    String summary,
-    @Nullable Role role,
-    boolean isChange,
-    List<String> versionedBy,
-    Map<String, String> queries,
-    Shape takes,
-    int status,
-    Shape gives,
-    Duration deadline,
-    Action action) {
+/// The fluent methods describe it further, and change it in place: call them only before the server
+/// starts.
+public final class Route {
   /// The query parameter that asks what a change would do, and has nothing done.
   public static final String DRY_RUN = "dryRun";
 
@@ -50,188 +32,151 @@ public record Route(
   private static final Duration USUAL_DEADLINE = Duration.ofMinutes(1);
   private static final List<String> API = List.of("api", "v1");
 
-  /// What it does.
+  private final String method;
+  private final String template;
+  private final Action action;
+  final List<String> segments;
+  final String summary;
+
+  /// The role that the caller needs; null if everybody may ask.
+  @Nullable Role role;
+
+  /// Whether it can change anything, and so is audited.
+  boolean isChange;
+
+  boolean isStorageChange;
+
+  /// The fields of the response that make its version; empty for all.
+  List<String> versionedBy = List.of();
+
+  /// The query parameters it knows, with their JSON types.
+  final Map<String, String> queries = new TreeMap<>();
+
+  /// The bodies of the request and the response, and the status of success.
+  Shape takes = new Shape.Nothing();
+
+  Shape gives = new Shape.Nothing();
+  int status = 204;
+
+  /// After this the caller is answered; only a change that has begun goes on.
+  Duration deadline;
+
+  /// A route's handler.
   @FunctionalInterface
   public interface Action {
-    Answer answer(Call call) throws IOException;
+    Answer answer(Call call) throws IOException, StorageFailure, InterruptedException;
+  }
+
+  private Route(String method, String template, String summary, Action action) {
+    this.method = method;
+    this.template = template;
+    this.segments = segments(template);
+    this.summary = summary;
+    this.action = action;
+    this.isChange = !method.equals("GET");
+    this.role = isChange ? Role.OPERATOR : Role.VIEWER;
+    this.deadline = isChange ? LONG_DEADLINE : USUAL_DEADLINE;
   }
 
   /// A route that takes nothing and gives nothing.
+  ///
+  /// @param summary what it does, in a few words
   public static Route of(String method, String template, String summary, Action action) {
-    var isChange = !method.equals("GET");
-    return new Route(
-        method,
-        template,
-        summary,
-        isChange ? Role.OPERATOR : Role.VIEWER,
-        isChange,
-        List.of(),
-        Map.of(),
-        Shape.nothing(),
-        204,
-        Shape.nothing(),
-        isChange ? LONG_DEADLINE : USUAL_DEADLINE,
-        action);
+    return new Route(method, template, summary, action);
   }
 
-  /// The same for everybody.
+  public String method() {
+    return method;
+  }
+
+  public String template() {
+    return template;
+  }
+
+  /// Lets everybody ask.
   public Route open() {
-    return with(null, isChange);
+    role = null;
+    return this;
   }
 
-  /// The same, requiring this role.
+  /// Requires this role.
   public Route needs(Role needed) {
-    return with(needed, isChange);
+    role = needed;
+    return this;
   }
 
-  /// The same for a pure computation: viewers may ask for it.
+  /// Marks a pure computation: viewers may ask for it.
   public Route harmless() {
-    return with(Role.VIEWER, false).within(USUAL_DEADLINE);
+    isChange = false;
+    return needs(Role.VIEWER).within(USUAL_DEADLINE);
   }
 
-  /// The same of a change of storage. `ChangeService` records that, so the request itself is
-  /// recorded only if it is refused [before][Call#markRecorded].
+  /// Marks a change of storage. `ChangeService` records that, so the request itself is recorded
+  /// only if it is refused [before][Call#markRecorded].
   public Route changingStorage() {
-    return new Route(
-        method,
-        template,
-        summary,
-        role,
-        isChange,
-        versionedBy,
-        queries,
-        takes,
-        status,
-        gives,
-        deadline,
-        new StorageChange(action));
+    isStorageChange = true;
+    return this;
   }
 
-  private record StorageChange(Action action) implements Action {
-    @Override
-    public Answer answer(Call call) throws IOException {
-      return action.answer(call);
-    }
-  }
-
-  boolean isStorageChange() {
-    return action instanceof StorageChange;
-  }
-
-  /// The same with another deadline.
+  /// Sets the deadline.
   public Route within(Duration limit) {
-    return new Route(
-        method,
-        template,
-        summary,
-        role,
-        isChange,
-        versionedBy,
-        queries,
-        takes,
-        status,
-        gives,
-        limit,
-        action);
+    deadline = limit;
+    return this;
   }
 
-  private Route with(@Nullable Role needed, boolean changes) {
-    return new Route(
-        method,
-        template,
-        summary,
-        needed,
-        changes,
-        versionedBy,
-        queries,
-        takes,
-        status,
-        gives,
-        deadline,
-        action);
-  }
-
-  /// The same for an object that has measurements among its fields: only a change of these fields
-  /// makes another version of it, which `If-Match` can ask for.
+  /// For an object with measurements among its fields: only a change of these fields makes another
+  /// version of it, which `If-Match` can ask for.
   public Route versionedBy(String... fields) {
-    return new Route(
-        method,
-        template,
-        summary,
-        role,
-        isChange,
-        List.of(fields),
-        queries,
-        takes,
-        status,
-        gives,
-        deadline,
-        action);
+    versionedBy = List.of(fields);
+    return this;
   }
 
-  /// The same with one more query parameter.
+  /// Adds a query parameter.
   ///
   /// @param type as JSON Schema calls it
   public Route asking(String query, String type) {
-    var all = new TreeMap<>(queries);
-    all.put(query, type);
-    return new Route(
-        method,
-        template,
-        summary,
-        role,
-        isChange,
-        versionedBy,
-        all,
-        takes,
-        status,
-        gives,
-        deadline,
-        action);
+    queries.put(query, type);
+    return this;
   }
 
-  /// The same of a list that can be narrowed to items with certain values in these fields: see
-  /// [Page#narrowed].
+  /// Adds query parameters that [filter][Page#narrowed] a list by these fields.
   public Route narrowedBy(String... fields) {
-    var route = this;
-    for (var field : fields) {
-      route = route.asking(field, "string");
-    }
-    return route;
+    List.of(fields).forEach(field -> asking(field, "string"));
+    return this;
   }
 
-  /// The same of a long list, which is answered as a [Page].
+  /// Marks a long list, which is answered as a [Page].
   public Route paged() {
     return asking("limit", "integer").asking("after", "string");
   }
 
   public Route taking(Shape body) {
-    return with(body, status, gives);
+    takes = body;
+    return this;
   }
 
   public Route giving(Shape body) {
-    return with(takes, 200, body);
+    gives = body;
+    status = 200;
+    return this;
   }
 
-  /// What it gives is new.
+  /// Like [#giving], for something new.
   public Route making(Shape body) {
-    return with(takes, 201, body);
+    gives = body;
+    status = 201;
+    return this;
   }
 
-  private Route with(Shape taken, int answered, Shape given) {
-    return new Route(
-        method,
-        template,
-        summary,
-        role,
-        isChange,
-        versionedBy,
-        queries,
-        taken,
-        answered,
-        given,
-        deadline,
-        action);
+  /// Runs the handler. A failure of storage becomes the same problem on every route and system.
+  Answer answer(Call call) throws IOException {
+    try {
+      return action.answer(call);
+    } catch (StorageFailure failure) {
+      throw Problem.exception(failure);
+    } catch (InterruptedException _) {
+      throw Workers.stopping();
+    }
   }
 
   /// Whether it changes fields of one object, which is soon done.
@@ -272,10 +217,10 @@ public record Route(
   /// Whether a token of this scope could be for it, or for something that it can be asked about.
   boolean liesIn(Scope scope) {
     var names = scope.names();
-    var template = resource(segments(template()));
-    return names.size() <= template.size()
+    var own = resource(segments);
+    return names.size() <= own.size()
         && IntStream.range(0, names.size())
-            .allMatch(i -> template.get(i).startsWith("{") || template.get(i).equals(names.get(i)));
+            .allMatch(i -> own.get(i).startsWith("{") || own.get(i).equals(names.get(i)));
   }
 
   /// The names by which scopes know what a path leads to: `volumes`, `db`.

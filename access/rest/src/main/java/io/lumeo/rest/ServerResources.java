@@ -10,7 +10,6 @@ import io.lumeo.pools.OpenPool;
 import io.lumeo.thin.PoolMode;
 import java.io.IOException;
 import java.util.List;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The REST routes about the server itself: health, metrics, events and the index.
@@ -22,7 +21,7 @@ final class ServerResources implements ResourceGroup {
   private final List<Answer.Source> pages;
   private final Events events;
   private final SlowRequests slow;
-  private final Supplier<List<Route>> all;
+  private final List<Route> all;
   private @Nullable Answer description;
 
   /// @param pool that is served, or null
@@ -35,7 +34,7 @@ final class ServerResources implements ResourceGroup {
       List<Answer.Source> pages,
       Events events,
       SlowRequests slow,
-      Supplier<List<Route>> all) {
+      List<Route> all) {
     this.instance = instance;
     this.version = version;
     this.pool = pool;
@@ -49,7 +48,7 @@ final class ServerResources implements ResourceGroup {
   @Override
   public List<Route> routes() {
     return List.of(
-        Route.of("GET", "/health", "whether the pool takes writes", _ -> health())
+        Route.of("GET", "/health", "whether the pool takes writes", _ -> Answer.ok(health()))
             .open()
             .giving(one(HealthView.class)),
         Route.of("GET", "/health/live", "whether the process answers", _ -> live())
@@ -72,20 +71,19 @@ final class ServerResources implements ResourceGroup {
         Route.of("GET", "/api/v1/openapi.json", "this description", _ -> description())
             .giving(other("application/json")),
         Route.of("GET", "/api/v1/events", "what changes, as it does", this::events)
-            .giving(other(EventStream.MEDIA_TYPE)),
+            .giving(other(Events.MEDIA_TYPE)),
         Route.of(
                 "GET",
                 "/api/v1/stats/slow-requests",
                 "the latest requests that took long",
                 _ -> Answer.ok(slow.list()))
-            .giving(many(SlowRequest.class)));
+            .giving(many(SlowRequests.SlowRequest.class)));
   }
 
-  private Answer health() throws IOException {
-    return Answer.ok(view());
-  }
+  /// The liveness response; its status is always `ok`.
+  record LiveView(String status) {}
 
-  private HealthView view() throws IOException {
+  private HealthView health() throws IOException {
     if (pool == null) {
       return new HealthView(HealthView.OK, version, instance, null);
     }
@@ -100,7 +98,7 @@ final class ServerResources implements ResourceGroup {
 
   /// A pool that takes no writes can still be read; one that has failed cannot.
   private Answer ready() throws IOException {
-    var view = view();
+    var view = health();
     if (view.mode() == PoolMode.FAIL) {
       throw new StorageException.Failed("the pool has failed; 'lumeo pool check' says why");
     }
@@ -122,13 +120,13 @@ final class ServerResources implements ResourceGroup {
   /// Made once, and shared by all who ask.
   private synchronized Answer description() {
     if (description == null) {
-      description = Answer.ok(OpenApi.describe(all.get(), version));
+      description = Answer.ok(OpenApi.describe(all, version));
     }
     return description;
   }
 
   private Answer events(Call call) {
     var seen = call.headers().find("Last-Event-ID");
-    return Answer.flowing(EventStream.MEDIA_TYPE, out -> events.stream(seen, out));
+    return Answer.flowing(Events.MEDIA_TYPE, out -> events.stream(seen, out));
   }
 }

@@ -1,6 +1,5 @@
 package io.lumeo.rest;
 
-import io.lumeo.accounts.Accounts;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -30,22 +29,8 @@ record SessionCookie(String name, boolean isSecure) {
     return Optional.empty();
   }
 
-  /// The header that has a browser keep it.
-  String keep(String secret) {
-    return keep(secret, Accounts.SESSION);
-  }
-
-  /// The same for some time.
+  /// The header that has a browser keep a secret for `age`; with zero, forget it.
   String keep(String secret, Duration age) {
-    return text(secret, age);
-  }
-
-  /// The header that has a browser forget it.
-  String forget() {
-    return text("", Duration.ZERO);
-  }
-
-  private String text(String secret, Duration age) {
     return "%s=%s; Path=/; Max-Age=%d; HttpOnly; SameSite=Strict%s"
         .formatted(name, secret, age.toSeconds(), isSecure ? "; Secure" : "");
   }

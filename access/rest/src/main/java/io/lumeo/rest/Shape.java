@@ -17,10 +17,6 @@ public sealed interface Shape {
   /// A body that no record describes.
   record Other(String mediaType) implements Shape {}
 
-  static Shape nothing() {
-    return new Nothing();
-  }
-
   static Shape one(Class<?> type) {
     return new One(type);
   }

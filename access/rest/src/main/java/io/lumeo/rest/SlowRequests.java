@@ -13,7 +13,13 @@ final class SlowRequests {
   private final ArrayDeque<SlowRequest> latest = new ArrayDeque<>();
   private final long slowNanos;
 
-  /// @param slow from which time on a request is
+  /// A request that took long.
+  ///
+  /// @param id as in the log, where its lines have it as `request`
+  /// @param path without its query, which may tell more than it should
+  record SlowRequest(long id, String method, String path, long durationMillis, Instant at) {}
+
+  /// @param slow the least time that counts as slow
   SlowRequests(Duration slow) {
     this.slowNanos = slow.toNanos();
   }

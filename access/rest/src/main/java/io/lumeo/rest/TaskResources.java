@@ -8,15 +8,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /// The REST routes for background tasks, running and ended.
-final class TaskResources implements ResourceGroup {
+record TaskResources(Tasks tasks) implements ResourceGroup {
   static final String TASKS = "/api/v1/tasks";
   private static final String[] NARROWED = {"state", "verb", "by"};
-
-  private final Tasks tasks;
-
-  TaskResources(Tasks tasks) {
-    this.tasks = tasks;
-  }
 
   @Override
   public List<Route> routes() {

@@ -8,7 +8,6 @@ import io.lumeo.storage.Records;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
-import org.jdbi.v3.core.Handle;
 
 /// The tasks in the state file, each as the JSON that shows it.
 final class TaskStore {
@@ -25,13 +24,9 @@ final class TaskStore {
 
   private final Database database;
 
-  private TaskStore(Database database) {
-    this.database = database;
-  }
-
-  static TaskStore open(Database database) throws StateException {
+  TaskStore(Database database) throws StateException {
     database.migrate("tasks", SCRIPTS);
-    return new TaskStore(database);
+    this.database = database;
   }
 
   /// Keeps a task as it is now, and forgets the oldest of very many.
@@ -52,20 +47,20 @@ final class TaskStore {
 
   /// The latest first.
   List<TaskView> list() {
-    return database.read(handle -> views(handle, "SELECT view FROM task ORDER BY id DESC"));
+    return views("SELECT view FROM task ORDER BY id DESC");
   }
 
   List<TaskView> running() {
-    return database.read(handle -> views(handle, "SELECT view FROM task WHERE state = 'RUNNING'"));
+    return views("SELECT view FROM task WHERE state = 'RUNNING'");
   }
 
   Optional<TaskView> find(String id) {
-    return database.read(
-        handle -> views(handle, "SELECT view FROM task WHERE id = ?", id).stream().findFirst());
+    return views("SELECT view FROM task WHERE id = ?", id).stream().findFirst();
   }
 
-  private static List<TaskView> views(Handle handle, String query, Object... arguments) {
-    return handle.select(query, arguments).mapTo(String.class).map(TaskStore::view).list();
+  private List<TaskView> views(String query, Object... arguments) {
+    return database.read(
+        handle -> handle.select(query, arguments).mapTo(String.class).map(TaskStore::view).list());
   }
 
   private static TaskView view(String json) {

@@ -22,6 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 
@@ -64,43 +65,39 @@ public final class Tasks implements AutoCloseable {
   /// @param events where their progress is told
   public static Tasks open(Database database, Events events, InstantSource clock)
       throws StateException {
-    var tasks = new Tasks(TaskStore.open(database), events, clock);
+    var tasks = new Tasks(new TaskStore(database), events, clock);
     tasks.settle();
     return tasks;
   }
 
   private void settle() {
     var reason =
-        Problem.of(
-            Problem.Kind.FAILED,
-            "the server ended while this was under way; what was done so far stays, look at it and"
-                + " begin again");
+        "the server ended while this was under way; what was done so far stays, look at it and begin again";
     for (var task : store.running()) {
       if (task.plan() == null) {
-        store.save(task.ended(TaskView.State.FAILED, now(), reason, null));
+        store.save(failed(task, reason));
       } else {
         left.put(task.id(), task);
       }
     }
   }
 
-  /// What came of a plan.
+  private TaskView failed(TaskView task, String reason) {
+    return task.ended(TaskView.State.FAILED, now(), Problem.of(Problem.Kind.FAILED, reason), null);
+  }
+
+  /// The outcome of a plan.
   ///
   /// @param isDone whether what it was for is so now
   /// @param words what was done, or why not
   public record Ending(boolean isDone, String words) {}
 
-  /// Knows what became of plans that were under way when the process was killed.
-  @FunctionalInterface
-  public interface Sequel {
-    /// Nothing while it has not ended.
-    Optional<Ending> of(String plan);
-  }
-
   /// Ends the tasks of an earlier process whose plans have ended meanwhile.
-  public void follow(Sequel sequel) {
+  ///
+  /// @param outcomes gives the outcome of a plan by its id; empty while it has not ended
+  public void follow(Function<String, Optional<Ending>> outcomes) {
     for (var task : left.values()) {
-      sequel.of(Objects.requireNonNull(task.plan())).ifPresent(end -> end(task, end));
+      outcomes.apply(Objects.requireNonNull(task.plan())).ifPresent(end -> end(task, end));
     }
   }
 
@@ -108,22 +105,10 @@ public final class Tasks implements AutoCloseable {
     var ended =
         ending.isDone()
             ? task.ended(TaskView.State.DONE, now(), null, ending.words())
-            : task.ended(
-                TaskView.State.FAILED,
-                now(),
-                Problem.of(
-                    Problem.Kind.FAILED,
-                    "the server ended while this was under way: " + ending.words()),
-                null);
+            : failed(task, "the server ended while this was under way: " + ending.words());
     store.save(ended);
     left.remove(task.id());
     events.publish(Events.Type.TASK, ended);
-  }
-
-  /// Runs a task and can name its plan.
-  interface Errand extends Progress {
-    /// From now on it is done by this plan, which outlives the process.
-    void isDoneBy(String plan);
   }
 
   /// What a task does.
@@ -215,8 +200,8 @@ public final class Tasks implements AutoCloseable {
     task.isStopped = true;
   }
 
-  /// One that is under way.
-  private final class Running implements Errand {
+  /// A running task; its work reports progress to it.
+  final class Running implements Progress {
     private static final long TOLD_NANOS = Duration.ofMillis(250).toNanos();
 
     private final CountDownLatch over = new CountDownLatch(1);
@@ -244,13 +229,8 @@ public final class Tasks implements AutoCloseable {
     }
 
     /// Whatever is logged meanwhile names the task.
-    void run(Work work) {
-      try (var _ = MDC.putCloseable("task", view.id())) {
-        finish(work);
-      }
-    }
-
-    private void finish(Work work) {
+    private void run(Work work) {
+      MDC.put("task", view.id());
       try {
         var result = work.run(this);
         end(TaskView.State.DONE, null, result);
@@ -273,8 +253,8 @@ public final class Tasks implements AutoCloseable {
       events.publish(Events.Type.TASK, view);
     }
 
-    @Override
-    public void isDoneBy(String plan) {
+    /// Links it to a plan, which outlives the process.
+    void isDoneBy(String plan) {
       view = view.doneBy(plan);
       store.save(view);
     }

@@ -1,5 +1,6 @@
 package io.lumeo.rest;
 
+import io.lumeo.accounts.Secrets;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
 import java.io.IOException;
@@ -13,7 +14,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipal;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
-import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.Set;
 import javax.crypto.Mac;
@@ -31,7 +31,7 @@ public final class Token {
   private static final String FILE = "token";
   private static final int MAX_BYTES = 4096;
   private static final String HMAC = "HmacSHA256";
-  private static final SecureRandom RANDOM = new SecureRandom();
+
   private static final Set<PosixFilePermission> OWNER_ONLY =
       PosixFilePermissions.fromString(TrustedFolder.PRIVATE);
 
@@ -54,7 +54,9 @@ public final class Token {
         refuseUnlessPrivate(directory.resolve(FILE), folder.check(FILE).permissions());
       } else {
         folder.write(
-            FILE, (random() + "\n").getBytes(StandardCharsets.US_ASCII), TrustedFolder.PRIVATE);
+            FILE,
+            (Secrets.next() + "\n").getBytes(StandardCharsets.US_ASCII),
+            TrustedFolder.PRIVATE);
       }
       return read(folder, directory);
     }
@@ -62,14 +64,7 @@ public final class Token {
 
   /// An unusable token, for a server that has no room to write one into `directory`.
   public static Token unwritten(Path directory) throws IOException {
-    return new Token(random(), Files.getOwner(directory));
-  }
-
-  /// 256 random bits, in hexadecimal.
-  public static String random() {
-    var bits = new byte[32];
-    RANDOM.nextBytes(bits);
-    return HexFormat.of().formatHex(bits);
+    return new Token(Secrets.next(), Files.getOwner(directory));
   }
 
   private static void refuseUnlessPrivate(Path file, Set<PosixFilePermission> permissions)

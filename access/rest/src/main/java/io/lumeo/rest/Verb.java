@@ -20,7 +20,7 @@ final class Verb {
   }
 
   private static List<String> nouns(Route route) {
-    return Route.segments(route.template()).stream()
+    return route.segments.stream()
         .filter(segment -> !segment.startsWith("{"))
         .filter(segment -> !List.of("api", "v1", "systems").contains(segment))
         .map(Verb::singular)

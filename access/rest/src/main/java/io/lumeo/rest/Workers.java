@@ -64,7 +64,7 @@ public final class Workers {
   }
 
   /// What an interrupt means to a request; the thread stays interrupted.
-  static InterruptedIOException stopping() {
+  public static InterruptedIOException stopping() {
     Thread.currentThread().interrupt();
     return new InterruptedIOException("the server is stopping");
   }

@@ -188,9 +188,7 @@ class ChangeRequestsTest {
     try (var full = new Api(other, pool -> pool, builder -> builder.witness(failing))) {
 
       for (var route : full.server.routes()) {
-        if (route.isChange()
-            && !route.isStorageChange()
-            && !route.template().endsWith("/session")) {
+        if (route.isChange && !route.isStorageChange && !route.template().endsWith("/session")) {
           var path = route.template().replaceAll("\\{\\w+}", "v");
           var status = full.own(route.method(), path, "{}").statusCode();
           assertThat(status)

@@ -73,7 +73,9 @@ class LayersTest {
               entry("oidc", Set.of()),
               entry(
                   "rest", Set.of("accounts", "oidc", "state", "storage", "pools", "thin", "block")),
-              entry("rest.client", Set.of("rest", "storage", "pools", "thin", "nbd", "block")),
+              entry(
+                  "rest.client",
+                  Set.of("rest", "accounts", "storage", "pools", "thin", "nbd", "block")),
               entry(
                   "rest.operations",
                   Set.of(

@@ -1,5 +1,6 @@
 package io.lumeo.rest.client;
 
+import io.lumeo.accounts.Secrets;
 import io.lumeo.block.StorageException;
 import io.lumeo.nbd.SocketAddresses;
 import io.lumeo.rest.ProgressLines;
@@ -91,7 +92,7 @@ record HttpClient(InetSocketAddress address, @Nullable Token token) {
 
   /// Asked on every connection: anybody can take the port of a server that has just ended.
   private void requireProof(Token secret, Socket socket, InputStream in) throws IOException {
-    var challenge = Token.random();
+    var challenge = Secrets.next();
     var request =
         "HEAD /health/live HTTP/1.1\r\nHost: 127.0.0.1:%s\r\n%s: %s\r\n\r\n"
             .formatted(address.getPort(), Token.CHALLENGE, challenge);

@@ -13,6 +13,7 @@ import io.lumeo.rest.Page;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
+import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -24,20 +25,12 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /// The REST routes for alerts and silences.
-final class AlertResources implements ResourceGroup {
+record AlertResources(ManagedSystems managed, ServedSystems systems) implements ResourceGroup {
   private static final String SILENCES = "/api/v1/silences";
   private static final int MOST_MATCHERS = 20;
   private static final int LONGEST_MATCHER = 500;
 
   private static final String[] NARROWED = {"state", "severity", "system"};
-
-  private final ManagedSystems managed;
-  private final ServedSystems systems;
-
-  AlertResources(ManagedSystems managed, ServedSystems systems) {
-    this.managed = managed;
-    this.systems = systems;
-  }
 
   @Override
   public List<Route> routes() {
@@ -49,7 +42,7 @@ final class AlertResources implements ResourceGroup {
                 "POST",
                 "/api/v1/alerts/{alert}/remedies/{remedy}",
                 "applies a remedy of an alert, or shows its plan",
-                this::mend)
+                this::applyRemedy)
             .asking(Route.DRY_RUN, "boolean")
             .asking(ChangeResources.SEQUENCE, "integer")
             .giving(Shape.one(RemedyResult.class))
@@ -90,7 +83,6 @@ final class AlertResources implements ResourceGroup {
       @Nullable String silencedBy,
       @Nullable Double value,
       Map<String, String> labels) {
-
     static AlertView of(KnownAlert known) {
       var alert = known.alert();
       return new AlertView(
@@ -155,7 +147,7 @@ final class AlertResources implements ResourceGroup {
   /// @param runs what the policy did; empty for a change
   public record RemedyResult(@Nullable ChangeView change, List<RunView> runs) {}
 
-  private Answer mend(Call call) throws IOException {
+  private Answer applyRemedy(Call call) throws StorageFailure, IOException, InterruptedException {
     var alert = alert(call.segment("alert"));
     var system = alert.system();
     if (!call.caller().reaches(List.of("systems", system))) {

@@ -1,5 +1,8 @@
 package io.lumeo.rest.operations;
 
+import static io.lumeo.rest.operations.SystemResources.SYSTEM;
+import static java.util.Objects.requireNonNull;
+
 import io.lumeo.accounts.Role;
 import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.ChangeRequest;
@@ -7,7 +10,6 @@ import io.lumeo.agent.runs.SnapshotOperations;
 import io.lumeo.block.StorageException;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
-import io.lumeo.rest.Problem;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
@@ -29,17 +31,15 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The resources that change pools, volumes, snapshots and the trash of any system. Each request
 /// becomes a [Change], which `ChangeService` plans, makes and records in the caller's name.
-final class ChangeResources implements ResourceGroup {
-  private static final String SYSTEM = "/api/v1/systems/{system}";
+record ChangeResources(ServedSystems systems) implements ResourceGroup {
   private static final String VOLUMES = SYSTEM + "/volumes";
   private static final String VOLUME = VOLUMES + "/{volume}";
   private static final String SNAPSHOTS = SYSTEM + "/snapshots";
@@ -60,12 +60,6 @@ final class ChangeResources implements ResourceGroup {
 
   private static final long MOST_HOURS = 10 * 8760;
 
-  private final ServedSystems systems;
-
-  ChangeResources(ServedSystems systems) {
-    this.systems = systems;
-  }
-
   /// Builds a change from a request and what the system holds.
   @FunctionalInterface
   private interface Wish {
@@ -75,55 +69,26 @@ final class ChangeResources implements ResourceGroup {
   @Override
   public List<Route> routes() {
     return List.of(
-        change("POST", VOLUMES, "makes a volume, empty or of a snapshot", ChangeResources::volume)
+        change("POST", VOLUMES, "makes a volume, empty or of a snapshot", this::volume)
             .taking(Shape.one(VolumeRequest.class)),
-        change(
-                "PATCH",
-                VOLUME,
-                "renames, resizes, tags or limits a volume",
-                (named, call) -> changed(named.volume(call.segment("volume")), call))
+        change("PATCH", VOLUME, "renames, resizes, tags or limits a volume", this::update)
             .taking(Shape.one(VolumeChange.class)),
-        change(
-                "DELETE",
-                VOLUME,
-                "puts a volume into the trash",
-                (named, call) -> trashed(named.volume(call.segment("volume")), call))
+        change("DELETE", VOLUME, "puts a volume into the trash", this::delete)
             .asking(KEEP_HOURS, "integer")
             .asking(NOW, "boolean"),
         change("POST", VOLUME + "/rollback", "makes it what a snapshot of it is", this::rollBack)
             .taking(Shape.one(RestoreRequest.class)),
-        change(
-            "POST",
-            VOLUME + "/trim",
-            "returns what its file system has freed",
-            (named, call) -> new Change.Trim(named.volume(call.segment("volume")).uuid())),
-        change(
-            "POST",
-            VOLUME + "/unlock",
+        action("trim", "returns what its file system has freed", Change.Trim::new),
+        action(
+            "unlock",
             "lets what is on an encrypted volume be read",
-            (named, call) -> new Change.Unlock(named.volume(call.segment("volume")).uuid(), null)),
-        change(
-            "POST",
-            VOLUME + "/lock",
-            "ends that what is on an encrypted volume can be read",
-            (named, call) -> new Change.Lock(named.volume(call.segment("volume")).uuid())),
-        change(
-                "POST",
-                SNAPSHOTS,
-                "takes a snapshot, or several at one instant",
-                ChangeResources::snapshots)
+            uuid -> new Change.Unlock(uuid, null)),
+        action("lock", "ends that what is on an encrypted volume can be read", Change.Lock::new),
+        change("POST", SNAPSHOTS, "takes a snapshot, or several at one instant", this::snapshots)
             .taking(Shape.oneOrMany(SnapshotRequest.class)),
-        change(
-                "PATCH",
-                SNAPSHOT,
-                "renames or tags a snapshot, or extends its store",
-                (named, call) -> changed(named.snapshot(call.segment("snapshot")), call))
+        change("PATCH", SNAPSHOT, "renames or tags a snapshot, or extends its store", this::update)
             .taking(Shape.one(VolumeChange.class)),
-        change(
-                "DELETE",
-                SNAPSHOT,
-                "puts a snapshot into the trash",
-                (named, call) -> trashed(named.snapshot(call.segment("snapshot")), call))
+        change("DELETE", SNAPSHOT, "puts a snapshot into the trash", this::delete)
             .asking(KEEP_HOURS, "integer")
             .asking(NOW, "boolean"),
         change(
@@ -156,8 +121,15 @@ final class ChangeResources implements ResourceGroup {
             .asking(NOW, "boolean"));
   }
 
+  /// A change of a volume that takes no body.
+  private Route action(String verb, String summary, Function<String, Change> ofUuid) {
+    Wish wish = (named, call) -> ofUuid.apply(named.volume(call.segment("volume")).uuid());
+    return change("POST", VOLUME + "/" + verb, summary, wish);
+  }
+
   private Route change(String method, String template, String summary, Wish wish) {
-    return Route.of(method, template, summary, call -> answer(call, wish))
+    return Route.of(
+            method, template, summary, call -> Answer.ok(make(call, call.segment("system"), wish)))
         .asking(Route.DRY_RUN, "boolean")
         .asking(SEQUENCE, "integer")
         .giving(Shape.one(ChangeView.class))
@@ -166,7 +138,7 @@ final class ChangeResources implements ResourceGroup {
 
   // --- wishes
 
-  private static Change volume(NameResolver named, Call call) throws StorageFailure, IOException {
+  private Change volume(NameResolver named, Call call) throws StorageFailure, IOException {
     var wanted = call.body(VolumeRequest.class);
     var tags = tags(wanted.tags());
     if (wanted.origin() != null) {
@@ -186,7 +158,7 @@ final class ChangeResources implements ResourceGroup {
     return new Change.CreateVolume(
         pool.uuid(),
         wanted.name(),
-        given(wanted.sizeBytes()),
+        requireNonNull(wanted.sizeBytes()),
         tags,
         wanted.keyFile(),
         wanted.quotaBytes(),
@@ -218,12 +190,7 @@ final class ChangeResources implements ResourceGroup {
     return new TreeSet<>(wanted);
   }
 
-  private static <T> T given(@Nullable T checked) {
-    return Objects.requireNonNull(checked);
-  }
-
-  private static Change snapshots(NameResolver named, Call call)
-      throws StorageFailure, IOException {
+  private Change snapshots(NameResolver named, Call call) throws StorageFailure, IOException {
     var tree = Json.read(call.body().bytes());
     var snapshots = new ArrayList<Change.CreateSnapshot>();
     for (var wanted :
@@ -252,7 +219,8 @@ final class ChangeResources implements ResourceGroup {
     return wanted.storePercent() == null ? null : new StoreSize.OfOrigin(wanted.storePercent());
   }
 
-  private static Change changed(Volume volume, Call call) throws StorageFailure, IOException {
+  private Change update(NameResolver named, Call call) throws StorageFailure, IOException {
+    var volume = SystemResources.find(named, call);
     var wanted = call.body(VolumeChange.class);
     if (wanted.name() != null) {
       return new Change.Rename(volume.uuid(), wanted.name());
@@ -261,7 +229,7 @@ final class ChangeResources implements ResourceGroup {
       return new Change.SetQuota(volume.uuid(), wanted.quotaBytes());
     }
     return wanted.sizeBytes() == null
-        ? tagged(volume, given(wanted.tags()))
+        ? tagged(volume, requireNonNull(wanted.tags()))
         : resized(volume, wanted.sizeBytes(), wanted);
   }
 
@@ -293,8 +261,9 @@ final class ChangeResources implements ResourceGroup {
     return new Change.SetTags(volume.uuid(), add, remove);
   }
 
-  private static Change trashed(Volume volume, Call call) throws IOException {
-    var hours = number(call, KEEP_HOURS);
+  private Change delete(NameResolver named, Call call) throws StorageFailure, IOException {
+    var volume = SystemResources.find(named, call);
+    var hours = call.number(KEEP_HOURS);
     if (call.flag(NOW)) {
       if (hours.isPresent()) {
         throw new StorageException.InvalidArgument(
@@ -310,7 +279,7 @@ final class ChangeResources implements ResourceGroup {
     return new Change.Trash(volume.uuid(), hours.map(Duration::ofHours).orElse(USUALLY_KEPT));
   }
 
-  private static String inTrash(NameResolver named, Call call) throws StorageFailure, IOException {
+  private static String inTrash(NameResolver named, Call call) throws StorageFailure {
     return named.trashed(call.segment("volume")).uuid();
   }
 
@@ -346,35 +315,15 @@ final class ChangeResources implements ResourceGroup {
     return named.pool(call.segment("pool")).uuid();
   }
 
-  private static Optional<Long> number(Call call, String query) throws StorageException {
-    var text = call.query(query);
-    if (text.isPresent() && !text.get().matches("\\d{1,18}")) {
-      throw new StorageException.InvalidArgument(
-          "query parameter '%s' is a whole number, not '%s'".formatted(query, text.get()));
-    }
-    return text.map(Long::valueOf);
-  }
-
   // --- from a wish through a plan to its outcome
 
   /// Makes a change that is known already, such as the remedy of an alert.
-  ChangeView make(Call call, String system, Change change) throws IOException {
+  ChangeView make(Call call, String system, Change change) throws StorageFailure, IOException {
     try {
       return make(call, system, (_, _) -> change);
     } catch (StorageFailure.InvalidArgument stale) {
       // The caller gave no value, so the pool has changed since the server chose one.
-      throw Problem.exception(
-          new StorageFailure.Moved(stale.getMessage() + "; look at the alert again"));
-    } catch (StorageFailure failure) {
-      throw Problem.exception(failure);
-    }
-  }
-
-  private Answer answer(Call call, Wish wish) throws IOException {
-    try {
-      return Answer.ok(make(call, call.segment("system"), wish));
-    } catch (StorageFailure failure) {
-      throw Problem.exception(failure);
+      throw new StorageFailure.Moved(stale.getMessage() + "; look at the alert again");
     }
   }
 
@@ -393,7 +342,7 @@ final class ChangeResources implements ResourceGroup {
               call.markRecorded(true);
               return false;
             });
-    number(call, SEQUENCE).ifPresent(request::atSequence);
+    call.number(SEQUENCE).ifPresent(request::atSequence);
     AdmissionCheck gate =
         (of, change) -> {
           var verdict = systems.judge(of, change);

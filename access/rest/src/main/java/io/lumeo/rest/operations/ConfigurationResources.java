@@ -12,13 +12,12 @@ import io.lumeo.configuration.ReadResult;
 import io.lumeo.configuration.SourceText;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
-import io.lumeo.rest.Problem;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
+import io.lumeo.rest.Workers;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +25,6 @@ import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /// The REST routes for the configuration and its history.
@@ -40,7 +38,6 @@ final class ConfigurationResources implements ResourceGroup {
   private static final int PATIENCE_SECONDS = 60;
 
   private final ManagedSystems managed;
-  private final ReentrantLock changing = new ReentrantLock();
 
   ConfigurationResources(ManagedSystems managed) {
     this.managed = managed;
@@ -59,7 +56,7 @@ final class ConfigurationResources implements ResourceGroup {
         Route.of("POST", CONFIGURATION + "/check", "what would be wrong with a text", this::check)
             .harmless()
             .taking(Shape.one(CheckRequest.class))
-            .giving(Shape.many(MistakeView.class)),
+            .giving(Shape.many(Mistake.class)),
         Route.of("GET", VERSIONS, "what they were told, the latest first", _ -> versions())
             .giving(Shape.many(VersionView.class)),
         Route.of("GET", VERSION, "one version, with its text", this::version)
@@ -77,18 +74,7 @@ final class ConfigurationResources implements ResourceGroup {
   ///
   /// @param version the number of the one in force
   /// @param mistakes that keep the files from being put in force as they are now
-  public record ConfigurationView(String text, int version, List<MistakeView> mistakes) {}
-
-  /// Something that is not right.
-  ///
-  /// @param file where: the main one, or one of `conf.d`
-  /// @param path which key; empty for the file itself
-  public record MistakeView(String file, int line, int column, String path, String message) {
-    static MistakeView of(Mistake mistake) {
-      return new MistakeView(
-          mistake.file(), mistake.line(), mistake.column(), mistake.path(), mistake.message());
-    }
-  }
+  public record ConfigurationView(String text, int version, List<Mistake> mistakes) {}
 
   /// Another text for the main file.
   ///
@@ -124,11 +110,11 @@ final class ConfigurationResources implements ResourceGroup {
     return Answer.ok(new ConfigurationView(sources.getFirst().text(), version, mistakes(sources)));
   }
 
-  private static List<MistakeView> mistakes(List<SourceText> sources) {
+  private static List<Mistake> mistakes(List<SourceText> sources) {
     // A request is interrupted at its deadline.
     return switch (new ConfigurationReader().read(sources, Thread.currentThread()::isInterrupted)) {
       case ReadResult.Valid _ -> List.of();
-      case ReadResult.Refused(var mistakes) -> mistakes.stream().map(MistakeView::of).toList();
+      case ReadResult.Refused(var mistakes) -> mistakes;
     };
   }
 
@@ -143,28 +129,11 @@ final class ConfigurationResources implements ResourceGroup {
     return Answer.ok(mistakes(with(call.body(CheckRequest.class).text())));
   }
 
-  private Answer replace(Call call) throws IOException {
+  /// An `If-Match` header was checked before, as for every change.
+  private synchronized Answer replace(Call call) throws IOException {
     var wanted = call.body(ConfigurationRequest.class);
-    changing.lock();
-    try {
-      requireLatest(call.headers().find("If-Match"));
-      return apply(
-          call, with(wanted.text()), Optional.ofNullable(wanted.comment()).orElse("changed"));
-    } finally {
-      changing.unlock();
-    }
-  }
-
-  /// Prevents lost updates from a stale page. A request that names no version is asked to confirm
-  /// that it has seen the current one.
-  private void requireLatest(Optional<String> match) throws StorageException {
-    var latest = latest();
-    var named = match.map(tag -> tag.replace("\"", "")).filter(tag -> tag.matches("\\d{1,9}"));
-    if (named.isPresent() && Integer.parseInt(named.get()) != latest) {
-      throw new StorageException.Busy(
-          "version %d is in force by now, not %s; look at what has changed and try again"
-              .formatted(latest, named.get()));
-    }
+    return apply(
+        call, with(wanted.text()), Optional.ofNullable(wanted.comment()).orElse("changed"));
   }
 
   /// Makes other files of those in force.
@@ -180,22 +149,15 @@ final class ConfigurationResources implements ResourceGroup {
   /// that an administrator left in the files.
   ///
   /// @return the id of the policy
-  String edit(Call call, Edit edit) throws IOException {
-    changing.lock();
-    try {
-      var sources = managed.files().read();
-      if (!history().sources(latest()).equals(Optional.of(sources))) {
-        throw new StorageException.Busy(
-            "the configuration's files have changes that are not in force; 'lumeo config apply' first");
-      }
-      var edited = edit.of(new PolicyEditor(sources, managed.configuration()));
-      apply(call, edited.sources(), "%s policy '%s'".formatted(edited.verb(), edited.policy()));
-      return edited.policy();
-    } catch (StorageFailure failure) {
-      throw Problem.exception(failure);
-    } finally {
-      changing.unlock();
+  synchronized String edit(Call call, Edit edit) throws StorageFailure, IOException {
+    var sources = managed.files().read();
+    if (!history().sources(latest()).equals(Optional.of(sources))) {
+      throw new StorageException.Busy(
+          "the configuration's files have changes that are not in force; 'lumeo config apply' first");
     }
+    var edited = edit.of(new PolicyEditor(sources, managed.configuration()));
+    apply(call, edited.sources(), "%s policy '%s'".formatted(edited.verb(), edited.policy()));
+    return edited.policy();
   }
 
   /// Puts other files in force. Nothing is written if they are not right.
@@ -226,9 +188,8 @@ final class ConfigurationResources implements ResourceGroup {
   private ConfigurationSource.Change reload(String author, String comment) throws IOException {
     try {
       return managed.agent().reload(author, comment).get(PATIENCE_SECONDS, TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("the server is stopping");
+    } catch (InterruptedException _) {
+      throw Workers.stopping();
     } catch (ExecutionException e) {
       throw new StorageException.Failed(
           "the files are written and not in force: " + e.getMessage());
@@ -271,24 +232,15 @@ final class ConfigurationResources implements ResourceGroup {
       throw new StorageException.InvalidArgument("'%s' is no version".formatted(from));
     }
     var first = Integer.parseInt(from);
-    return Answer.ok(
-        new DiffView(
-            first,
-            to,
-            history()
-                .diff(first, to)
-                .orElseThrow(() ->
-                    new StorageException.NotFound(
-                        "there is no version %d or none %d".formatted(first, to)))));
+    var diff = history().diff(first, to);
+    if (diff.isEmpty()) {
+      throw new StorageException.NotFound("there is no version %d or none %d".formatted(first, to));
+    }
+    return Answer.ok(new DiffView(first, to, diff.get()));
   }
 
-  private Answer rollBack(Call call) throws IOException {
+  private synchronized Answer rollBack(Call call) throws IOException {
     var number = number(call);
-    changing.lock();
-    try {
-      return apply(call, sources(number), "back to version " + number);
-    } finally {
-      changing.unlock();
-    }
+    return apply(call, sources(number), "back to version " + number);
   }
 }

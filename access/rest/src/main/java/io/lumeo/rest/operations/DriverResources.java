@@ -8,7 +8,6 @@ import io.lumeo.agent.Installation;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
 import io.lumeo.rest.Page;
-import io.lumeo.rest.Problem;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
@@ -36,6 +35,7 @@ import java.util.stream.Stream;
 /// so all of this is for administrators. A client never sends a plan, only the id of one that the
 /// server has made; and the driver makes that again before it applies it.
 final class DriverResources implements ResourceGroup {
+  private static final String INVENTORY = SystemResources.SYSTEM + "/inventory";
   private static final String PLANS = SystemResources.SYSTEM + "/plans";
 
   /// A plan older than this many must be made again.
@@ -53,78 +53,57 @@ final class DriverResources implements ResourceGroup {
   @Override
   public List<Route> routes() {
     return Stream.of(
-            Route.of(
-                    "GET",
-                    SystemResources.SYSTEM + "/inventory",
-                    "all that it holds, as its driver sees it",
-                    answering(this::inventory))
+            Route.of("GET", INVENTORY, "all that it holds, as its driver sees it", this::inventory)
                 .paged()
                 .giving(Shape.one(Inventory.class)),
             Route.of(
                     "GET",
-                    SystemResources.SYSTEM + "/inventory/{uuid}",
+                    INVENTORY + "/{uuid}",
                     "what only its driver knows of a pool or volume",
-                    answering((system, call) -> new Details(system.details(call.segment("uuid")))))
+                    call -> Answer.ok(new Details(system(call).details(call.segment("uuid")))))
                 .giving(Shape.one(Details.class)),
-            Route.of(
-                    "GET",
-                    PLANS,
-                    "the plans that were begun and not ended",
-                    answering((system, _) -> new UnfinishedPlans(system.unfinished())))
+            Route.of("GET", PLANS, "the plans that were begun and not ended", this::unfinished)
                 .giving(Shape.one(UnfinishedPlans.class)),
-            Route.of("POST", PLANS, "plans a change", answering(this::plan))
+            Route.of("POST", PLANS, "plans a change", this::plan)
                 .harmless()
                 .taking(Shape.one(Change.class))
                 .giving(Shape.one(Plan.class)),
             change("apply", "applies a plan", this::apply)
                 .asking("verb", "string")
                 .asking("reason", "string"),
-            change(
-                "finish",
-                "finishes a plan that was cut",
-                (system, call) -> settle(system, call, true)),
-            change(
-                "undo",
-                "takes back a plan that was cut",
-                (system, call) -> settle(system, call, false)))
+            change("finish", "finishes a plan that was cut", call -> settle(call, true)),
+            change("undo", "takes back a plan that was cut", call -> settle(call, false)))
         .map(route -> route.needs(Role.ADMINISTRATOR))
         .toList();
   }
 
-  @FunctionalInterface
-  private interface Operation {
-    Object on(StorageSystem system, Call call) throws StorageFailure, IOException;
-  }
-
-  /// The client has an installation of its own, so it gets the system without this one's.
-  private Route.Action answering(Operation operation) {
-    return call -> {
-      try {
-        return Answer.ok(
-            operation.on(Installation.without(systems.served(call).setup().system()), call));
-      } catch (StorageFailure failure) {
-        throw Problem.exception(failure);
-      }
-    };
-  }
-
-  private Route change(String verb, String summary, Operation operation) {
-    Operation refreshing =
-        (system, call) -> {
+  private Route change(String verb, String summary, Route.Action action) {
+    Route.Action refreshing =
+        call -> {
+          var name = system(call).name();
           try {
-            return operation.on(system, call);
+            return action.answer(call);
           } finally {
-            systems.refresh(system.name(), call);
+            systems.refresh(name, call);
           }
         };
-    return Route.of("POST", PLANS + "/{plan}/" + verb, summary, answering(refreshing))
+    return Route.of("POST", PLANS + "/{plan}/" + verb, summary, refreshing)
         .giving(Shape.one(Outcome.class))
         .changingStorage();
   }
 
+  /// The client has an installation of its own, so it gets the system without this one's.
+  private StorageSystem system(Call call) throws IOException {
+    return Installation.without(systems.served(call).setup().system());
+  }
+
+  private Answer unfinished(Call call) throws StorageFailure, IOException {
+    return Answer.ok(new UnfinishedPlans(system(call).unfinished()));
+  }
+
   /// A page has all pools, and the next volumes by name.
-  private Inventory inventory(StorageSystem system, Call call) throws StorageFailure, IOException {
-    var all = system.inventory();
+  private Answer inventory(Call call) throws StorageFailure, IOException {
+    var all = system(call).inventory();
     var after = call.query("after").orElse("");
     var page =
         all.volumes().stream()
@@ -132,26 +111,27 @@ final class DriverResources implements ResourceGroup {
             .sorted(Comparator.comparing(Volume::name))
             .limit(Page.limit(call))
             .toList();
-    return new Inventory(
-        all.system(), all.takenAt(), all.pools(), page, all.devices(), all.warnings());
+    return Answer.ok(
+        new Inventory(
+            all.system(), all.takenAt(), all.pools(), page, all.devices(), all.warnings()));
   }
 
-  private Plan plan(StorageSystem system, Call call) throws StorageFailure, IOException {
-    var plan = system.planFromLastLook(call.body(Change.class));
+  private Answer plan(Call call) throws StorageFailure, IOException {
+    var plan = system(call).planFromLastLook(call.body(Change.class));
     synchronized (plans) {
       plans.put(plan.id(), plan);
       if (plans.size() > MOST_KEPT) {
         plans.pollFirstEntry();
       }
     }
-    return plan;
+    return Answer.ok(plan);
   }
 
   /// The owner's rules are the client's to apply: it has made them part of its plan.
-  private Outcome apply(StorageSystem system, Call call) throws StorageFailure, IOException {
+  private Answer apply(Call call) throws StorageFailure, IOException {
     var plan = kept(call.segment("plan"));
     var planned =
-        new ForwardingSystem(system) {
+        new ForwardingSystem(system(call)) {
           @Override
           public Plan planFromLastLook(Change change) {
             return plan;
@@ -166,7 +146,7 @@ final class DriverResources implements ResourceGroup {
               return true;
             });
     claim(call, "verb").ifPresent(request::recordedAs);
-    return systems.changes().change(request).outcome().orElseThrow();
+    return Answer.ok(systems.changes().change(request).outcome().orElseThrow());
   }
 
   /// The actor is always the authenticated caller; whom it acts for stands in the reason.
@@ -194,16 +174,18 @@ final class DriverResources implements ResourceGroup {
     }
   }
 
-  private Outcome settle(StorageSystem system, Call call, boolean finish) throws StorageFailure {
+  private Answer settle(Call call, boolean finish) throws StorageFailure, IOException {
+    var system = system(call);
     var id = call.segment("plan");
     var half = system.unfinished().stream().filter(one -> one.plan().id().equals(id)).findFirst();
     if (half.isEmpty()) {
-      return Outcome.ended(id);
+      return Answer.ok(Outcome.ended(id));
     }
     call.markRecorded(true);
     var author = ManagedSystems.author(call.caller());
-    return finish
-        ? systems.changes().finish(system, author, half.get(), new CallProgress(call))
-        : systems.changes().undo(system, author, half.get(), new CallProgress(call));
+    return Answer.ok(
+        finish
+            ? systems.changes().finish(system, author, half.get(), new CallProgress(call))
+            : systems.changes().undo(system, author, half.get(), new CallProgress(call)));
   }
 }

@@ -13,7 +13,6 @@ import io.lumeo.configuration.PolicySettings;
 import io.lumeo.configuration.Selector;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
-import io.lumeo.rest.Problem;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
@@ -46,7 +45,7 @@ record PolicyChangeResources(
         Route.of("DELETE", POLICY, "removes a policy; its snapshots stay", this::remove));
   }
 
-  private Answer add(Call call) throws IOException {
+  private Answer add(Call call) throws StorageFailure, IOException {
     var wanted = call.body(PolicyRequest.class);
     if (wanted.volumes().isEmpty() || wanted.schedule() == null) {
       throw new StorageException.InvalidArgument("a new policy needs 'volumes' and 'schedule'");
@@ -66,7 +65,7 @@ record PolicyChangeResources(
     return Answer.created(POLICIES + "/" + added, policies.view(added));
   }
 
-  private Answer change(Call call) throws IOException {
+  private Answer change(Call call) throws StorageFailure, IOException {
     var wanted = call.body(PolicyRequest.class);
     var id = call.segment("policy");
     if (wanted.id() != null && !wanted.id().equals(id)) {
@@ -97,7 +96,7 @@ record PolicyChangeResources(
     }
   }
 
-  private Answer remove(Call call) throws IOException {
+  private Answer remove(Call call) throws StorageFailure, IOException {
     var id = call.segment("policy");
     configuration.edit(call, editor -> new Edited("remove", id, editor.remove(id)));
     return Answer.nothing();
@@ -105,7 +104,7 @@ record PolicyChangeResources(
 
   private record Selection(List<Selector> selectors, Collection<Inventory> systems) {}
 
-  private Selection select(PolicyRequest wanted) throws IOException {
+  private Selection select(PolicyRequest wanted) throws StorageFailure, IOException {
     var selectors = new ArrayList<Selector>();
     var inventories = new HashMap<String, Inventory>();
     try {
@@ -126,8 +125,6 @@ record PolicyChangeResources(
       }
     } catch (IllegalArgumentException e) {
       throw new StorageException.InvalidArgument(String.valueOf(e.getMessage()));
-    } catch (StorageFailure failure) {
-      throw Problem.exception(failure);
     }
     return new Selection(selectors, inventories.values());
   }

@@ -9,6 +9,7 @@ import io.lumeo.audit.Verification;
 import io.lumeo.block.StorageException;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
+import io.lumeo.rest.Page;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
@@ -17,19 +18,17 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The REST routes for the audit record and reports.
 final class RecordResources implements ResourceGroup {
   private static final String AUDIT = "/api/v1/audit";
   private static final String REPORTS = "/api/v1/reports";
-  private static final int USUAL_LIMIT = 100;
+  private static final long USUAL_LIMIT = 100;
   private static final int MOST = 1000;
   private static final Duration USUAL_PERIOD = Duration.ofDays(7);
 
@@ -122,79 +121,27 @@ final class RecordResources implements ResourceGroup {
 
   /// `after` is the sequence of the last line that the caller has: older ones follow.
   private Answer audit(Call call) throws IOException {
-    var limit = (int) number(call, "limit", USUAL_LIMIT);
+    long limit = call.number("limit").orElse(USUAL_LIMIT);
     if (limit < 1 || limit > MOST) {
       throw new StorageException.InvalidArgument(
           "a page of %d lines is not possible; ask for 1 to %d".formatted(limit, MOST));
     }
-    var after = call.query("after");
-    var page =
-        managed
-            .state()
-            .audit()
-            .search(
-                new AuditQuery(
-                    Optional.empty(),
-                    Optional.empty(),
-                    call.query("actor"),
-                    call.query("verb"),
-                    Optional.empty(),
-                    result(call),
-                    after.isEmpty()
-                        ? OptionalLong.empty()
-                        : OptionalLong.of(number(call, "after", 0)),
-                    call.query("text"),
-                    limit))
-            .stream()
-            .map(AuditView::of)
-            .toList();
-    var answer = Answer.ok(page);
+    var query =
+        new AuditQuery(
+            Optional.empty(),
+            Optional.empty(),
+            call.query("actor"),
+            call.query("verb"),
+            Optional.empty(),
+            call.word("result", AuditResult.class, "'%s' is no result; it is one of %s"),
+            call.number("after").map(OptionalLong::of).orElse(OptionalLong.empty()),
+            call.query("text"),
+            (int) limit);
+    var page = managed.state().audit().search(query).stream().map(AuditView::of).toList();
     return page.size() < limit
-        ? answer
-        : answer.with("Link", "<%s>; rel=\"next\"".formatted(next(call, page.getLast())));
-  }
-
-  private static String next(Call call, AuditView last) {
-    return call.query().entrySet().stream()
-        .filter(parameter -> !parameter.getKey().equals("after"))
-        .map(parameter ->
-            parameter.getKey()
-                + "="
-                + java.net.URLEncoder.encode(
-                    parameter.getValue(), java.nio.charset.StandardCharsets.UTF_8))
-        .collect(Collectors.joining("&", AUDIT + "?after=" + last.sequence() + "&", ""))
-        .replaceFirst("&$", "");
-  }
-
-  private static long number(Call call, String name, long otherwise) throws StorageException {
-    var text = call.query(name);
-    if (text.isEmpty()) {
-      return otherwise;
-    }
-    if (!text.get().matches("\\d{1,18}")) {
-      throw new StorageException.InvalidArgument(
-          "query parameter '%s' is a whole number, not '%s'".formatted(name, text.get()));
-    }
-    return Long.parseLong(text.get());
-  }
-
-  private static Optional<AuditResult> result(Call call) throws StorageException {
-    var word = call.query("result");
-    if (word.isEmpty()) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        Arrays.stream(AuditResult.values())
-            .filter(result -> result.word().equals(word.get()))
-            .findFirst()
-            .orElseThrow(() ->
-                new StorageException.InvalidArgument(
-                    "'%s' is no result; it is one of %s"
-                        .formatted(
-                            word.get(),
-                            Arrays.stream(AuditResult.values())
-                                .map(AuditResult::word)
-                                .collect(Collectors.joining(", "))))));
+        ? Answer.ok(page)
+        : Answer.ok(page)
+            .with("Link", Page.next(call, AUDIT, Long.toString(page.getLast().sequence())));
   }
 
   /// The result of verifying the hash chain.

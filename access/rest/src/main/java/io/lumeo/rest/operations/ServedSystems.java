@@ -11,7 +11,6 @@ import io.lumeo.alerts.StatusBoard;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.rest.Call;
-import io.lumeo.rest.Problem;
 import io.lumeo.rest.RestServer;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
@@ -159,15 +158,11 @@ public final class ServedSystems {
 
   /// Counts now, and keeps the result for lists.
   Map<String, Count> count(Member member, Inventory seen, Set<String> volumes, Call call)
-      throws IOException {
-    try {
-      var bytes = member.setup().system().exclusiveBytes(volumes, new CallProgress(call));
-      var counts = SpaceCounts.at(bytes, now());
-      keep(member, seen, counts);
-      return counts;
-    } catch (StorageFailure failure) {
-      throw Problem.exception(failure);
-    }
+      throws StorageFailure, IOException {
+    var bytes = member.setup().system().exclusiveBytes(volumes, new CallProgress(call));
+    var counts = SpaceCounts.at(bytes, now());
+    keep(member, seen, counts);
+    return counts;
   }
 
   private synchronized void keep(Member member, Inventory seen, Map<String, Count> fresh) {

@@ -14,7 +14,6 @@ import io.lumeo.agent.runs.VerificationRun;
 import io.lumeo.block.StorageException;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
-import io.lumeo.rest.Problem;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
@@ -103,31 +102,32 @@ final class SnapshotResources implements ResourceGroup {
     }
   }
 
-  private Found find(Call call) throws IOException {
+  private Found find(Call call) throws StorageFailure, IOException {
     var host = systems.member(call).setup();
-    try {
-      var inventory = host.system().inventory();
-      return new Found(
-          host, inventory, new NameResolver(inventory).snapshot(call.segment("snapshot")));
-    } catch (StorageFailure failure) {
-      throw Problem.exception(failure);
-    }
+    var inventory = host.system().inventory();
+    return new Found(
+        host, inventory, new NameResolver(inventory).snapshot(call.segment("snapshot")));
   }
 
-  private Answer hold(Call call) throws IOException {
+  /// The same for an action that records itself from here on.
+  private Found begin(Call call) throws StorageFailure, IOException {
+    var found = find(call);
+    call.markRecorded(true);
+    return found;
+  }
+
+  private Answer hold(Call call) throws StorageFailure, IOException {
     var by = call.body(HoldRequest.class).by();
-    return change(
-        call,
-        "snapshot.hold",
-        found -> restores(call.caller()).hold(found.host(), found.snapshot(), by));
+    var found = begin(call);
+    var result = restores(call.caller()).hold(found.host(), found.snapshot(), by);
+    return answer("snapshot.hold", found, result);
   }
 
-  private Answer release(Call call) throws IOException {
-    return change(
-        call,
-        "snapshot.release",
-        found ->
-            restores(call.caller()).release(found.host(), found.snapshot(), call.segment("by")));
+  private Answer release(Call call) throws StorageFailure, IOException {
+    var found = begin(call);
+    var result =
+        restores(call.caller()).release(found.host(), found.snapshot(), call.segment("by"));
+    return answer("snapshot.release", found, result);
   }
 
   private SnapshotOperations restores(Caller caller) {
@@ -136,29 +136,21 @@ final class SnapshotResources implements ResourceGroup {
         managed.state().changes(), recorder, ManagedSystems.actor(caller), caller.from());
   }
 
-  private Answer verify(Call call) throws IOException {
+  private Answer verify(Call call) throws StorageFailure, IOException, InterruptedException {
     var progress = new CallProgress(call);
-    return change(
-        call,
-        "snapshot.verify",
-        found -> {
-          var context = new RunContext(found.host(), managed.state(), managed.watch(), () -> false);
-          var result =
-              new VerificationRun(context, progress)
-                  .verify(
-                      ManagedSystems.actor(call.caller()),
-                      found.snapshot().uuid(),
-                      found.name(),
-                      List.of(),
-                      Optional.empty());
-          if (!result.isGood() && progress.isCancelled()) {
-            throw new InterruptedIOException(result.words());
-          }
-          return result;
-        });
+    var found = begin(call);
+    var context = new RunContext(found.host(), managed.state(), managed.watch(), () -> false);
+    var actor = ManagedSystems.actor(call.caller());
+    var result =
+        new VerificationRun(context, progress)
+            .verify(actor, found.snapshot().uuid(), found.name(), List.of(), Optional.empty());
+    if (!result.isGood() && progress.isCancelled()) {
+      throw new InterruptedIOException(result.words());
+    }
+    return answer("snapshot.verify", found, result);
   }
 
-  private Answer copy(Call call) throws IOException {
+  private Answer copy(Call call) throws StorageFailure, IOException {
     var wanted = call.body(CopyRequest.class);
     if (!call.caller().reaches(List.of("systems", wanted.system()))) {
       throw new StorageException.Denied(
@@ -167,25 +159,19 @@ final class SnapshotResources implements ResourceGroup {
     }
     var found = find(call);
     var host = systems.member(wanted.system()).setup();
-    try {
-      var there = CopyTarget.on(host, Optional.ofNullable(wanted.pool()));
-      var name = there.freeName(found.snapshot().name());
-      var holder = CopyRun.holder(host.name());
-      return Answer.ok(
-          copy(
-              call,
-              CopyRun.Job.of(
-                  found.host(),
-                  found.inventory(),
-                  found.snapshot(),
-                  there,
-                  name,
-                  new TreeSet<>(),
-                  holder),
-              found.snapshot().origin() + " " + there.pool().uuid()));
-    } catch (StorageFailure failure) {
-      throw Problem.exception(failure);
-    }
+    var there = CopyTarget.on(host, Optional.ofNullable(wanted.pool()));
+    var name = there.freeName(found.snapshot().name());
+    var holder = CopyRun.holder(host.name());
+    var job =
+        CopyRun.Job.of(
+            found.host(),
+            found.inventory(),
+            found.snapshot(),
+            there,
+            name,
+            new TreeSet<>(),
+            holder);
+    return Answer.ok(copy(call, job, found.snapshot().origin() + " " + there.pool().uuid()));
   }
 
   private RunView copy(Call call, CopyRun.Job job, String key) throws StorageFailure, IOException {
@@ -214,7 +200,7 @@ final class SnapshotResources implements ResourceGroup {
 
   /// The file is copied to a private temporary file first, so that a failure has a status, a cut
   /// response shows by its length, and a slow client keeps nothing mounted.
-  private Answer download(Call call) throws IOException {
+  private Answer download(Call call) throws StorageFailure, IOException {
     var path = call.body(DownloadRequest.class).path();
     if (path.isEmpty() || path.length() > LONGEST_PATH || !UTF_8.newEncoder().canEncode(path)) {
       throw new StorageException.InvalidArgument(
@@ -243,7 +229,8 @@ final class SnapshotResources implements ResourceGroup {
     }
   }
 
-  private void download(Call call, Found found, String path, Path file) throws IOException {
+  private void download(Call call, Found found, String path, Path file)
+      throws StorageFailure, IOException {
     try {
       if (found.host().throughHelper()) {
         throw new StorageFailure.Denied("root's helper hands out nothing that volumes hold");
@@ -261,28 +248,11 @@ final class SnapshotResources implements ResourceGroup {
       throw new StorageException.Unsupported(
           "this server cannot mount %s, which takes root: %s; use 'lumeo snapshot restore' as root"
               .formatted(found.name(), failure.getMessage()));
-    } catch (StorageFailure failure) {
-      throw Problem.exception(failure);
     }
   }
 
-  @FunctionalInterface
-  private interface Act {
-    ActionResult on(Found found) throws StorageFailure, IOException, InterruptedException;
-  }
-
-  private Answer change(Call call, String verb, Act act) throws IOException {
-    var found = find(call);
-    call.markRecorded(true);
-    try {
-      var result = act.on(found);
-      managed.agent().refresh(found.host().name());
-      return Answer.ok(RunView.of(found.host().name(), verb, found.name(), result));
-    } catch (StorageFailure failure) {
-      throw Problem.exception(failure);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("the server is stopping");
-    }
+  private Answer answer(String verb, Found found, ActionResult result) {
+    managed.agent().refresh(found.host().name());
+    return Answer.ok(RunView.of(found.host().name(), verb, found.name(), result));
   }
 }

@@ -4,7 +4,6 @@ import io.lumeo.block.StorageException;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
 import io.lumeo.rest.Page;
-import io.lumeo.rest.Problem;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
@@ -24,7 +23,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /// The resources that show systems and their pools, volumes, snapshots and trash.
-final class SystemResources implements ResourceGroup {
+record SystemResources(ServedSystems systems) implements ResourceGroup {
   static final String SYSTEM = "/api/v1/systems/{system}";
 
   private static final String SNAPSHOT = SYSTEM + "/snapshots/{snapshot}";
@@ -36,12 +35,6 @@ final class SystemResources implements ResourceGroup {
   private static final String[] NARROWED = {
     "kind", "pool", "origin", "originUuid", "policy", "tags"
   };
-
-  private final ServedSystems systems;
-
-  SystemResources(ServedSystems systems) {
-    this.systems = systems;
-  }
 
   @Override
   public List<Route> routes() {
@@ -60,12 +53,9 @@ final class SystemResources implements ResourceGroup {
             .versionedBy("uuid", "name", "sizeBytes", "metadataSizeBytes", "tags", "options")
             .giving(Shape.one(PoolView.class)),
         list(SYSTEM + "/volumes", "its volumes", false),
-        one(
-            SYSTEM + "/volumes/{volume}",
-            "one volume",
-            (named, call) -> named.volume(call.segment("volume"))),
+        one(SYSTEM + "/volumes/{volume}", "one volume"),
         list(SYSTEM + "/snapshots", "its snapshots", true),
-        one(SNAPSHOT, "one snapshot", (named, call) -> named.snapshot(call.segment("snapshot"))),
+        one(SNAPSHOT, "one snapshot"),
         Route.of("GET", SNAPSHOT + "/changes", "where it differs from another", this::changes)
             .asking("since", "string")
             .within(Route.LONG_DEADLINE)
@@ -88,8 +78,8 @@ final class SystemResources implements ResourceGroup {
         .giving(Shape.many(VolumeView.class));
   }
 
-  private Route one(String template, String summary, Lookup<Volume> lookup) {
-    return Route.of("GET", template, summary, call -> volume(call, lookup))
+  private Route one(String template, String summary) {
+    return Route.of("GET", template, summary, this::volume)
         .versionedBy(VERSION)
         .asking(USAGE, "boolean")
         .within(Route.LONG_DEADLINE)
@@ -97,17 +87,14 @@ final class SystemResources implements ResourceGroup {
   }
 
   private Answer pools(Call call) throws IOException {
+    var inventory = systems.member(call).inventory();
     return Answer.ok(
-        systems
-            .member(call)
-            .inventory()
-            .map(seen -> PoolView.of(seen, systems.statuses()))
-            .orElse(List.of()));
+        inventory.map(seen -> PoolView.of(seen, systems.statuses())).orElse(List.of()));
   }
 
-  private Answer pool(Call call) throws IOException {
+  private Answer pool(Call call) throws StorageFailure, IOException {
     var seen = systems.member(call).seen();
-    var pool = find(seen, call, (named, _) -> named.pool(call.segment("pool")));
+    var pool = new NameResolver(seen).pool(call.segment("pool"));
     return Answer.ok(PoolView.of(seen, pool, systems.statuses()));
   }
 
@@ -134,10 +121,10 @@ final class SystemResources implements ResourceGroup {
         Comparator.naturalOrder());
   }
 
-  private Answer volume(Call call, Lookup<Volume> lookup) throws IOException {
+  private Answer volume(Call call) throws StorageFailure, IOException {
     var member = systems.member(call);
     var seen = member.seen();
-    var volume = find(seen, call, lookup);
+    var volume = find(new NameResolver(seen), call);
     var counts =
         call.flag(USAGE)
             ? systems.count(member, seen, Set.of(volume.uuid()), call)
@@ -155,7 +142,7 @@ final class SystemResources implements ResourceGroup {
     return Page.of(call, views, view -> view.was() + " " + view.uuid(), Comparator.naturalOrder());
   }
 
-  private Answer count(Call call) throws IOException {
+  private Answer count(Call call) throws StorageFailure, IOException {
     var member = systems.member(call);
     var seen = member.seen();
     var wanted = call.body(UsageRequest.class).volumes();
@@ -170,30 +157,24 @@ final class SystemResources implements ResourceGroup {
   // --- what has changed between snapshots
 
   /// A page goes on at the byte where the last one ended.
-  private Answer changes(Call call) throws IOException {
+  private Answer changes(Call call) throws StorageFailure, IOException {
     var member = systems.member(call);
     var seen = member.seen();
-    var snapshot = find(seen, call, (named, _) -> snapshot(named, call.segment("snapshot")));
+    var snapshot = snapshot(seen, call.segment("snapshot"));
     var since = call.query("since");
-    var base =
-        since.isEmpty() ? null : find(seen, call, (named, _) -> snapshot(named, since.get()));
+    var base = since.isEmpty() ? null : snapshot(seen, since.get());
     return Page.read(
         call,
         change -> Long.toString(change.end()),
-        (after, limit) -> {
-          try {
-            return ChangedExtent.of(
-                member.setup().system().delta(snapshot, base, position(after), limit));
-          } catch (StorageFailure failure) {
-            throw Problem.exception(failure);
-          }
-        });
+        (after, limit) ->
+            ChangedExtent.of(
+                member.setup().system().delta(snapshot, base, position(after), limit)));
   }
 
   /// The uuid of a snapshot. By that, one in the trash is found too: a copy may be built on it.
-  private static String snapshot(NameResolver named, String name) throws StorageFailure {
-    var isUuid = named.inventory().volumes().stream().anyMatch(one -> one.uuid().equals(name));
-    return isUuid ? name : named.snapshot(name).uuid();
+  private static String snapshot(Inventory seen, String name) throws StorageFailure {
+    var isUuid = seen.volume(name).isPresent();
+    return isUuid ? name : new NameResolver(seen).snapshot(name).uuid();
   }
 
   private static long position(Optional<String> after) throws StorageException {
@@ -206,17 +187,10 @@ final class SystemResources implements ResourceGroup {
     }
   }
 
-  /// Finds what a request names.
-  @FunctionalInterface
-  interface Lookup<T> {
-    T in(NameResolver named, Call call) throws StorageFailure;
-  }
-
-  static <T> T find(Inventory seen, Call call, Lookup<T> lookup) throws IOException {
-    try {
-      return lookup.in(new NameResolver(seen), call);
-    } catch (StorageFailure failure) {
-      throw Problem.exception(failure);
-    }
+  /// The volume or snapshot that the path names.
+  static Volume find(NameResolver named, Call call) throws StorageFailure {
+    return call.path().containsKey("snapshot")
+        ? named.snapshot(call.segment("snapshot"))
+        : named.volume(call.segment("volume"));
   }
 }
