@@ -2,6 +2,7 @@ package io.lumeo.rest.operations;
 
 import io.lumeo.agent.AgentState;
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.InstrumentedCommands.Prefetch;
 import io.lumeo.agent.Monitoring;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
@@ -10,7 +11,6 @@ import io.lumeo.alerts.StatusBoard;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.commands.Command;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.policies.GrowthTarget;
 import io.lumeo.pools.OpenPool;
@@ -112,7 +112,7 @@ public final class EventPublisher implements Monitoring {
   }
 
   @Override
-  public List<Command> prefetch(HostSetup host, boolean anew) {
+  public Prefetch prefetch(HostSetup host, boolean anew) {
     return watch.prefetch(host, anew);
   }
 

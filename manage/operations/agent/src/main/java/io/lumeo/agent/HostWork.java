@@ -233,14 +233,14 @@ final class HostWork {
     var known = inventory;
     var count = applied.get(); // before the look: what changes meanwhile is looked for again
     if (force || count != appliedAtInventory || known == null || isOld(known)) {
-      prefetch = new Prefetch(monitoring.prefetch(host, true));
+      prefetch = monitoring.prefetch(host, true);
       known = prefetch.during(host.system()::inventory);
       appliedAtInventory = count;
       inventory = known;
       recent = known;
       usage = List.of();
     } else {
-      prefetch = new Prefetch(monitoring.prefetch(host, false));
+      prefetch = monitoring.prefetch(host, false);
       usage = prefetch.during(host.system()::usage);
     }
     return known;

@@ -46,14 +46,14 @@ public final class InstrumentedCommands implements Commands {
 
   /// Commands sent together with a poll because their results are needed right after it. On a
   /// remote host each would otherwise cost a session and a round trip. For one thread.
-  static final class Prefetch {
+  public static final class Prefetch {
     private final List<Command> wanted;
 
     /// Has the results; null until the poll has run.
     private @Nullable Commands results;
 
     /// @param wanted must be independent of each other
-    Prefetch(List<Command> wanted) {
+    public Prefetch(List<Command> wanted) {
       this.wanted = List.copyOf(wanted);
     }
 

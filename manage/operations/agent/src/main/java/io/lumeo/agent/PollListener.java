@@ -1,6 +1,6 @@
 package io.lumeo.agent;
 
-import io.lumeo.commands.Command;
+import io.lumeo.agent.InstrumentedCommands.Prefetch;
 import java.util.List;
 
 /// Receives the result of each poll. Calls for one host are sequential, calls for different hosts
@@ -9,11 +9,10 @@ import java.util.List;
 public interface PollListener {
   void look(PollResult look);
 
-  /// The commands it will run on a host after the next poll. They are sent along with that, and
-  /// must be independent of each other.
+  /// The commands it will run on a host after the next poll. They are sent along with that.
   ///
   /// @param anew whether that poll reads the whole inventory
-  default List<Command> prefetch(HostSetup host, boolean anew) {
-    return List.of();
+  default Prefetch prefetch(HostSetup host, boolean anew) {
+    return new Prefetch(List.of());
   }
 }

@@ -1,9 +1,9 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.InstrumentedCommands.Prefetch;
 import io.lumeo.agent.PollListener;
 import io.lumeo.agent.PollResult;
-import io.lumeo.commands.Command;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.forecasts.Samples;
@@ -40,8 +40,8 @@ final class Monitors implements PollListener {
   }
 
   @Override
-  public List<Command> prefetch(HostSetup host, boolean anew) {
-    return disks.questions(host, anew);
+  public Prefetch prefetch(HostSetup host, boolean anew) {
+    return new Prefetch(disks.questions(host, anew));
   }
 
   /// The status of each polled host, by name.

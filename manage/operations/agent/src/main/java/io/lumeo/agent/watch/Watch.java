@@ -2,6 +2,7 @@ package io.lumeo.agent.watch;
 
 import io.lumeo.agent.AgentState;
 import io.lumeo.agent.HostSetup;
+import io.lumeo.agent.InstrumentedCommands.Prefetch;
 import io.lumeo.agent.Monitoring;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
@@ -16,7 +17,6 @@ import io.lumeo.alerts.StatusBoard;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.commands.Command;
 import io.lumeo.commands.Commands;
 import io.lumeo.commands.LocalCommands;
 import io.lumeo.configuration.Configuration;
@@ -193,7 +193,7 @@ public final class Watch implements Monitoring {
   }
 
   @Override
-  public List<Command> prefetch(HostSetup host, boolean anew) {
+  public Prefetch prefetch(HostSetup host, boolean anew) {
     return monitors.prefetch(host, anew);
   }
 
