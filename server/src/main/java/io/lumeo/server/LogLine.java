@@ -9,7 +9,9 @@ import io.lumeo.storage.UrlCredentials;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Locale;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /// Formats a log record as one line of JSON: time, level, logger, thread, request or task, message
 /// and exception.
@@ -66,15 +68,11 @@ public final class LogLine extends EncoderBase<ILoggingEvent> {
   }
 
   private static void field(StringBuilder line, String name, String said) {
-    var value = UrlCredentials.masked(said);
-    line.append(",\"").append(name).append("\":\"");
-    var special = SPECIAL.matcher(value);
-    int done = 0;
-    while (special.find()) {
-      line.append(value, done, special.start()).append(escaped(special.group()));
-      done = special.end();
-    }
-    line.append(value, done, value.length()).append('"');
+    var value =
+        SPECIAL
+            .matcher(UrlCredentials.masked(said))
+            .replaceAll(special -> Matcher.quoteReplacement(escaped(special.group())));
+    line.append(",\"").append(name).append("\":\"").append(value).append('"');
   }
 
   private static String escaped(String special) {
@@ -83,11 +81,7 @@ public final class LogLine extends EncoderBase<ILoggingEvent> {
       case "\\" -> "\\\\";
       case "\n" -> "\\n";
       case "\t" -> "\\t";
-      default -> {
-        var units = new StringBuilder();
-        special.chars().forEach(unit -> units.append("\\u%04x".formatted(unit)));
-        yield units.toString();
-      }
+      default -> special.chars().mapToObj("\\u%04x"::formatted).collect(Collectors.joining());
     };
   }
 }

@@ -153,7 +153,7 @@ final class Operations implements Closeable {
         state,
         events,
         tasks,
-        pool.map(served -> served.volumes().lend()),
+        pool.map(ServedPool::volumes),
         host ->
             pool.isPresent()
                 && host.location().directory().filter(pool.get()::isServedFrom).isPresent());

@@ -60,7 +60,7 @@ final class ServedPool implements Closeable {
     this.isNew = isNew;
     volumes.listen(ServedPool::log);
     this.exports = new PoolExports(volumes);
-    this.service = new OpenPool(volumes, new Doors());
+    this.service = new OpenPool(volumes, new NbdClients());
     this.nbd = startNbd();
     this.nbdAddress =
         nbd.addresses().stream()
@@ -92,11 +92,7 @@ final class ServedPool implements Closeable {
       }
       return new ServedPool(options, volumes, isNew);
     } catch (IOException | RuntimeException e) {
-      try {
-        volumes.close();
-      } catch (IOException again) {
-        e.addSuppressed(again);
-      }
+      Server.close(volumes, e);
       throw e;
     }
   }
@@ -165,7 +161,7 @@ final class ServedPool implements Closeable {
   }
 
   /// What is served to whom, as the resources and commands see it.
-  private final class Doors implements Serving {
+  private final class NbdClients implements Serving {
     @Override
     public List<ExportView> exports() {
       var clients = clients();

@@ -30,8 +30,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// A process with its doors open: a pool over NBD, if it has one, and over HTTP the pool, what
-/// looks after storage, and the console.
+/// The server process: it serves a pool over NBD, if it has one, and the API and the console over
+/// HTTP.
 ///
 /// Started in the order in which one part needs another, and closed in the opposite one: HTTP
 /// first, so that nothing new is asked for; then what looks after storage ends what is under way;
@@ -106,15 +106,12 @@ public final class Server implements AutoCloseable {
   /// @param directory where it keeps its token, and what it says of itself; made if there is none
   static Server start(Path directory, InetSocketAddress rest, Operations.Opening opening)
       throws IOException {
-    makePrivate(directory);
-    return start(directory, rest, Optional.empty(), opening);
-  }
-
-  /// Makes a folder for what only its owner may touch: whoever could open a file that is locked
-  /// here could lock it too, and keep everybody waiting. One that there is stays as it is.
-  static void makePrivate(Path folder) throws IOException {
+    // Private, since whoever could open a file that is locked here could lock it too, and keep
+    // everybody waiting.
     Files.createDirectories(
-        folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        directory,
+        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    return start(directory, rest, Optional.empty(), opening);
   }
 
   private static Server start(
@@ -141,7 +138,7 @@ public final class Server implements AutoCloseable {
   }
 
   /// Closes what an aborted start has opened; failures of that are reported too.
-  private static void close(Closeable begun, Exception why) {
+  static void close(Closeable begun, Exception why) {
     try {
       begun.close();
     } catch (IOException again) {
@@ -262,11 +259,6 @@ public final class Server implements AutoCloseable {
     return pool.flatMap(served -> served.tcpUri(volume));
   }
 
-  /// The directory it serves.
-  public Path directory() {
-    return directory;
-  }
-
   /// Whether the pool was made by this start.
   public boolean madePool() {
     return pool.map(ServedPool::isNew).orElse(false);
@@ -310,20 +302,8 @@ public final class Server implements AutoCloseable {
   /// something before it fails.
   @Override
   public void close() throws IOException {
-    Closeable memory =
-        () -> {
-          if (operations.isPresent()) {
-            operations.get().close();
-          }
-        };
-    Closeable storage =
-        () -> {
-          if (pool.isPresent()) {
-            pool.get().close();
-          }
-        };
-    try (memory;
-        storage;
+    try (var _ = operations.orElse(null);
+        var _ = pool.orElse(null);
         var _ = (Closeable) this::removeNote;
         var _ = (Closeable) () -> self.remove(directory)) {
       standby.ifPresent(Standby::close);

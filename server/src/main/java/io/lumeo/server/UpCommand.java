@@ -73,7 +73,6 @@ final class UpCommand implements Callable<Integer> {
   @Option(
       names = "--volume-size",
       paramLabel = "SIZE",
-      converter = Size.Converter.class,
       description = "Its size (default: 10G).",
       defaultValue = "10G")
   private Size firstVolumeSize = new Size(ServerOptions.FIRST_VOLUME_BYTES);

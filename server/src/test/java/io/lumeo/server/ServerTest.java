@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
+import io.lumeo.cli.Size;
 import io.lumeo.cli.pools.PoolFormat;
 import io.lumeo.copies.CopyRequest;
 import io.lumeo.copies.SnapshotCopier;
@@ -338,6 +339,12 @@ class ServerTest {
     return server.volumes().volumes().get("vol0");
   }
 
+  private static PoolFormat format(String... words) {
+    var format = new PoolFormat();
+    new CommandLine(format).registerConverter(Size.class, new Size.Converter()).parseArgs(words);
+    return format;
+  }
+
   private static void assertBusy(ThrowingCallable change) {
     assertThatThrownBy(change)
         .isInstanceOf(StorageException.Busy.class)
@@ -550,7 +557,7 @@ class ServerTest {
   }
 
   private static PoolFormat readOnly() {
-    return CommandLine.populateCommand(new PoolFormat(), "--read-only");
+    return format("--read-only");
   }
 
   private ServerOptions options(PoolFiles files, PoolFormat format) {
@@ -878,9 +885,7 @@ class ServerTest {
   @ValueSource(booleans = {true, false})
   void aNewPoolSaysWhenItsDiskHasLessThanItPromises(boolean less) throws Exception {
     long bytes = less ? 2 * directory.toFile().getUsableSpace() : 1 << 20;
-    var format =
-        CommandLine.populateCommand(
-            new PoolFormat(), "--data-size=" + bytes, "--meta-size=16M", "--block-size=1M");
+    var format = format("--data-size=" + bytes, "--meta-size=16M", "--block-size=1M");
     try (var server = Server.start(options(PoolFiles.in(directory), format))) {
       var text = new StartupBanner(server, directory, "lumeo").text();
 

@@ -132,6 +132,7 @@ public final class Lumeo {
         .registerConverter(Address.class, new AddressOption())
         .registerConverter(Duration.class, new DurationOption())
         .registerConverter(Size.class, new Size.Converter())
+        .registerConverter(SizeChange.class, new SizeChange.Converter())
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setUsageHelpWidth(USAGE_WIDTH)
         .setParameterExceptionHandler(lumeo.misused())

@@ -6,6 +6,7 @@ import io.lumeo.agent.HostSetup;
 import io.lumeo.commands.LocalCommands;
 import io.lumeo.configuration.HostSettings;
 import io.lumeo.pools.ExportView;
+import io.lumeo.pools.IoView;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
@@ -39,7 +40,7 @@ final class Api implements AutoCloseable {
   static final long MIB = 1L << 20;
 
   private static final ExportView EXPORT =
-      new ExportView("v", "nbd+unix:///v?socket=s", null, MIB, false, 0, List.of());
+      new ExportView("v", "nbd+unix:///v?socket=s", null, MIB, false, 0, List.of(), IoView.NONE);
 
   final HttpClient http = HttpClient.newHttpClient();
   final List<AuditEvent> deeds = new CopyOnWriteArrayList<>();

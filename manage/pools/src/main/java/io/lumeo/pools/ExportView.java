@@ -20,18 +20,6 @@ public record ExportView(
     List<String> clients,
     IoView io) {
 
-  /// One that nobody has read or written yet.
-  public ExportView(
-      String name,
-      @Nullable String uri,
-      @Nullable String tcpUri,
-      long sizeBytes,
-      boolean readOnly,
-      int connectionCount,
-      List<String> clients) {
-    this(name, uri, tcpUri, sizeBytes, readOnly, connectionCount, clients, IoView.NONE);
-  }
-
   /// The URI to connect to, over the Unix socket if there is one; null if there is none.
   @Nullable String address() {
     return uri == null ? tcpUri : uri;

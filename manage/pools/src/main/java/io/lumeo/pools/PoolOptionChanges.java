@@ -1,5 +1,7 @@
 package io.lumeo.pools;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.lumeo.block.StorageException;
 import io.lumeo.storage.Change.SetPoolOptions;
 import io.lumeo.storage.Words;
@@ -21,34 +23,20 @@ public final class PoolOptionChanges {
   /// @throws StorageException.InvalidArgument if a value is not possible
   public static PoolOptions apply(SetPoolOptions change, PoolOptions now, long dataBlockBytes)
       throws StorageException {
-    var options = now;
+    var lowWater = change.lowWaterBytes();
+    var timeout = change.noSpaceTimeoutSeconds();
+    var period = change.commitPeriodSeconds();
     try {
-      if (change.lowWaterBytes() != null) {
-        options =
-            options.withLowWaterBlocks(lowWaterBlocks(change.lowWaterBytes(), dataBlockBytes));
-      }
-      if (change.discards() != null) {
-        options = options.withDiscard(discardMode(change.discards()));
-      }
-      if (change.zeroNewBlocks() != null) {
-        options = options.withZeroNewBlocks(change.zeroNewBlocks());
-      }
-      if (change.readOnly() != null) {
-        options = options.withReadOnly(change.readOnly());
-      }
-      if (change.errorIfNoSpace() != null) {
-        options = options.withErrorIfNoSpace(change.errorIfNoSpace());
-      }
-      if (change.noSpaceTimeoutSeconds() != null) {
-        options = options.withNoSpaceTimeout(Duration.ofSeconds(change.noSpaceTimeoutSeconds()));
-      }
-      if (change.commitPeriodSeconds() != null) {
-        options = options.withCommitPeriod(Duration.ofSeconds(change.commitPeriodSeconds()));
-      }
-      if (change.autoExtendStepBytes() != null || change.autoExtendMaximumBytes() != null) {
-        options = options.withAutoExtension(autoExtension(change, options.autoExtension()));
-      }
-      return options;
+      return new PoolOptions(
+          lowWater == null ? now.lowWaterBlocks() : lowWaterBlocks(lowWater, dataBlockBytes),
+          requireNonNullElse(change.zeroNewBlocks(), now.zeroNewBlocks()),
+          change.discards() == null ? now.discard() : discardMode(change.discards()),
+          requireNonNullElse(change.readOnly(), now.readOnly()),
+          requireNonNullElse(change.errorIfNoSpace(), now.errorIfNoSpace()),
+          timeout == null ? now.noSpaceTimeout() : Duration.ofSeconds(timeout),
+          autoExtension(change, now.autoExtension()),
+          now.metadataCacheBytes(),
+          period == null ? now.commitPeriod() : Duration.ofSeconds(period));
     } catch (IllegalArgumentException | ArithmeticException e) {
       throw new StorageException.InvalidArgument(String.valueOf(e.getMessage()));
     }

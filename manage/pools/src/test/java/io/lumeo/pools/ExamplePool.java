@@ -243,13 +243,21 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
     return volumes.list().stream()
         .map(volume ->
             new ExportView(
-                volume.name(), null, "nbd://host/" + volume.name(), MIB, false, 0, List.of()))
+                volume.name(),
+                null,
+                "nbd://host/" + volume.name(),
+                MIB,
+                false,
+                0,
+                List.of(),
+                IoView.NONE))
         .toList();
   }
 
   /// Lets a client have the volume open.
   void connectClient(String name) {
-    exports.add(new ExportView(name, null, null, MIB, false, 1, List.of("127.0.0.1:4711")));
+    exports.add(
+        new ExportView(name, null, null, MIB, false, 1, List.of("127.0.0.1:4711"), IoView.NONE));
   }
 
   static SortedSet<String> tags(String... tags) {

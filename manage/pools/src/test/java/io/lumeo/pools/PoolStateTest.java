@@ -42,8 +42,9 @@ class PoolStateTest {
       throws Exception {
     var volumes = new Counted<Volume>(PoolStateTest::snapshot);
     var exports =
-        new Counted<ExportView>(
-            i -> new ExportView("v" + i, null, null, 512, true, 2, List.of("127.0.0.1:" + i)));
+        new Counted<ExportView>(i ->
+            new ExportView(
+                "v" + i, null, null, 512, true, 2, List.of("127.0.0.1:" + i), IoView.NONE));
     try (var example = new ExamplePool(folder)) {
       var state =
           new PoolState(

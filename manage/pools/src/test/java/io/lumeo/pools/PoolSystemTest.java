@@ -151,7 +151,7 @@ class PoolSystemTest {
   void aClientMakesAVolumeOpen() throws Exception {
     pool.foreign("v");
     assertThat(pool.volume("v").open()).isFalse();
-    pool.exports.add(new ExportView("v", null, null, MIB, false, 1, List.of()));
+    pool.exports.add(new ExportView("v", null, null, MIB, false, 1, List.of(), IoView.NONE));
     assertThat(pool.volume("v").open()).isTrue();
   }
 
@@ -758,7 +758,8 @@ class PoolSystemTest {
     pool.apply(new Change.SetQuota(pool.uuid("v"), 0));
     pool.apply(new Change.CreateClone(pool.uuid("v"), "c+d", true, tags(), 2 * BLOCK));
     pool.exports.add(
-        new ExportView("v", "nbd+unix:///v?socket=/s", null, MIB, false, 0, List.of()));
+        new ExportView(
+            "v", "nbd+unix:///v?socket=/s", null, MIB, false, 0, List.of(), IoView.NONE));
     assertThat(pool.volume("v").attributes())
         .isEqualTo(new Volume.Attributes("nbd+unix:///v?socket=/s", null, base));
     assertThat(pool.volume("c+d").attributes())

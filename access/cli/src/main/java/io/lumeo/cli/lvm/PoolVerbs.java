@@ -34,21 +34,15 @@ final class PoolVerbs {
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "GROUP", description = "The volume group.") Address group,
       @Parameters(paramLabel = "NAME", description = "Its name.") String name,
-      @Parameters(
-              paramLabel = "SIZE",
-              converter = Size.Converter.class,
-              description = "The size of its data.")
-          Size size,
+      @Parameters(paramLabel = "SIZE", description = "The size of its data.") Size size,
       @Option(
               names = "--metadata-size",
               paramLabel = "SIZE",
-              converter = Size.Converter.class,
               description = "The size of its metadata, which the spare takes once more.")
           @Nullable Size metadata,
       @Option(
               names = "--chunk-size",
               paramLabel = "SIZE",
-              converter = Size.Converter.class,
               description = "The chunk that space is given out in: 64K to 1G, for good.")
           @Nullable Size chunk,
       @Option(

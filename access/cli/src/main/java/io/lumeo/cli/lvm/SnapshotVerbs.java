@@ -36,7 +36,6 @@ final class SnapshotVerbs {
           Address snapshot,
       @Parameters(
               paramLabel = "SIZE",
-              converter = SizeChange.Converter.class,
               description = "The store's new size, or with a plus how much is added.")
           SizeChange size)
       throws StorageFailure, IOException {

@@ -1,22 +1,25 @@
 package io.lumeo.cli.pools;
 
+import static java.util.Objects.requireNonNull;
+
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
 import io.lumeo.rest.client.RunningServer;
 import io.lumeo.storage.FileSystem;
+import io.lumeo.storage.RetryWindow;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /// Mounts and unmounts the file systems of served volumes.
@@ -26,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// a block device of it. Then `mount`.
 final class Mounts {
   private static final int WAIT_SECONDS = 60;
-  private static final long POLL_MILLIS = 20;
+  private static final Duration POLL = Duration.ofMillis(20);
   private static final String MOUNT = "mount";
   private static final String UTIL_LINUX = "util-linux";
   private static final String NBD_CLIENT = "nbd-client";
@@ -156,17 +159,16 @@ final class Mounts {
 
   /// nbd-client may be a moment ahead of the kernel.
   private NbdDevices.Connection awaitConnection(String device) throws IOException {
-    var deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
+    var retries = new RetryWindow(Duration.ofSeconds(WAIT_SECONDS), POLL);
     while (true) {
       var connection = nbdDevices.connection(device);
       if (connection.isPresent()) {
         return connection.get();
       }
-      if (System.nanoTime() > deadline) {
+      if (!retries.goesOn()) {
         throw new IOException(
             "%s is not connected after %d seconds".formatted(device, WAIT_SECONDS));
       }
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
     }
   }
 
@@ -215,15 +217,15 @@ final class Mounts {
   }
 
   private static String socket(RunningServer server) {
-    return java.util.Objects.requireNonNull(server.nbdSocket());
+    return requireNonNull(server.nbdSocket());
   }
 
   private static String device(Mount mount) {
-    return java.util.Objects.requireNonNull(mount.device());
+    return requireNonNull(mount.device());
   }
 
   private static Path disk(Mount mount) {
-    return Path.of(java.util.Objects.requireNonNull(mount.fuseDirectory()), "disk");
+    return Path.of(requireNonNull(mount.fuseDirectory()), "disk");
   }
 
   /// What is on the device; makes what was asked for when there is nothing.
@@ -360,7 +362,8 @@ final class Mounts {
   }
 
   private void stopFuse(Mount mount, String fuseDirectory) throws IOException {
-    if (isCovered(fuseDirectory)) {
+    // nbdfuse shows a single file by mounting over its directory.
+    if (MountTable.now().at(fuseDirectory).isPresent()) {
       uncover(mount.volume(), fuseDirectory);
     }
     if (mount.fusePid() != null) {
@@ -372,20 +375,14 @@ final class Mounts {
   /// The kernel releases a loop device's file shortly after the detach, or later if another process
   /// is probing the device.
   private void uncover(String volume, String fuseDirectory) throws IOException {
-    var deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
+    var retries = new RetryWindow(Duration.ofSeconds(WAIT_SECONDS), POLL);
     while (tools.run(MOUNT, List.of("umount", fuseDirectory)).exitCode() != 0) {
-      if (System.nanoTime() > deadline) {
+      if (!retries.goesOn()) {
         throw new StorageException.Busy(
             "'%s' is unmounted, but another process still has its device open; say 'lumeo volume umount %s' again in a moment"
                 .formatted(volume, volume));
       }
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
     }
-  }
-
-  /// nbdfuse shows a single file by mounting over its directory.
-  private static boolean isCovered(String directory) throws IOException {
-    return MountTable.now().at(directory).isPresent();
   }
 
   /// nbdfuse ends when its directory is unmounted; until then it may still be sending.

@@ -28,7 +28,6 @@ public final class PoolFormat {
   @Option(
       names = "--data-size",
       paramLabel = "SIZE",
-      converter = Size.Converter.class,
       description =
           "Size of the data (default: that of an existing file or device; else nine tenths of the"
               + " file system's free space, 16GiB at least, as a sparse file).")
@@ -37,14 +36,12 @@ public final class PoolFormat {
   @Option(
       names = "--meta-size",
       paramLabel = "SIZE",
-      converter = Size.Converter.class,
       description = "Size of the metadata (default: by the size of the data).")
   @Nullable Size metadataSize;
 
   @Option(
       names = "--block-size",
       paramLabel = "SIZE",
-      converter = Size.Converter.class,
       defaultValue = "64K",
       description = "Size of a data block: 64K to 1G in steps of 64K (default: 64K).")
   Size blockSize = new Size(64 << 10);

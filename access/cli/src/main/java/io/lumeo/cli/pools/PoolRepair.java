@@ -29,7 +29,6 @@ final class PoolRepair implements Callable<Integer> {
   @Option(
       names = "--block-size",
       paramLabel = "SIZE",
-      converter = Size.Converter.class,
       description = "Size of a data block, if neither superblock nor catalogue tells it.")
   private @Nullable Size blockSize;
 

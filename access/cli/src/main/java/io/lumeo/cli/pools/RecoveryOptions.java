@@ -19,7 +19,6 @@ final class RecoveryOptions extends FileOptions.Asking {
   @Option(
       names = "--meta-size",
       paramLabel = "SIZE",
-      converter = Size.Converter.class,
       description = "Size of the new metadata (default: that of the device, or of the old).")
   @Nullable Size metadataSize;
 

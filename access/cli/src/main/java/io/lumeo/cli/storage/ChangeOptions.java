@@ -1,6 +1,5 @@
 package io.lumeo.cli.storage;
 
-import io.lumeo.cli.DurationOption;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -16,7 +15,6 @@ public class ChangeOptions extends ReadOptions {
   @Option(
       names = "--wait",
       paramLabel = "TIME",
-      converter = DurationOption.class,
       defaultValue = "1s",
       description =
           "Wait for so long while it is in use, or somebody else is changing it (default: 1s, as others look"
@@ -26,7 +24,6 @@ public class ChangeOptions extends ReadOptions {
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
-      converter = DurationOption.class,
       description =
           "Stop between two steps after so long, as Ctrl-C does: what was done is taken back, or left"
               + " to be finished (default: never).")

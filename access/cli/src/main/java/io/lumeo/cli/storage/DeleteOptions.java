@@ -1,7 +1,6 @@
 package io.lumeo.cli.storage;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.cli.DurationOption;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Volume;
@@ -24,7 +23,6 @@ final class DeleteOptions extends DestroyOptions {
   @Option(
       names = "--keep-for",
       paramLabel = "TIME",
-      converter = DurationOption.class,
       description = "How long it stays in the trash: 12h, 30d (default: 7d).")
   private @Nullable Duration keepFor;
 

@@ -93,14 +93,12 @@ final class PoolCommands {
       @Option(
               names = "--data-size",
               paramLabel = "SIZE",
-              converter = SizeChange.Converter.class,
               description =
                   "The new size of the data, or with a plus how much is added. Also --data SIZE.")
           @Nullable SizeChange data,
       @Option(
               names = "--meta-size",
               paramLabel = "SIZE",
-              converter = SizeChange.Converter.class,
               description = "The same for the metadata. Also --metadata SIZE.")
           @Nullable SizeChange metadata)
       throws StorageFailure, IOException {

@@ -18,7 +18,6 @@ public final class PoolSettings {
   @Option(
       names = "--low-water",
       paramLabel = "SIZE",
-      converter = Size.Converter.class,
       description = "Free space below which an event is raised (new pools: none).")
   private @Nullable Size lowWater;
 
@@ -63,14 +62,12 @@ public final class PoolSettings {
   @Option(
       names = "--auto-extend-step",
       paramLabel = "SIZE",
-      converter = Size.Converter.class,
       description = "Let the data file grow by itself in such steps; 0 turns it off.")
   private @Nullable Size autoExtendStep;
 
   @Option(
       names = "--auto-extend-max",
       paramLabel = "SIZE",
-      converter = Size.Converter.class,
       description = "The size that the data file never passes by growing.")
   private @Nullable Size autoExtendMaximum;
 

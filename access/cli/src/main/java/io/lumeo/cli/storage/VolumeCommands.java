@@ -46,16 +46,11 @@ final class VolumeCommands {
               description =
                   "[SYSTEM:][POOL/]NAME; the pool can be left out where there is only one.")
           Address address,
-      @Parameters(
-              paramLabel = "SIZE",
-              converter = Size.Converter.class,
-              description = "Its size: 10G, 512MiB, 4096s, …")
-          Size size,
+      @Parameters(paramLabel = "SIZE", description = "Its size: 10G, 512MiB, 4096s, …") Size size,
       @Mixin Tags tags,
       @Option(
               names = "--quota",
               paramLabel = "SIZE",
-              converter = Size.Converter.class,
               description = "The most of the pool it may take.")
           @Nullable Size quota,
       @Option(
@@ -170,7 +165,6 @@ final class VolumeCommands {
       @Option(
               names = "--quota",
               paramLabel = "SIZE",
-              converter = Size.Converter.class,
               description = "The most of the pool it may take; 0 for no limit.")
           @Nullable Size quota)
       throws StorageFailure, IOException {
@@ -269,7 +263,6 @@ final class VolumeCommands {
       @Parameters(
               arity = "0..1",
               paramLabel = "SIZE",
-              converter = SizeChange.Converter.class,
               description = {
                 "The new size, or with a plus how much is added.",
                 "How much less is written last, after two dashes: -- -1G.",
