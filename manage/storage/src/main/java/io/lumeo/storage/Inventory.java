@@ -1,8 +1,11 @@
 package io.lumeo.storage;
 
 import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -99,6 +102,22 @@ public record Inventory(
   /// How snapshots are named in the pool of that uuid.
   public SnapshotNames snapshotNames(String pool) {
     return pool(pool).map(one -> one.traits().snapshotNames()).orElse(SnapshotNames.PLAIN);
+  }
+
+  /// The name for a snapshot of a volume that is taken at `now`: `home-20260301T120000Z`.
+  public String snapshotName(Volume volume, Instant now) {
+    return nameWithTime(volume, volume.name(), now);
+  }
+
+  /// The name for the safety snapshot that is taken before a rollback.
+  public String safetyName(Volume volume, Instant now) {
+    return nameWithTime(volume, volume.name() + "-before-restore", now);
+  }
+
+  private String nameWithTime(Volume volume, String stem, Instant now) {
+    var time =
+        DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+    return snapshotNames(volume.pool()).safe(stem + "-" + time.format(now));
   }
 
   /// The pool whose free space a pool grows into: its volume group, or itself.

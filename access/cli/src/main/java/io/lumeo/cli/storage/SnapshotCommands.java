@@ -1,6 +1,5 @@
 package io.lumeo.cli.storage;
 
-import io.lumeo.agent.runs.SnapshotOperations;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
@@ -8,16 +7,12 @@ import io.lumeo.cli.Tags;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.ChangedExtent;
-import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -79,10 +74,11 @@ final class SnapshotCommands {
         options,
         words.getFirst(),
         names -> {
+          var seen = names.inventory();
           var all = new ArrayList<Change.CreateSnapshot>();
           for (var one : wanted) {
             var origin = names.volumeOrSnapshot(one.origin().path());
-            var name = one.name() == null ? nameByTime(names.inventory(), origin) : one.name();
+            var name = one.name() == null ? seen.snapshotName(origin, seen.takenAt()) : one.name();
             all.add(
                 new Change.CreateSnapshot(
                     origin.uuid(), name, store, !inactive, !writable, new TreeSet<>(tags.list())));
@@ -117,14 +113,6 @@ final class SnapshotCommands {
       }
     }
     return wanted;
-  }
-
-  private static String nameByTime(Inventory inventory, Volume origin) {
-    var time =
-        DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
-    return inventory
-        .snapshotNames(origin.pool())
-        .safe(origin.name() + "-" + time.format(inventory.takenAt()));
   }
 
   @Command(
@@ -249,9 +237,7 @@ final class SnapshotCommands {
           boolean keep = !consume && snapshot.kind() != Volume.Kind.CLASSIC_SNAPSHOT;
           var seen = names.inventory();
           var safety =
-              noSafety || safetyName != null
-                  ? safetyName
-                  : SnapshotOperations.safetyName(seen, volume, seen.takenAt());
+              noSafety || safetyName != null ? safetyName : seen.safetyName(volume, seen.takenAt());
           var summary =
               safety == null
                   ? "'%s' is as it was at '%s'".formatted(volume.name(), snapshot.name())

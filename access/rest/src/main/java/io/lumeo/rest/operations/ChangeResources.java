@@ -6,7 +6,6 @@ import static java.util.Objects.requireNonNull;
 import io.lumeo.accounts.Role;
 import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.ChangeRequest;
-import io.lumeo.agent.runs.SnapshotOperations;
 import io.lumeo.block.StorageException;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
@@ -298,7 +297,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
             : wanted.keepSnapshot(),
         Boolean.FALSE.equals(wanted.keepContent())
             ? null
-            : SnapshotOperations.safetyName(named.inventory(), volume, systems.now()));
+            : named.inventory().safetyName(volume, systems.now()));
   }
 
   /// A rollback reads the snapshot and may delete it, and the path names only the volume.

@@ -17,10 +17,7 @@ import io.lumeo.storage.Volume;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -32,15 +29,6 @@ import java.util.TreeSet;
 /// @param source where they are: `local`, an address
 public record SnapshotOperations(
     ChangeService changes, ChangeRecorder recorder, String actor, String source) {
-  private static final DateTimeFormatter UTC =
-      DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
-
-  /// The name of the safety snapshot taken before a rollback.
-  public static String safetyName(Inventory inventory, Volume volume, Instant now) {
-    return inventory
-        .snapshotNames(volume.pool())
-        .safe("%s-before-restore-%s".formatted(volume.name(), UTC.format(now)));
-  }
 
   /// Rolls a volume back to a snapshot, after a safety snapshot of its present content.
   ///
@@ -60,7 +48,7 @@ public record SnapshotOperations(
         host.system(),
         intent(host, "volume.rollback", List.of(volume.uuid(), snapshot.uuid())),
         new Change.RollBack(
-            volume.uuid(), snapshot.uuid(), keepSnapshot, safetyName(inventory, volume, now)),
+            volume.uuid(), snapshot.uuid(), keepSnapshot, inventory.safetyName(volume, now)),
         "%s becomes what %s is".formatted(volume.name(), snapshot.name()),
         progress);
   }
