@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /// An output format of reports. [ReportLayout] writes the parts in reading order; the format
 /// escapes every text.
 interface ReportPage {
-  /// @param level 1 for the title
+  /// A heading; level 1 is the title.
   void heading(int level, String text);
 
   void paragraph(Text text);
