@@ -9,6 +9,7 @@ const say = translator(
     'the {1} of pool {pool} is full': '存储池 {pool} 的{1*}已满',
     'nothing was done because {1}': '未做任何更改，因为{1}',
     '{1} of {2}': '{1} / {2}',
+    'is too large': '太大',
     data: '数据',
   })
     .map(([id, translation]) => `msgid "${id}"\nmsgstr "${translation}"\n`)
@@ -23,6 +24,7 @@ test('a text is translated clause by clause, with its values in their new places
 test('a value that is a message is translated too, and a name never', () => {
   expect(say("nothing was done because 'db' is in use by qemu")).toBe('未做任何更改，因为“db”正被 qemu 使用');
   expect(say("'data' is in use by data")).toBe('“data”正被 data 使用');
+  expect(say("data: '9 EiB' is too large")).toBe("data：'9 EiB' 太大");
 });
 
 test('what the catalog does not know stays as it is', () => {

@@ -17,12 +17,14 @@ interface Entry {
 const ENTRY = /^msgid (".+")\nmsgstr (".+")$/gm;
 /** In a translation, `{1*}` says that a value of one word is no name, and is translated too. */
 const PLACEHOLDER = /\{(\w+)(\*?)\}/g;
-const BETWEEN_CLAUSES = /([.;:?](?:\s+|$)|\n)/;
+const BETWEEN_CLAUSES = /((?<! )[.;:?](?:\s+|$)|\n)/;
 const PUNCTUATION: Record<string, string> = { '.': '。', ';': '；', ':': '：', '?': '？' };
 /** A pattern with fewer letters, such as `{1} of {2}`, matches only if all its values are understood. */
 const SURE_WEIGHT = 12;
 /** Names, and figures with their units: `12.5 GiB`, `2 h 5 min`, `2026-03-01 12:00`. */
 const VALUE = /^(\S*|[-+−]?\d[\d\s.,:%/-]*(([KMGTPE]i)?B(\/s)?|m?s|min|h|d)?( \d+ (s|min|h))?)$/;
+/** A message about a value may begin with that value: `'10GB' has a decimal unit`. */
+const SUBJECT = /^(.+?) ((?:is|has|should) .+)$/;
 /** No message of ours has a longer clause, and matching one that a stranger wrote must not take long. */
 const LONGEST_CLAUSE = 600;
 const MOST_REMEMBERED = 10_000;
@@ -35,7 +37,7 @@ export function translator(catalog: string): Translate {
 
   function clause(text: string): string | undefined {
     if (!known.has(text)) {
-      known.set(text, text.length > LONGEST_CLAUSE ? undefined : match(text));
+      known.set(text, text.length > LONGEST_CLAUSE ? undefined : (match(text) ?? matchAfterSubject(text)));
     }
     return known.get(text);
   }
@@ -44,14 +46,23 @@ export function translator(catalog: string): Translate {
     const lower = text.replaceAll(/[A-Z]/g, (letter) => letter.toLowerCase());
     for (const { literals, names, translation, weight } of entries) {
       const values = valuesOf(text, lower, literals);
-      if (values && (weight >= SURE_WEIGHT || values.every((value) => VALUE.test(value) || clause(value) !== undefined))) {
+      const isQuoted = (place: number): boolean => literals[place]?.endsWith("'") ?? false;
+      const isUnderstood = (value: string, place: number): boolean => isQuoted(place) || VALUE.test(value) || clause(value) !== undefined;
+      if (values && (weight >= SURE_WEIGHT || values.every(isUnderstood))) {
         return translation.replaceAll(PLACEHOLDER, (_, name: string, isWord: string) => {
-          const value = values[names.indexOf(name)] ?? '';
-          return (isWord || value.includes(' ') ? clause(value) : undefined) ?? value;
+          const place = names.indexOf(name);
+          const value = values[place] ?? '';
+          return (isWord || (value.includes(' ') && !isQuoted(place)) ? clause(value) : undefined) ?? value;
         });
       }
     }
     return undefined;
+  }
+
+  function matchAfterSubject(text: string): string | undefined {
+    const [, subject = '', rest = ''] = SUBJECT.exec(text) ?? [];
+    const said = match(rest);
+    return said && `${(subject.includes(' ') && clause(subject)) || subject} ${said}`;
   }
 
   return (text) => {
@@ -60,7 +71,8 @@ export function translator(catalog: string): Translate {
     }
     // Clauses are at the even places, and what ends them at the odd ones.
     const parts = text.split(BETWEEN_CLAUSES);
-    const said = parts.map((part, place) => (place % 2 === 0 ? clause(part) : undefined));
+    const isName = (part: string, place: number): boolean => /^[a-z]+$/.test(part) && parts[place + 1] === ': ';
+    const said = parts.map((part, place) => (place % 2 === 0 && !isName(part, place) ? clause(part) : undefined));
     const end = (part: string, place: number): string | undefined =>
       (said[place - 1] ?? said[place + 1]) === undefined ? undefined : PUNCTUATION[part.trim()];
     return parts.map((part, place) => (place % 2 === 0 ? said[place] : end(part, place)) ?? part).join('');

@@ -28,7 +28,8 @@ final class Messages {
   private static final Pattern SPEAKS =
       Pattern.compile(
           "io/lumeo/(accounts|agent|alerts|audit|commands|configuration|copies|forecasts|lvm|oidc"
-              + "|policies|pools|reports|rest|state|storage|thin/(Volumes|Pool|PoolState)\\b"
+              + "|policies|pools|reports|rest|state|storage|block/(FileDevice|Descriptor)"
+              + "|thin/(Volumes?|VolumeRules|Pool|PoolFiles|PoolState|Catalogue)\\b"
               + "|server/(ServedPool|PoolExports)).*");
 
   /// Classes among them that write for other readers.
@@ -39,7 +40,7 @@ final class Messages {
   private static final Pattern NOT_SHOWN =
       Pattern.compile(
           "java/lang/(System\\$Logger|IllegalStateException|AssertionError)\\..*"
-              + "|java/util/(regex/Pattern\\.compile|Objects\\.requireNonNull)"
+              + "|java/util/regex/Pattern\\.compile"
               + "|java/time/format/.*|org/jdbi/.*|io/lumeo/rest/Route\\.of");
 
   /// Calls whose last text describes a setting in the schema.
@@ -47,13 +48,14 @@ final class Messages {
       Pattern.compile(
           "io/lumeo/configuration/Section\\.(of|optional|defaulting|section|list|secret)");
 
-  private static final Pattern BETWEEN_CLAUSES = Pattern.compile("[.;:?](?:\\s+|$)|\\n");
+  private static final Pattern BETWEEN_CLAUSES =
+      Pattern.compile("(?<! )[.;:?](?:\\s+|$)|\\n|(?<=[a-z])\\.\u0001$");
   private static final Pattern VALUES =
       Pattern.compile("(?:\u0001|%(?:\\d\\$)?[-+,\\d.]*[scdfx])+");
   private static final Pattern PROSE = Pattern.compile("(^|[ (])[A-Za-z][a-z]+($|[ ,)'])");
   private static final Pattern CODE =
       Pattern.compile(
-          "^\\s*[A-Z]{2,} [A-Za-z_(*]+ ?[A-Z=(,]|[=<|\\\\]|\\[\\^|\\.\\*|^lumeo |^--?[a-z]");
+          "^\\s*[A-Z]{2,} [A-Za-z_(*]+ ?[A-Z=(,]| = \\?| LIKE |[<|\\\\]|\\[\\^|\\.\\*|^lumeo |^--?[a-z]");
 
   private Messages() {}
 
@@ -117,9 +119,10 @@ final class Messages {
       return Stream.empty(); // a text block: SQL, CSS or a script
     }
     // A fragment is joined to something at run time.
-    var whole = text.replaceFirst("^(?=[ ,])", "\u0001").replaceFirst("(?<![.;:?]) $", " \u0001");
+    var whole =
+        text.replaceFirst("^(?=,| [^A-Z])", "\u0001").replaceFirst("(?<![.;:?]) $", " \u0001");
     return BETWEEN_CLAUSES
-        .splitAsStream(whole)
+        .splitAsStream(whole.strip().replaceAll("\\{[Tt]erm} (\\{vg}/)?\\{pool}", "{pool}"))
         .filter(clause -> clause.contains(" ") && !CODE.matcher(clause).find())
         .map(Messages::numbered)
         .filter(clause -> PROSE.matcher(clause).find());
