@@ -33,18 +33,20 @@ export function translator(catalog: string): Translate {
   const entries = [...catalog.matchAll(ENTRY)]
     .map(([, id = '', translation = '']) => entryOf(JSON.parse(id) as string, JSON.parse(translation) as string))
     .toSorted((a, b) => b.weight - a.weight);
+  const isSure = ({ weight, names }: Entry): boolean => weight >= SURE_WEIGHT || names.length === 0;
+  const [sure, weak] = [entries.filter(isSure), entries.filter((entry) => !isSure(entry))];
   const known = new Map<string, string | undefined>();
 
   function clause(text: string): string | undefined {
     if (!known.has(text)) {
-      known.set(text, text.length > LONGEST_CLAUSE ? undefined : (match(text) ?? matchAfterSubject(text)));
+      known.set(text, text.length > LONGEST_CLAUSE ? undefined : (match(text, sure) ?? matchAfterSubject(text) ?? match(text, weak)));
     }
     return known.get(text);
   }
 
-  function match(text: string): string | undefined {
+  function match(text: string, among: Entry[]): string | undefined {
     const lower = text.replaceAll(/[A-Z]/g, (letter) => letter.toLowerCase());
-    for (const { literals, names, translation, weight } of entries) {
+    for (const { literals, names, translation, weight } of among) {
       const values = valuesOf(text, lower, literals);
       const isQuoted = (place: number): boolean => literals[place]?.endsWith("'") ?? false;
       const isUnderstood = (value: string, place: number): boolean => isQuoted(place) || VALUE.test(value) || clause(value) !== undefined;
@@ -61,7 +63,7 @@ export function translator(catalog: string): Translate {
 
   function matchAfterSubject(text: string): string | undefined {
     const [, subject = '', rest = ''] = SUBJECT.exec(text) ?? [];
-    const said = match(rest);
+    const said = match(rest, sure);
     return said && `${(subject.includes(' ') && clause(subject)) || subject} ${said}`;
   }
 
