@@ -28,6 +28,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// What the JVM watches when the AOT cache of servers is made: `lumeo up` and `lumeo serve` with
 /// [commands][TrainingOfCommands], a browser and an NBD client as visitors, and the agent. Run once
@@ -54,8 +55,8 @@ final class Training {
 
   /// Runs servers and has them visited.
   ///
-  /// @param arguments an empty directory of its own, and the command line by which another JVM
-  ///   trains the commands
+  /// @param arguments an empty directory of its own, and the command lines by which other JVMs
+  ///   train the commands and, after `--then`, the lists
   public static void main(String[] arguments) throws IOException, InterruptedException {
     var words = List.of(arguments);
     new Training(Path.of(words.getFirst()), words.subList(1, words.size())).run();
@@ -79,7 +80,10 @@ final class Training {
   private void useAll() throws IOException {
     var stream = ask("/api/v1/events").getInputStream();
     try (var lines = new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8))) {
-      useCommands();
+      int then = commands.indexOf("--then");
+      train(commands.subList(0, then));
+      TrainingOfLists.prepare(directory);
+      train(commands.subList(then + 1, commands.size()));
       for (var line = ""; !"event: audit".equals(line); line = lines.readLine()) {
         if (line == null) {
           throw new IOException("the events ended before the new volume was recorded");
@@ -90,8 +94,8 @@ final class Training {
     browse();
   }
 
-  private void useCommands() throws IOException {
-    var line = new ArrayList<>(commands);
+  private void train(List<String> command) throws IOException {
+    var line = new ArrayList<>(command);
     line.add(directory.toString());
     var process = new ProcessBuilder(line).inheritIO().start();
     try {
@@ -137,6 +141,15 @@ final class Training {
   /// @param visit what happens while a server runs, which ends after it
   private static void run(Visit visit, String... words) throws IOException {
     run(Main.entries(ProcessEnvironment.real(), silent(), visit), words);
+  }
+
+  /// Gives commands about the pool of a folder.
+  static void runOn(Path pool, String... commands) throws IOException {
+    var entries = Main.entries(ProcessEnvironment.real(), silent(), StopSignal.NEVER);
+    for (var command : commands) {
+      var words = Stream.concat(Stream.of(command.split(" ")), Stream.of("--dir", pool.toString()));
+      run(entries, words.toArray(String[]::new));
+    }
   }
 
   /// Does what the words say, as `lumeo` does, without a word.

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.SystemOptions;
-import io.lumeo.cli.operations.PoolChronicle;
+import io.lumeo.cli.operations.LocalPoolAudit;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.cli.operations.SystemLocator;
 import io.lumeo.rest.client.DirectoryPool;
@@ -221,7 +221,7 @@ class HostileFolderTest {
     var console =
         new Console(new BufferedReader(Reader.nullReader()), out, out, () -> false, "lumeo");
 
-    new PoolChronicle(racing, console).begin(pool, "volume.delete", List.of()).saw(List.of());
+    new LocalPoolAudit(racing, console).begin(pool, "pool.repair").end(null, null);
 
     assertThat(file).exists();
     assertThat(pool.resolve("state/audit.jsonl")).hasContent(record);

@@ -308,6 +308,8 @@ class ThirdSystemTest {
 
     var remedy = object(((List<?>) alert.get("remedies")).getFirst());
     assertThat(remedy).containsEntry("change", "extend-pool-data");
+    assertThat(lumeo("alerts list"))
+        .containsPattern("(?m)^Data of shelf upper .*:\n  lumeo pool extend ");
     api.ask("POST", "/alerts/%s/remedies/%s".formatted(alert.get("id"), remedy.get("id")), "");
 
     eventually(() -> alert().isEmpty());

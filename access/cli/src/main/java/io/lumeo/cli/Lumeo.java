@@ -129,7 +129,7 @@ public final class Lumeo {
     }
     line.setOut(console.out())
         .setErr(console.err())
-        .registerConverter(Address.class, new AddressOption())
+        .registerConverter(Address.class, Lumeo::address)
         .registerConverter(Duration.class, new DurationOption())
         .registerConverter(Size.class, new Size.Converter())
         .registerConverter(SizeChange.class, new SizeChange.Converter())
@@ -139,6 +139,14 @@ public final class Lumeo {
         .setExecutionExceptionHandler((e, _, _) -> lumeo.fail(e));
     finish(line);
     return line;
+  }
+
+  private static Address address(String word) {
+    try {
+      return Address.parse(word);
+    } catch (IllegalArgumentException e) {
+      throw new CommandLine.TypeConversionException(String.valueOf(e.getMessage()));
+    }
   }
 
   /// Adds the command methods of groups that say `addMethodSubcommands = false`: the one that

@@ -1,6 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.rest.client.ServedFrom;
 import io.lumeo.thin.PoolFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -110,6 +111,41 @@ public class PoolLocation {
   /// For what needs only the metadata, which may then be named alone.
   public PoolFiles filesOrMetadata() throws IOException {
     return twoFiles.metadata == null ? files() : PoolFiles.ofMetadata(twoFiles.metadata);
+  }
+
+  /// Work on the files of a pool.
+  @FunctionalInterface
+  public interface Work<T> {
+    T run() throws IOException;
+  }
+
+  /// Does work that needs exclusive use of the pool.
+  ///
+  /// @throws StorageException.Busy if another has the pool; if the pool is named by its files and a
+  ///   server has it, the message names the server's directory
+  public <T> T exclusively(Work<T> work) throws IOException {
+    try {
+      return work.run();
+    } catch (StorageException.Busy busy) {
+      var served = isDirectory() ? Optional.<Path>empty() : servedFrom(busy);
+      throw served.isEmpty()
+          ? busy
+          : new StorageException.Busy(
+              "the pool in %s is served from %s; name it with --dir %s in place of its files"
+                  .formatted(this, served.get(), served.get()));
+    }
+  }
+
+  /// If improving the error fails, the original one stands.
+  private Optional<Path> servedFrom(StorageException.Busy original) throws StorageException.Busy {
+    try {
+      return ServedFrom.find(files());
+    } catch (StorageException.Busy better) {
+      throw better; // a server has it that cannot be reached
+    } catch (IOException e) {
+      original.addSuppressed(e);
+      return Optional.empty();
+    }
   }
 
   /// Takes a `file` that was given as a parameter, if any, as if it stood behind `--meta`.

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Aliases and hints for the words that people guess first. A word with one meaning runs that
 /// command; one with several names them. `bin/lumeo` chooses its cache before this runs, so it must
-/// know any alias of a command that opens the state.
+/// know any alias of a command that lists or opens the state.
 final class Shortcuts {
   private static final String LVM = "lumeo lvm ";
 

@@ -52,7 +52,7 @@ public class SystemOptions extends HostOptions {
     return new PoolAccess() {
       @Override
       public OpenPool connect() throws IOException {
-        return ServedElsewhere.orSaid(where, () -> OpenPool.open(files));
+        return where.exclusively(() -> OpenPool.open(files));
       }
 
       @Override

@@ -178,7 +178,10 @@ class CommandsTest {
     assertThat(ok("snapshot", "changes", "empty", "--since", "full", "--output", "csv").out())
         .isEqualTo("offset,lengthBytes,kind\n0,131072,emptied\n");
     assertThat(ok("snapshot", "changes", "full").out()).contains("written");
-    fails(3, "v on local is a volume, not a snapshot", lumeo.run("snapshot", "changes", "v"));
+    fails(
+        3,
+        "v on " + directory + " is a volume, not a snapshot",
+        lumeo.run("snapshot", "changes", "v"));
     fails(
         3, "is a volume, not a snapshot", lumeo.run("snapshot", "changes", "full", "--since", "v"));
   }
@@ -553,9 +556,18 @@ class CommandsTest {
     ok("volume", "create", "v", "1G");
     ok("snapshot", "create", "v", "s");
 
-    fails(3, "s on local is a snapshot, not a volume", lumeo.run("volume", "delete", "s", "-y"));
-    fails(3, "v on local is a volume, not a snapshot", lumeo.run("snapshot", "delete", "v", "-y"));
-    fails(3, "v on local is a volume", lumeo.run("snapshot", "rollback", "v", "--to", "v", "-y"));
+    fails(
+        3,
+        "s on " + directory + " is a snapshot, not a volume",
+        lumeo.run("volume", "delete", "s", "-y"));
+    fails(
+        3,
+        "v on " + directory + " is a volume, not a snapshot",
+        lumeo.run("snapshot", "delete", "v", "-y"));
+    fails(
+        3,
+        "v on " + directory + " is a volume",
+        lumeo.run("snapshot", "rollback", "v", "--to", "v", "-y"));
   }
 
   @ParameterizedTest
@@ -580,20 +592,20 @@ class CommandsTest {
           volume create v 1G --frob     | 2 | there is no option '--frob'; see 'lumeo volume create --help'
           volume create v 1G --qota=1G  | 2 | there is no option '--qota' (did you mean '--quota'?)
           volume list --output xml      | 2 | lumeo: --output: 'xml' is not one of table, wide, json, yaml, csv; see
-          volume resize none 1G         | 3 | none on local
+          volume resize none 1G         | 3 | none on /
           volume resize none -1G        | 2 | '-1G' is taken for an option; if it is none, end the command with '-- -1G'
-          volume show none              | 3 | none on local
-          snapshot create none s        | 3 | none on local
+          volume show none              | 3 | none on /
+          snapshot create none s        | 3 | none on /
           snapshot create v@a w         | 2 | 'w' has no name for its snapshot; write VOLUME@NAME for each
           snapshot create v@a b:w@a     | 2 | name different systems
           volume show @a                | 2 | is not an address
           trash purge                   | 2 | say either what to purge, or --all
           trash restore v               | 3 | v is not in the trash
           snapshot create               | 2 | Missing required parameter: 'VOLUME@NAME'
-          snapshot list none            | 3 | none on local
-          snapshot rename none s        | 3 | none on local
-          volume rename none v          | 3 | none on local
-          clone none c                  | 3 | none on local
+          snapshot list none            | 3 | none on /
+          snapshot rename none s        | 3 | none on /
+          volume rename none v          | 3 | none on /
+          clone none c                  | 3 | none on /
           snapshot rollback none        | 3 | there is no snapshot none
           snapshot rollback none --to s | 3 | there is no snapshot s
           pool create --block-size 65K  | 2 | 64 KiB to 1 GiB in steps of 64 KiB
@@ -660,7 +672,7 @@ class CommandsTest {
 
     assertThat(ok("snapshot", "list", "w").out()).contains("t  ");
     fails(11, "'t' already", lumeo.run("volume", "rename", "w", "t"));
-    fails(3, "t on local is a snapshot", lumeo.run("volume", "rename", "t", "u"));
+    fails(3, "t on " + directory + " is a snapshot", lumeo.run("volume", "rename", "t", "u"));
     fails(2, "is not a volume name", lumeo.run("volume", "rename", "w", "a/b"));
   }
 
@@ -753,7 +765,7 @@ class CommandsTest {
     assertThat(ok("volume", "set", "v", "--tag", "").out())
         .isEqualTo("volume 'v' has no tags and no quota\n");
     fails(2, "say what to set", lumeo.run("volume", "set", "v"));
-    fails(3, "none on local", lumeo.run("volume", "set", "none", "--quota", "1M"));
+    fails(3, "none on " + directory, lumeo.run("volume", "set", "none", "--quota", "1M"));
   }
 
   @Test

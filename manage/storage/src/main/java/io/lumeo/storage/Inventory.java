@@ -99,6 +99,11 @@ public record Inventory(
     return outer.equals(pool) ? pool.name() : outer.name() + "/" + pool.name();
   }
 
+  /// The name of the pool or volume of that uuid.
+  public Optional<String> nameOf(String uuid) {
+    return pool(uuid).map(this::nameOf).or(() -> volume(uuid).map(this::nameOf));
+  }
+
   /// How snapshots are named in the pool of that uuid.
   public SnapshotNames snapshotNames(String pool) {
     return pool(pool).map(one -> one.traits().snapshotNames()).orElse(SnapshotNames.PLAIN);

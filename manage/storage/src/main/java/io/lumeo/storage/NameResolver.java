@@ -18,8 +18,14 @@ import java.util.stream.Stream;
 /// with the addresses to choose from if several things do.
 ///
 /// @param system the SYSTEM of the addresses it prints; empty for the default system
-public record NameResolver(Inventory inventory, String system) {
+/// @param systemName what messages call the system
+public record NameResolver(Inventory inventory, String system, String systemName) {
   private static final String DEVICES = "/dev/";
+
+  /// For a system that messages call by its SYSTEM, or else by its own name.
+  public NameResolver(Inventory inventory, String system) {
+    this(inventory, system, system.isEmpty() ? inventory.system() : system);
+  }
 
   /// For the default system.
   public NameResolver(Inventory inventory) {
@@ -234,9 +240,5 @@ public record NameResolver(Inventory inventory, String system) {
             .orElse("list the %ss to see their names".formatted(noun));
     return new StorageFailure.NotFound(
         "there is no %s %s on %s; %s".formatted(noun, Words.printable(name), systemName(), hint));
-  }
-
-  private String systemName() {
-    return system.isEmpty() ? inventory.system() : system;
   }
 }

@@ -122,8 +122,9 @@ class FirstUseOfACheckoutIT {
     "volume --help, commands",
     "up --help, server",
     "agent --help, agent",
-    "policy list --help, agent",
-    "snapshot list --host here --help, agent"
+    "policy list --help, lists",
+    "policy run --help, agent",
+    "snapshot create --host here --help, agent"
   })
   void itStartsFromTheCacheForItsCommand(String command, String cache) {
     var said =

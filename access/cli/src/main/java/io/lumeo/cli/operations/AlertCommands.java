@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo alerts …`
-@Command(name = "alerts", synopsisSubcommandLabel = "COMMAND")
+@Command(name = "alerts", synopsisSubcommandLabel = "COMMAND", addMethodSubcommands = false)
 record AlertCommands(OperationsSession session) {
   private static final List<Column<Line>> COLUMNS =
       List.of(

@@ -28,7 +28,7 @@ public final class AllCommands {
     var storage = new StorageSession(session, console, stop);
     return Stream.of(
             StorageCommands.entries(storage),
-            PoolVerbs.entries(storage, new PoolChronicle(environment, console), console),
+            PoolVerbs.entries(storage, new LocalPoolAudit(environment, console), console),
             List.of(LvmCommands.entry(storage)),
             operations(session, monitoring))
         .flatMap(List::stream)

@@ -30,7 +30,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /// `lumeo audit …`
-@Command(name = "audit", synopsisSubcommandLabel = "COMMAND")
+@Command(name = "audit", synopsisSubcommandLabel = "COMMAND", addMethodSubcommands = false)
 record AuditCommands(OperationsSession session) {
 
   /// A record as programs read it.

@@ -97,7 +97,7 @@ final class DoctorCommand implements Callable<Integer> {
                 GrowthItem.of(inventory.system(), inventory, rules.growth(), ForecastSource.none())
                     .stream())
             .filter(item -> item.rule().mode() == GrowthRule.Mode.MANAGED)
-            .flatMap(item -> name(inventory, item.uuid()).stream())
+            .flatMap(item -> inventory.nameOf(item.uuid()).stream())
             .collect(Collectors.toUnmodifiableSet());
     return extended.isEmpty()
         ? examination
@@ -112,13 +112,6 @@ final class DoctorCommand implements Callable<Integer> {
     } catch (IOException unknown) {
       return false;
     }
-  }
-
-  private static Optional<String> name(Inventory inventory, String uuid) {
-    return inventory
-        .pool(uuid)
-        .map(pool -> inventory.nameOf(pool))
-        .or(() -> inventory.volume(uuid).map(volume -> inventory.nameOf(volume)));
   }
 
   private static boolean bites(Examination examination) {

@@ -147,8 +147,8 @@ final class ForecastCommand implements Callable<Integer> {
     for (int i = 0; i < systems.size(); i++) {
       var system = systems.get(i);
       var setup = setups.get(i);
-      var name = system.prefix().isEmpty() ? setup.name() : system.prefix();
-      var seen = polls.get(i).seenOrWarn(name, systems.size() == 1, session.console());
+
+      var seen = polls.get(i).seenOrWarn(system.name(), systems.size() == 1, session.console());
       if (seen.isPresent()) {
         hosts.add(forecast(system, seen.get(), configured.get(i).configuration()));
       }
@@ -277,7 +277,8 @@ final class ForecastCommand implements Callable<Integer> {
         .filter(demand -> demand.isPressing(now))
         .forEach(demand ->
             printer.line(
-                "On %s, %s.".formatted(host.host(), demand.text(host.name(demand.uuid())))));
+                "On %s, %s."
+                    .formatted(host.names().systemName(), demand.text(host.name(demand.uuid())))));
   }
 
   private List<Demand> demands(SystemForecast host) {
@@ -302,7 +303,7 @@ final class ForecastCommand implements Callable<Integer> {
         if (group.parent() == null && isMeant(group.uuid())) {
           var purchase = host.outlook().purchase(host.inventory(), group, day);
           all.add(purchase);
-          lines.add(PurchaseLine.of(host.host(), name, purchase));
+          lines.add(PurchaseLine.of(host.names().systemName(), name, purchase));
         }
       }
     }
@@ -321,7 +322,7 @@ final class ForecastCommand implements Callable<Integer> {
       for (var demand : demands(host)) {
         var name = host.name(demand.uuid());
         if (isMeant(demand.uuid())) {
-          lines.add(LoadLine.of(host.host(), name, demand));
+          lines.add(LoadLine.of(host.names().systemName(), name, demand));
         }
       }
     }
@@ -344,7 +345,8 @@ final class ForecastCommand implements Callable<Integer> {
           for (var supposition : suppositions) {
             host.history()
                 .flatMap(history -> history.whatIf(host.outlook(), pool, supposition, now))
-                .ifPresent(whatIf -> lines.add(WhatIfLine.of(host.host(), name, whatIf)));
+                .ifPresent(
+                    whatIf -> lines.add(WhatIfLine.of(host.names().systemName(), name, whatIf)));
           }
         }
       }

@@ -79,7 +79,7 @@ public record ForecastLine(
     var forecast = usage.outlook() instanceof Forecast any ? any : null;
     var promises = host.outlook().promises().get(usage.uuid());
     return new ForecastLine(
-        ForecastView.of(host.host(), host.name(usage.uuid()), usage),
+        ForecastView.of(host.names().systemName(), host.name(usage.uuid()), usage),
         forecast == null ? null : forecast.method(),
         forecast == null ? null : Long.valueOf(forecast.window().toSeconds()),
         forecast == null ? null : Long.valueOf(forecast.horizon().toSeconds()),

@@ -24,11 +24,17 @@ import java.util.Optional;
 /// hand obey its limits and go into its audit record.
 ///
 /// @param prefix the SYSTEM of its addresses; empty for the default system
+/// @param name what messages call it: its SYSTEM, else its folder, else its configured name
 /// @param reader only for inventories: for a pool's folder no configuration was read to make it
 /// @param state the state folder of `reader`, which may be another user's
 /// @param loader reads the configuration, which takes a YAML parser and a folder that is trusted
 public record LocatedSystem(
-    ProcessEnvironment environment, String prefix, StorageSystem reader, Path state, Loader loader)
+    ProcessEnvironment environment,
+    String prefix,
+    String name,
+    StorageSystem reader,
+    Path state,
+    Loader loader)
     implements StorageSystems.Target {
   /// Makes the system ready for changes.
   @FunctionalInterface
@@ -62,9 +68,9 @@ public record LocatedSystem(
     return new Configured(own.apply(system.setup()), system.configuration());
   }
 
-  /// Looks up names in an inventory of this system, and prints addresses with its prefix.
+  @Override
   public NameResolver names(Inventory inventory) {
-    return new NameResolver(inventory, prefix);
+    return new NameResolver(inventory, prefix, name);
   }
 
   @Override

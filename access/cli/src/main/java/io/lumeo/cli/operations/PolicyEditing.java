@@ -108,7 +108,11 @@ record PolicyEditing(OperationsSession session, EditOptions options) {
       var host = host(address.system(), pool, configuration);
       var setup =
           new ConfiguredHosts(session.environment()).setup(host, configuration.state(), false);
-      var names = new NameResolver(setup.system().outline(), address.system());
+      var name =
+          address.system().isEmpty()
+              ? pool.map(Address::systemOf).orElse(host.name())
+              : address.system();
+      var names = new NameResolver(setup.system().outline(), address.system(), name);
       selectors.add(PolicyEditor.selector(names, address.path()));
       systems.add(names.inventory());
     }

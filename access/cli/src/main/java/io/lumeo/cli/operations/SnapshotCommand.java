@@ -46,15 +46,18 @@ abstract class SnapshotCommand implements Callable<Integer> {
 
   /// A snapshot, or a volume to take one of, and its system.
   ///
-  /// @param system as the user would name it
   /// @param configuration empty if none covers the system
   record Found(
-      String system,
       HostSetup host,
       Optional<Configuration> configuration,
       AdmissionCheck guards,
       NameResolver names,
       Volume snapshot) {
+    /// As the user would name it.
+    String system() {
+      return names.systemName();
+    }
+
     Inventory inventory() {
       return names.inventory();
     }
@@ -65,16 +68,16 @@ abstract class SnapshotCommand implements Callable<Integer> {
     }
 
     RunLine line(ActionResult result) {
-      return RunLine.of(system, name(), result);
+      return RunLine.of(system(), name(), result);
     }
 
     RunLine done(String what) {
-      return RunLine.done(system, name(), what);
+      return RunLine.done(system(), name(), what);
     }
 
     /// The dry-run text of work that has no plan.
     RunLine would(String what) {
-      return RunLine.would(system, name(), what);
+      return RunLine.would(system(), name(), what);
     }
   }
 
@@ -99,12 +102,7 @@ abstract class SnapshotCommand implements Callable<Integer> {
         orVolume && !path.contains("@")
             ? names.volumeOrSnapshot(path)
             : new SnapshotSelector(names, now).select(path);
-    var system =
-        located.prefix().isEmpty()
-            ? host.settings().location().directory().map(Address::systemOf).orElse(host.name())
-            : located.prefix();
-    return new Found(
-        system, host, configured.configuration(), located.guards(configured), names, found);
+    return new Found(host, configured.configuration(), located.guards(configured), names, found);
   }
 
   LocalOperations open(Found found) throws IOException {

@@ -133,11 +133,9 @@ final class SnapshotCopy extends SnapshotCommand {
     var change = snapshotting(volume);
     var system = volume.host().system();
     place.changes().change(system, author, change);
-    var names = new NameResolver(system.inventory(), volume.names().system());
+    var names = new NameResolver(system.inventory(), volume.names().system(), volume.system());
     var taken = names.snapshot(change.volume() + "@" + change.name());
-    var found =
-        new Found(
-            volume.system(), volume.host(), volume.configuration(), volume.guards(), names, taken);
+    var found = new Found(volume.host(), volume.configuration(), volume.guards(), names, taken);
     lines.add(volume.done("took snapshot " + found.name()));
     return found;
   }
@@ -171,7 +169,7 @@ final class SnapshotCopy extends SnapshotCommand {
     var address = new Address(there.host().name(), path).toString();
     var inventory = source.inventory();
     var pool = inventory.pool(source.snapshot().pool()).orElseThrow();
-    var system = source.names().system().isEmpty() ? defaultSystem(source) : source.system();
+    var system = source.system();
     var home =
         Address.folderOf(system).isPresent() ? system : system + ":" + inventory.nameOf(pool);
     return List.of(
@@ -179,11 +177,6 @@ final class SnapshotCopy extends SnapshotCommand {
         command("a file", "restore", address, "--file", "PATH"),
         command("as a volume there", "restore", address, "--to", "NAME"),
         command("as a snapshot where it came from", "copy", address, home));
-  }
-
-  /// The name of an ssh host without a configuration is not one that can be typed.
-  private String defaultSystem(Found source) {
-    return options.host().orElse(source.system());
   }
 
   private String command(String comment, String... words) {

@@ -51,11 +51,6 @@ record SystemForecast(
     return names.inventory();
   }
 
-  /// As the user names it.
-  String host() {
-    return names.system().isEmpty() ? inventory().system() : names.system();
-  }
-
   /// The address of a pool or volume.
   String name(String uuid) {
     return inventory()

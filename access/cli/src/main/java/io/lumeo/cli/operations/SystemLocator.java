@@ -164,7 +164,10 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
   }
 
   private LocatedSystem located(String prefix, Configured system, Path state) {
-    return new LocatedSystem(environment, prefix, system.setup().system(), state, () -> system);
+    // The name of an ssh host without a configuration is not one that can be typed.
+    var name = prefix.isEmpty() ? options.host().orElse(system.setup().name()) : prefix;
+    return new LocatedSystem(
+        environment, prefix, name, system.setup().system(), state, () -> system);
   }
 
   /// Equal for two names of the same storage.
@@ -187,7 +190,9 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
       throws StorageFailure {
     var state = folder.resolve(PoolConfiguration.STATE);
     var reader = systems.setup(ConfiguredHosts.inFolder(LOCAL, folder), state, false).system();
-    return new LocatedSystem(environment, prefix, reader, state, () -> configured(folder, systems));
+    var name = prefix.isEmpty() ? Address.systemOf(folder) : prefix;
+    return new LocatedSystem(
+        environment, prefix, name, reader, state, () -> configured(folder, systems));
   }
 
   private Configured configured(Path folder, ConfiguredHosts systems)

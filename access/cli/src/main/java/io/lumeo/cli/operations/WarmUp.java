@@ -18,7 +18,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -67,13 +66,17 @@ public final class WarmUp {
     return new WarmUp(Files.createDirectories(directory.resolve("rehearsal")));
   }
 
-  /// Gives the commands.
-  ///
-  /// @param monitoring for an agent, which none of them is
-  public void commands(Console console, Monitoring.Factory monitoring) throws IOException {
-    var entries = AllCommands.entries(environment, console, StopSignal.NEVER, monitoring);
-    for (var command :
-        List.of("doctor", "doctor --output=json", "host show", "host usage", "volume list")) {
+  /// Gives commands about the recorded host.
+  public void commands(Console console, String... commands) throws IOException {
+    var entries =
+        AllCommands.entries(
+            environment,
+            console,
+            StopSignal.NEVER,
+            _ -> {
+              throw new IllegalStateException("none of these commands is an agent");
+            });
+    for (var command : commands) {
       var words = command.split(" ");
       var exit = Lumeo.commandLine(console, entries, words).execute(words);
       if (exit != ExitCode.OK.code() && exit != BITES.code()) {

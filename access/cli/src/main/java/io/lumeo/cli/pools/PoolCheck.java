@@ -2,7 +2,6 @@ package io.lumeo.cli.pools;
 
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.PoolLocation;
-import io.lumeo.cli.ServedElsewhere;
 import io.lumeo.thin.CheckReport;
 import io.lumeo.thin.MetadataTools;
 import java.io.IOException;
@@ -48,12 +47,9 @@ final class PoolCheck implements Callable<Integer> {
             clearNeedsCheck
                 ? MetadataTools.clearNeedsCheck(ask.filesOrMetadata(), progress)
                 : MetadataTools.check(ask.filesOrMetadata(), progress);
-    ServedElsewhere.Work<CheckReport> work =
-        () -> ServedElsewhere.orSaid(ask, () -> session.watched(ask, "checking", check));
-    var report =
-        clearNeedsCheck
-            ? RecordedWork.run(session.chronicle(), ask, "pool.check", work)
-            : work.run();
+    PoolLocation.Work<CheckReport> work =
+        () -> ask.exclusively(() -> session.watched(ask, "checking", check));
+    var report = clearNeedsCheck ? session.audit().run(ask, "pool.check", work) : work.run();
     session.printer(ask).done(verdict(report, ask), report);
     return (report.isSound() ? ExitCode.OK : ExitCode.DAMAGED).code();
   }

@@ -3,7 +3,6 @@ package io.lumeo.cli.pools;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.ProgressBar;
-import io.lumeo.cli.ServedElsewhere;
 import io.lumeo.thin.MetadataTools;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,12 +33,10 @@ final class PoolDump implements Callable<Integer> {
     PoolSession.refuseServed(where, "dump");
     var console = session.console();
     try (var bar = new ProgressBar(console.err(), StandardStreams.onlyErrorsAreSeen())) {
-      ServedElsewhere.orSaid(
-          where,
-          () -> {
-            MetadataTools.dump(where.filesOrMetadata(), console.bytes(), bar.labelled("dumping"));
-            return where;
-          });
+      where.exclusively(() -> {
+        MetadataTools.dump(where.filesOrMetadata(), console.bytes(), bar.labelled("dumping"));
+        return where;
+      });
     }
     return ExitCode.OK.code();
   }

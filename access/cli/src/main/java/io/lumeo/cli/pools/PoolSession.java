@@ -11,7 +11,7 @@ import java.nio.file.Path;
 
 /// What the verbs of Lumeo's own pools share: the console, and the record of what they change.
 
-record PoolSession(Chronicle chronicle, Console console) {
+record PoolSession(PoolAudit audit, Console console) {
   /// Long work that reports its progress.
   @FunctionalInterface
   interface Watched<T> {

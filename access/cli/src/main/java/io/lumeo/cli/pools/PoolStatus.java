@@ -1,7 +1,6 @@
 package io.lumeo.cli.pools;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cli.ServedElsewhere;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.StatusView;
 import io.lumeo.rest.client.DirectoryPool;
@@ -43,7 +42,7 @@ final class PoolStatus implements Callable<Integer> {
     try (var pool =
         options.isDirectory()
             ? DirectoryPool.files(options.directory()).connect()
-            : ServedElsewhere.orSaid(options, () -> OpenPool.open(options.files()))) {
+            : options.exclusively(() -> OpenPool.open(options.files()))) {
       return pool.status();
     }
   }

@@ -12,9 +12,9 @@ public final class PoolVerbs {
 
   /// Their entries.
   ///
-  /// @param chronicle records what is done to the files of a pool that is not open
-  public static List<Entry> entries(StorageSession storage, Chronicle chronicle, Console console) {
-    var session = new PoolSession(chronicle, console);
+  /// @param audit records what is done to the files of a pool that is not open
+  public static List<Entry> entries(StorageSession storage, PoolAudit audit, Console console) {
+    var session = new PoolSession(audit, console);
     return List.of(
         new Entry(
             "pool create",

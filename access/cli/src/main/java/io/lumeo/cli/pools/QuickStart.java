@@ -23,7 +23,7 @@ public final class QuickStart {
     }
     try {
       // These forms change nothing, so there is nothing to record.
-      var session = new PoolSession((_, _, _) -> _ -> {}, console);
+      var session = new PoolSession((_, _) -> (_, _) -> {}, console);
       var rest = List.of(words).subList(2, words.length);
       if (words[1].equals("check")) {
         var check = new PoolCheck(session);

@@ -2,9 +2,9 @@ package io.lumeo.cli.pools;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.cli.ServedElsewhere;
 import io.lumeo.thin.Progress;
 import io.lumeo.thin.Recovery;
 import io.lumeo.thin.RecoveryReport;
@@ -115,7 +115,7 @@ final class RecoveryDialogue {
 
   /// A change of the pool goes into its audit record, with what was lost.
   private void install(Recovery recovery, String verb, RecoveryReport report) throws IOException {
-    ServedElsewhere.Work<RecoveryReport> work =
+    PoolLocation.Work<RecoveryReport> work =
         () ->
             session.watched(
                 options,
@@ -125,14 +125,14 @@ final class RecoveryDialogue {
                   return report;
                 });
     if (options.into == null) {
-      RecordedWork.run(session.chronicle(), options, verb, work);
+      session.audit().run(options, verb, work);
     } else {
       work.run();
     }
   }
 
   private <T> T watched(String label, PoolSession.Watched<T> work) throws IOException {
-    return ServedElsewhere.orSaid(options, () -> session.watched(options, label, work));
+    return options.exclusively(() -> session.watched(options, label, work));
   }
 
   private void show(RecoveryReport report) {

@@ -1,12 +1,13 @@
 package io.lumeo.cli.storage;
 
+import io.lumeo.cli.SystemOptions;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /// The options of a command that changes storage.
 
-public class ChangeOptions extends ReadOptions {
+public class ChangeOptions extends SystemOptions {
   @Option(
       names = {"-n", "--dry-run"},
       description = "Say what would be done, and do nothing; with -o wide always step by step.")

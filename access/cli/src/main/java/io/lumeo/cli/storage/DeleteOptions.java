@@ -36,7 +36,7 @@ final class DeleteOptions extends DestroyOptions {
       return Request.of(new Change.Delete(volume.uuid())).saying(what + " deleted");
     }
     var words = new ArrayList<>(List.of(names.address(volume).toString()));
-    words.addAll(system.words());
+    words.addAll(words());
     return Request.of(
             new Change.Trash(volume.uuid(), Objects.requireNonNullElse(keepFor, USUAL_TIME)))
         .saying(what + " is in the trash")

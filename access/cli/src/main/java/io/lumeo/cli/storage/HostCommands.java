@@ -5,6 +5,7 @@ import static io.lumeo.cli.storage.StorageCommands.percent;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
+import io.lumeo.cli.SystemOptions;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
@@ -41,7 +42,7 @@ final class HostCommands {
         "Reads only. Needs root's rights there; see --sudo."
       })
   void show(
-      @Mixin ReadOptions options,
+      @Mixin SystemOptions options,
       @Option(
               names = {"-d", "--devices"},
               description = "The physical devices too.")
@@ -187,7 +188,7 @@ final class HostCommands {
             + " asked every few seconds."
       })
   void usage(
-      @Mixin ReadOptions options,
+      @Mixin SystemOptions options,
       @Parameters(
               arity = "0..1",
               paramLabel = "NAME",

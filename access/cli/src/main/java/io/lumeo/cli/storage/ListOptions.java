@@ -1,10 +1,11 @@
 package io.lumeo.cli.storage;
 
+import io.lumeo.cli.SystemOptions;
 import picocli.CommandLine.Option;
 
 /// The options of a list of volumes or snapshots.
 
-final class ListOptions extends ReadOptions {
+final class ListOptions extends SystemOptions {
   @Option(
       names = "--exact",
       description =

@@ -2,6 +2,7 @@ package io.lumeo.cli.storage;
 
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
+import io.lumeo.cli.SystemOptions;
 import io.lumeo.storage.PlanView;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
@@ -40,7 +41,7 @@ final class PlanCommands {
         "Lists the plans whose end nobody saw: the power failed, or a command did not answer.",
         "A running command's plan is among them while it runs."
       })
-  void list(@Mixin ReadOptions options) throws StorageFailure, IOException {
+  void list(@Mixin SystemOptions options) throws StorageFailure, IOException {
     var plans =
         session.locate(options, null).writable().system().unfinished().stream()
             .map(PlanView::of)
@@ -50,7 +51,7 @@ final class PlanCommands {
 
   @Command(name = "show", description = "Shows a plan that has not ended, step by step.")
   void show(
-      @Mixin ReadOptions options,
+      @Mixin SystemOptions options,
       @Parameters(paramLabel = "PLAN", description = "As 'lumeo plan list' names it.") String id)
       throws StorageFailure, IOException {
     var half = find(session.locate(options, null).writable().system(), id);

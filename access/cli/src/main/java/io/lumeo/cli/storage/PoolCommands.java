@@ -3,6 +3,7 @@ package io.lumeo.cli.storage;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.SizeChange;
+import io.lumeo.cli.SystemOptions;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.NameResolver;
@@ -40,7 +41,7 @@ final class PoolCommands {
       name = "list",
       description = "Lists the pools of every system you have, with how full they are.")
   void list(
-      @Mixin ReadOptions options,
+      @Mixin SystemOptions options,
       @Parameters(
               arity = "0..1",
               paramLabel = "ADDRESS",
@@ -63,7 +64,7 @@ final class PoolCommands {
 
   @Command(name = "show", description = "Shows everything there is to know of a pool.")
   void show(
-      @Mixin ReadOptions options,
+      @Mixin SystemOptions options,
       @Parameters(arity = "0..1", paramLabel = "POOL", description = POOL)
           @Nullable Address address)
       throws StorageFailure, IOException {

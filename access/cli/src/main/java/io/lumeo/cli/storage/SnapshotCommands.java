@@ -3,6 +3,7 @@ package io.lumeo.cli.storage;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
+import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.Tags;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
@@ -136,7 +137,7 @@ final class SnapshotCommands {
       name = "show",
       description = "Shows a snapshot, with what deleting it would free (exclusive).")
   void show(
-      @Mixin ReadOptions options,
+      @Mixin SystemOptions options,
       @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) Address address)
       throws StorageFailure, IOException {
     new VolumeListing(session, options)
@@ -150,7 +151,7 @@ final class SnapshotCommands {
         "That is what an incremental backup has to read: 'written' has other content now, 'emptied' reads as zeroes."
       })
   void changes(
-      @Mixin ReadOptions options,
+      @Mixin SystemOptions options,
       @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) Address address,
       @Option(
               names = "--since",

@@ -63,7 +63,7 @@ public final class StorageCommands {
     if (pools.size() == 1) {
       return pools.getFirst();
     }
-    var system = names.system().isEmpty() ? names.inventory().system() : names.system();
+    var system = names.systemName();
     if (pools.isEmpty()) {
       throw new StorageFailure.NotFound(
           "there is no such pool on %s; make one with 'lumeo up', or name its folder with --dir"

@@ -7,6 +7,7 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.ProgressBar;
 import io.lumeo.cli.StopSignal;
+import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.storage.StorageSystems.Target;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
@@ -82,48 +83,49 @@ public final class StorageSession {
     return console;
   }
 
-  Printer printer(ReadOptions options) {
-    return options.output.to(console);
+  Printer printer(SystemOptions options) {
+    return options.output().to(console);
   }
 
-  Target locate(ReadOptions options, @Nullable Address address) throws StorageFailure, IOException {
+  Target locate(SystemOptions options, @Nullable Address address)
+      throws StorageFailure, IOException {
     var named = address == null ? "" : address.system();
-    boolean isDefault = named.isEmpty() && !options.system.choosesSystem();
-    return systems.locate(options.system, isDefault ? defaultSystem : named);
+    boolean isDefault = named.isEmpty() && !options.choosesSystem();
+    return systems.locate(options, isDefault ? defaultSystem : named);
   }
 
   // --- reading
 
   /// The volume or snapshot of an address that names its system.
   public Volume find(Address address) throws StorageFailure, IOException {
-    return read(new ReadOptions(), address, (_, names) -> names.volumeOrSnapshot(address.path()));
+    return read(new SystemOptions(), address, (_, names) -> names.volumeOrSnapshot(address.path()));
   }
 
-  <T> T read(ReadOptions options, @Nullable Address address, Reading<T> reading)
+  <T> T read(SystemOptions options, @Nullable Address address, Reading<T> reading)
       throws StorageFailure, IOException {
     return read(locate(options, address), reading);
   }
 
   private static <T> T read(Target target, Reading<T> reading) throws StorageFailure, IOException {
     try (var _ = target.reader().keepOpen()) {
-      return reading.of(target, new NameResolver(target.reader().outline(), target.prefix()));
+      return reading.of(target, target.names(target.reader().outline()));
     }
   }
 
   /// The rows of a list: of the system that is named, else of all. Of all, one that cannot be read
   /// is a warning.
-  <T> List<T> list(ReadOptions options, @Nullable Address address, Reading<List<T>> reading)
+  <T> List<T> list(SystemOptions options, @Nullable Address address, Reading<List<T>> reading)
       throws StorageFailure, IOException {
     if (address != null) {
       return read(options, address, reading);
     }
-    var targets = systems.all(options.system, console::warn);
+    var targets = systems.all(options, console::warn);
     var rows = new ArrayList<T>();
     for (var target : targets) {
       try {
         rows.addAll(read(target, reading));
       } catch (StorageFailure | IOException failure) {
-        if (options.system.choosesSystem()) {
+        if (options.choosesSystem()) {
           throw failure;
         }
         var name = target.prefix().isEmpty() ? "the default system" : target.prefix();
@@ -134,8 +136,8 @@ public final class StorageSession {
   }
 
   /// Does long work that changes nothing, under a progress bar.
-  <T> T watched(ReadOptions options, Work<T> work) throws StorageFailure, IOException {
-    try (var bar = new ProgressBar(console.err(), options.output.isWatched(console))) {
+  <T> T watched(SystemOptions options, Work<T> work) throws StorageFailure, IOException {
+    try (var bar = new ProgressBar(console.err(), options.output().isWatched(console))) {
       return work.with(bar);
     }
   }
@@ -154,7 +156,7 @@ public final class StorageSession {
     var target = locate(options, address);
     var run = new Run(options, target.writable());
     run.change(seen -> {
-      run.request = lookup.in(new NameResolver(seen, target.prefix()));
+      run.request = lookup.in(target.names(seen));
       return run.request.changes().getFirst();
     });
     var request = Objects.requireNonNull(run.request);
@@ -277,7 +279,7 @@ public final class StorageSession {
 
   private <T> T underWay(ChangeOptions options, Timer timer, Work<T> work)
       throws StorageFailure, IOException {
-    boolean watched = options.output.isWatched(console);
+    boolean watched = options.output().isWatched(console);
     try (var bar = new ProgressBar(console.err(), watched, timer::isOver)) {
       return work.with(bar);
     } catch (StorageFailure.Cancelled cancelled) {
@@ -299,12 +301,12 @@ public final class StorageSession {
   }
 
   /// Prints the plans of a dry run. Returns the exit code.
-  int printPlans(ReadOptions options, List<PlanView> plans) {
+  int printPlans(SystemOptions options, List<PlanView> plans) {
     boolean isEmpty = plans.stream().allMatch(plan -> plan.steps().isEmpty());
     var lines =
         plans.stream()
             .filter(plan -> isEmpty || !plan.steps().isEmpty())
-            .flatMap(plan -> PlanText.dryRun(plan, options.output.isDetailed()).stream())
+            .flatMap(plan -> PlanText.dryRun(plan, options.output().isDetailed()).stream())
             .toList();
     return print(options, oneOrAll(plans), lines, isEmpty ? ExitCode.OK : ExitCode.WOULD_CHANGE);
   }
@@ -313,7 +315,7 @@ public final class StorageSession {
     return items.size() == 1 ? items.getFirst() : items;
   }
 
-  private int print(ReadOptions options, Object document, List<String> lines, ExitCode code) {
+  private int print(SystemOptions options, Object document, List<String> lines, ExitCode code) {
     var printer = printer(options);
     printer.document(document, () -> lines.forEach(printer::line));
     return code.code();

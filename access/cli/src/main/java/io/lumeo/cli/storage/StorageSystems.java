@@ -4,6 +4,8 @@ import io.lumeo.agent.Author;
 import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.SpaceCounts;
 import io.lumeo.cli.SystemOptions;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import java.io.IOException;
@@ -29,6 +31,9 @@ public interface StorageSystems {
   interface Target {
     /// The SYSTEM of its addresses; empty for the default system.
     String prefix();
+
+    /// Looks up names in an inventory of this system, and prints addresses with its prefix.
+    NameResolver names(Inventory inventory);
 
     /// The system for reading only, which is quicker to get than [#writable].
     StorageSystem reader();

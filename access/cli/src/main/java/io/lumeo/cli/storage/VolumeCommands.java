@@ -3,6 +3,7 @@ package io.lumeo.cli.storage;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.SizeChange;
+import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.Tags;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
@@ -119,7 +120,7 @@ final class VolumeCommands {
       name = "show",
       description = "Shows a volume, with what deleting it would free (exclusive).")
   void show(
-      @Mixin ReadOptions options,
+      @Mixin SystemOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
       throws StorageFailure, IOException {
     new VolumeListing(session, options)
@@ -142,7 +143,7 @@ final class VolumeCommands {
       description =
           "Prints where a client reaches a volume or snapshot, and how to give it to qemu or libvirt.")
   void export(
-      @Mixin ReadOptions options,
+      @Mixin SystemOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
       throws StorageFailure, IOException {
     var export =

@@ -4,6 +4,7 @@ import io.lumeo.agent.SpaceCounts;
 import io.lumeo.agent.SpaceCounts.Count;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
+import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.storage.StorageSystems.Target;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Inventory;
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// Lists and shows volumes and snapshots, with what deleting each would free.
 final class VolumeListing {
   private final StorageSession session;
-  private final ReadOptions options;
+  private final SystemOptions options;
 
   /// When the last system was read; ages are counted up to it.
   private Instant now = Instant.EPOCH;
@@ -38,7 +39,7 @@ final class VolumeListing {
   /// How many snapshots outside the trash the addressed systems, pools or volumes have.
   private long snapshotCount;
 
-  VolumeListing(StorageSession session, ReadOptions options) {
+  VolumeListing(StorageSession session, SystemOptions options) {
     this.session = session;
     this.options = options;
   }
@@ -48,12 +49,12 @@ final class VolumeListing {
       throws StorageFailure, IOException {
     var rows = rows(address, exact, filter.and(volume -> !NameResolver.isTrashed(volume)));
     var printer = session.printer(options);
-    if (rows.isEmpty() && snapshotCount > 0 && options.output.isForPeople()) {
+    if (rows.isEmpty() && snapshotCount > 0 && options.output().isForPeople()) {
       var words = new ArrayList<>(List.of("lumeo", "snapshot", "list"));
       if (address != null) {
         words.add(address.toString());
       }
-      words.addAll(options.system.words());
+      words.addAll(options.words());
       var line =
           "there are no volumes, only snapshots or copies (%d); list them with: %s"
               .formatted(snapshotCount, PlanText.command(words));
@@ -263,7 +264,7 @@ final class VolumeListing {
   }
 
   private List<String> shown(List<String> tags) {
-    return options.output.isDetailed() ? tags : OwnTags.forPeople(tags);
+    return options.output().isDetailed() ? tags : OwnTags.forPeople(tags);
   }
 
   private static @Nullable String size(@Nullable Long bytes) {

@@ -1,11 +1,14 @@
 package io.lumeo.cli.operations;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.commands.Command;
 import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
+import io.lumeo.commands.LocalCommands;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.thin.PoolFiles;
@@ -20,6 +23,7 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneId;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
@@ -156,11 +160,51 @@ class EverydayTest {
   }
 
   @Test
-  void aCopyFindsAThinPoolOverSsh() {
-    lumeo.addHost("db1", HostFixture.example());
+  void aCopyOverSshNeedsNoConfiguration() throws IOException {
+    var db1 = HostFixture.example();
+    var device = folder.resolve("device");
+    lumeo.addHost("db1", ScriptedCommands.answering(command -> onFile(device, command, db1)));
     assertThat(lumeo.ok("snapshot copy photos@monday db1:vg/pool --dry-run"))
         .contains("would carry 1 MiB");
+    assertThat(device).doesNotExist();
+
+    assertThat(lumeo.ok("snapshot copy photos@monday db1:vg/pool"))
+        .contains("1 MiB carried", "restore db1:vg/monday --file PATH");
     assertThat(lumeo.connections).contains("db1");
+    var carried = new byte[MIB];
+    Arrays.fill(carried, (byte) 1);
+    assertThat(Files.readString(device, ISO_8859_1)).contains(new String(carried, ISO_8859_1));
+    assertThat(lumeo.ok("snapshot copy photos@monday db1:vg/pool")).contains("already");
+  }
+
+  /// A host on which the device that a copy is written through is a file, for the real `dd` and
+  /// `sha256sum`.
+  private static CommandResult onFile(Path device, Command command, SimulatedHost host)
+      throws CommandFailure, InterruptedException {
+    var line = String.join(" ", command.arguments());
+    if (line.startsWith("dmsetup create")) {
+      var table = UTF_8.decode(command.input().duplicate()).toString();
+      long sectors = table.lines().mapToLong(row -> Long.parseLong(row.split(" ", -1)[1])).sum();
+      return LocalCommands.direct()
+          .run(Command.of("truncate", "-s", "" + sectors * 512, "" + device));
+    }
+    if (line.startsWith("dmsetup remove")) {
+      return ScriptedCommands.success("");
+    }
+    if (!line.matches("(dd|sha256sum) .*/dev/mapper/.*")) {
+      return host.run(command);
+    }
+    var words = line.replaceFirst("/dev/mapper/\\S+", device.toString()).split(" ", -1);
+    return LocalCommands.direct()
+        .run(
+            new Command(
+                List.of(words),
+                command.deadline(),
+                command.outputLimitBytes(),
+                command.input(),
+                command.environment(),
+                command.binary(),
+                command.streams()));
   }
 
   @Test
@@ -169,6 +213,7 @@ class EverydayTest {
     var forecast = lumeo.ok("forecast");
     assertThat(forecast).contains("too little history", "local:vg/pool");
     assertThat(forecast.lines().skip(1).findFirst().orElseThrow())
+        .startsWith(pool + " ")
         .matches(".* pool +data +3.75 MiB +4 MiB .*");
 
     lumeo.environment.remove("PWD");

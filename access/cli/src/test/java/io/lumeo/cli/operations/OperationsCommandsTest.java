@@ -183,7 +183,7 @@ class OperationsCommandsTest {
     assertThat(backups()).hasSize(1).allMatch(backup -> backup.contains(".create-snapshot."));
     assertThat(lumeo.ok("audit list --output wide"))
         .as("who wanted it, and no schedule")
-        .containsPattern("policy:homes +uid:\\d+ +snapshot.create")
+        .containsPattern("policy:homes +uid:\\d+ +snapshot.create +home +done")
         .doesNotContain("schedule");
     assertThat(lumeo.ok("policy list"))
         .containsPattern("Europe/Berlin +1 +2026-\\S+ +2026-03-01T12:00:00Z");

@@ -28,7 +28,7 @@ class WarmUpTest {
             () -> false,
             "lumeo");
     var rehearsal = WarmUp.in(folder);
-    rehearsal.commands(console, Watch.factory("1"));
+    rehearsal.commands(console, "doctor", "host show", "host usage", "volume list");
     rehearsal.agent(Watch.factory("1"));
     assertThat(out.toString())
         .contains("no backup of the metadata of group vg0")

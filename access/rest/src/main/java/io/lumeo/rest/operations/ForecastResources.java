@@ -192,14 +192,6 @@ final class ForecastResources implements ResourceGroup {
 
   // --- when things are full
 
-  private static String name(Inventory inventory, String uuid) {
-    return inventory
-        .pool(uuid)
-        .map(pool -> inventory.nameOf(pool))
-        .or(() -> inventory.volume(uuid).map(volume -> inventory.nameOf(volume)))
-        .orElse(uuid);
-  }
-
   private Answer forecasts(Call call) throws IOException {
     return Answer.ok(views(managed.inventories(call.query("system"))));
   }
@@ -209,7 +201,10 @@ final class ForecastResources implements ResourceGroup {
         .flatMap(inventory ->
             managed.watch().fillings(inventory.system()).stream()
                 .map(filling ->
-                    ForecastView.of(inventory.system(), name(inventory, filling.uuid()), filling)))
+                    ForecastView.of(
+                        inventory.system(),
+                        inventory.nameOf(filling.uuid()).orElse(filling.uuid()),
+                        filling)))
         .toList();
   }
 

@@ -133,7 +133,7 @@ public final class ChangeRecorder {
     var open = new Open(named(intent), plan.id(), hash(plan), plan.pool(), plan.sequence());
     remember(open);
     try {
-      audit.begin(intentLine(open, reason).changed(sequence(open), new TreeMap<>()));
+      audit.begin(intentLine(open, reason).changed(before(open), new TreeMap<>()));
     } catch (IOException e) {
       write(handle -> forget(handle, open));
       throw e;
@@ -182,7 +182,12 @@ public final class ChangeRecorder {
   public AuditEntry line(Intent intent, AuditResult result, String reason) {
     var words = "%s: %s".formatted(intent.system(), reason);
     return AuditEntry.of(intent.actor(), named(intent).source(), intent.verb(), result, words)
-        .about(intent.targets(), "");
+        .about(intent.targets(), "")
+        .changed(name(intent), new TreeMap<>());
+  }
+
+  private static SortedMap<String, String> name(Intent intent) {
+    return new TreeMap<>(intent.name().isEmpty() ? Map.of() : Map.of("name", intent.name()));
   }
 
   private void remember(Open open) throws IOException {
@@ -361,11 +366,13 @@ public final class ChangeRecorder {
   private AuditEntry outcomeLine(Open open, AuditResult result, String reason) {
     return line(open.intent(), result, reason)
         .about(open.intent().targets(), open.hash())
-        .changed(sequence(open), new TreeMap<>());
+        .changed(before(open), new TreeMap<>());
   }
 
-  private static SortedMap<String, String> sequence(Open open) {
-    return text(Map.of(Difference.SEQUENCE, open.sequence()));
+  private static SortedMap<String, String> before(Open open) {
+    var fields = name(open.intent());
+    fields.put(Difference.SEQUENCE, String.valueOf(open.sequence()));
+    return fields;
   }
 
   private static SortedMap<String, String> text(Map<String, Long> figures) {

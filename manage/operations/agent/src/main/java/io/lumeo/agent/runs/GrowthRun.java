@@ -227,7 +227,7 @@ public final class GrowthRun {
 
   private Intent intent(GrowthItem item, String verb) {
     var actor = "growth:" + item.settings().name();
-    return new Intent(actor, "poll", verb, context.name(), List.of(item.uuid()));
+    return new Intent(actor, "poll", verb, context.name(), List.of(item.uuid()), item.name());
   }
 
   /// Gives the group its spare devices, and decides again with what the host has then.

@@ -124,7 +124,9 @@ public final class RetentionRun {
     var kind = inventory.volume(snapshot.uuid()).map(Volume::kind).orElse(null);
     var timeToLive = kind == Volume.Kind.CLASSIC_SNAPSHOT ? trash.classic() : trash.thin();
     return context.attempt(
-        context.intent("policy:" + snapshot.owner(), "snapshot.delete", snapshot.uuid()),
+        context
+            .intent("policy:" + snapshot.owner(), "snapshot.delete", snapshot.uuid())
+            .called(snapshot.name()),
         new Change.Trash(snapshot.uuid(), timeToLive),
         "%s: %s".formatted(snapshot.name(), reason));
   }

@@ -32,7 +32,7 @@ final class SnapshotRun {
   /// A snapshot that is to be made.
   ///
   /// @param name of its volume, for people
-  private record Wanted(String name, String pool, Change.CreateSnapshot change, String reason) {
+  private record Wanted(String name, Volume volume, Change.CreateSnapshot change, String reason) {
     /// What it takes of the pool at once.
     long storeBytes() {
       return change.store() instanceof Change.StoreSize.Bytes(var bytes) ? bytes : 0;
@@ -99,16 +99,16 @@ final class SnapshotRun {
       var name = host.inventory().nameOf(volume);
       var promisedBytes =
           wanted.stream()
-              .filter(one -> one.pool.equals(volume.pool()))
+              .filter(one -> one.volume.pool().equals(volume.pool()))
               .mapToLong(Wanted::storeBytes)
               .sum();
       switch (SnapshotChoice.of(context, policy, key, host, volume, promisedBytes)) {
         case SnapshotChoice.Make(var change, var reason) -> {
-          wanted.add(new Wanted(name, volume.pool(), change, reason));
+          wanted.add(new Wanted(name, volume, change, reason));
           return host;
         }
         case SnapshotChoice.Refused(var reason) -> {
-          report.add(name, context.refuse(intent("snapshot.create", uuid), reason));
+          report.add(name, context.refuse(intent("snapshot.create", volume), reason));
           return host;
         }
         case SnapshotChoice.DeleteFirst(var snapshot, var reason) -> {
@@ -128,7 +128,7 @@ final class SnapshotRun {
         "the volumes of policy %s are taken together, and another of them cannot be"
             .formatted(policy.id());
     for (var one : wanted) {
-      report.add(one.name, context.refuse(intent("snapshot.create", one.change.volume()), reason));
+      report.add(one.name, context.refuse(intent("snapshot.create", one.volume), reason));
     }
   }
 
@@ -158,7 +158,7 @@ final class SnapshotRun {
     var together = policy.settings().together();
     for (var one : wanted) {
       var change = together ? inGroup(one.change) : one.change;
-      var result = context.attempt(intent("snapshot.create", change.volume()), change, one.reason);
+      var result = context.attempt(intent("snapshot.create", one.volume), change, one.reason);
       report.add(one.name, result);
       if (together && !result.isGood()) {
         if (!context.isDry()) {
@@ -200,10 +200,10 @@ final class SnapshotRun {
   /// stays if somebody has restored it since.
   private ActionResult delete(Volume snapshot, String reason) throws IOException {
     var change = new Change.Delete(snapshot.uuid(), OwnTags.isInTrash(snapshot.tags()));
-    return context.attempt(intent("snapshot.purge", snapshot.uuid()), change, reason);
+    return context.attempt(intent("snapshot.purge", snapshot), change, reason);
   }
 
-  private Intent intent(String verb, String uuid) {
-    return context.intent(policy.actor(), verb, uuid);
+  private Intent intent(String verb, Volume target) {
+    return context.intent(policy.actor(), verb, target.uuid()).called(target.name());
   }
 }

@@ -150,8 +150,9 @@ public final class TrashRun {
 
   private ActionResult attempt(Volume volume, Change change, String reason, Instant now)
       throws IOException {
-    var result =
-        context.attempt(context.intent("agent", "trash.purge", volume.uuid()), change, reason);
+    var name = OwnTags.trashedNameIn(volume.tags()).orElse(volume.name());
+    var intent = context.intent("agent", "trash.purge", volume.uuid()).called(name);
+    var result = context.attempt(intent, change, reason);
     if (result.isGood()) {
       failedPurges.remove(volume.uuid());
     } else {

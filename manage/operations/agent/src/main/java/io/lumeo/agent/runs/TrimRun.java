@@ -40,7 +40,10 @@ public record TrimRun(RunReport report) {
     for (var uuid : volumes) {
       var volume = before.volume(uuid);
       if (volume.isPresent()) {
-        var intent = context.intent("trim:" + settings.name(), "volume.trim", uuid);
+        var intent =
+            context
+                .intent("trim:" + settings.name(), "volume.trim", uuid)
+                .called(volume.get().name());
         var degraded = degraded(before, volume.get());
         report.add(
             before.nameOf(volume.get()),

@@ -108,7 +108,7 @@ public final class VerificationRun {
   public ActionResult verify(
       String actor, String uuid, String name, List<String> sentinels, Optional<Path> manifest)
       throws IOException, InterruptedException {
-    var intent = context.intent(actor, "snapshot.verify", uuid);
+    var intent = context.intent(actor, "snapshot.verify", uuid).called(name);
     var look = context.state().recorder().beginRead(intent, uuid, "looking into " + name);
     context.inspected().add(uuid);
     ActionResult result;

@@ -1,0 +1,69 @@
+package io.lumeo.cli.operations;
+
+import io.lumeo.agent.Agent;
+import io.lumeo.agent.PendingChange;
+import io.lumeo.audit.AuditEntry;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
+import io.lumeo.cli.Console;
+import io.lumeo.cli.pools.PoolAudit;
+import io.lumeo.rest.Difference;
+import io.lumeo.storage.Records;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// Audits commands on an unserved pool. The record is that of the configuration in the pool's
+/// folder, which `lumeo up` writes, or else of the default one.
+///
+/// @param console is told what could not be written
+public record LocalPoolAudit(ProcessEnvironment environment, Console console) implements PoolAudit {
+  private static final List<String> TARGETS = List.of("pools/pool");
+
+  @Override
+  public Pending begin(Path directory, String verb) throws IOException {
+    var configuration = PoolConfiguration.read(directory, null, environment);
+    if (configuration.isEmpty()) {
+      return (_, _) -> {};
+    }
+    var intent = AuditEntry.of(environment.actor(), "local", verb, AuditResult.DONE, "");
+    try {
+      return begin(
+          LocalOperations.open(environment, configuration, false), intent.about(TARGETS, ""));
+    } catch (IOException | RuntimeException e) { // the database has those of its own
+      var shortage = Agent.reserveOf(configuration.get()).shortage();
+      var refusal = "nothing was done, as it could not be recorded: ";
+      throw shortage.isPresent()
+          ? new StorageException.OutOfSpace(refusal + shortage.get() + "; free some space there")
+          : new IOException(refusal + e.getMessage(), e);
+    }
+  }
+
+  private Pending begin(LocalOperations operations, AuditEntry intent) throws IOException {
+    PendingChange pending;
+    try {
+      pending = operations.begin(intent);
+    } catch (IOException | RuntimeException e) {
+      operations.close();
+      throw e;
+    }
+    long begunNanos = System.nanoTime();
+    return (report, failure) -> {
+      var fields = Difference.of(null, Records.toTree(report)).after();
+      var outcome =
+          (failure == null
+                  ? intent.outcome(AuditResult.DONE, "")
+                  : intent.outcome(AuditResult.FAILED, failure))
+              .ran(List.of(), Duration.ofNanos(System.nanoTime() - begunNanos), Optional.empty())
+              .changed(new TreeMap<>(), new TreeMap<>(fields));
+      try (operations) {
+        pending.end(List.of(outcome));
+      } catch (IOException | RuntimeException e) {
+        console.warn("the outcome is not in the record: " + e.getMessage());
+      }
+    };
+  }
+}

@@ -1,0 +1,53 @@
+package io.lumeo.server;
+
+import io.lumeo.cli.operations.WarmUp;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/// The training run for the AOT cache of commands that only list. A process starts with all classes
+/// of its cache, so those of changes would cost a list a fifth of its time.
+final class TrainingOfLists {
+  private static final String UNSERVED = "unserved";
+
+  private static final String[] LISTS = {
+    "volume list",
+    "volume list --output json",
+    "volume show trained",
+    "snapshot list",
+    "pool list",
+    "pool show",
+    "trash list",
+    "plan list",
+    "policy list",
+    "policy next",
+    "audit list",
+    "config history",
+    "grow explain",
+    "forecast"
+  };
+
+  private TrainingOfLists() {}
+
+  /// Makes a pool with a policy that no server has open. Another JVM does, so that the classes for
+  /// that stay out of the cache.
+  static void prepare(Path directory) throws IOException {
+    Training.runOn(
+        directory.resolve(UNSERVED),
+        "pool create --data-size 64M",
+        "volume create trained 8M",
+        "policy add trained --hourly",
+        "policy run trained");
+  }
+
+  /// Gives the commands.
+  ///
+  /// @param arguments the directory of a pool that is served, and was prepared
+  public static void main(String[] arguments) throws IOException {
+    var served = Path.of(arguments[0]);
+    Training.runOn(served, LISTS);
+    Training.runOn(served, "alerts list");
+    Training.runOn(served.resolve(UNSERVED), LISTS);
+    Training.runOn(served.resolve(UNSERVED), "retention explain");
+    WarmUp.in(served).commands(Training.silent(), "host show", "host usage", "volume list");
+  }
+}
