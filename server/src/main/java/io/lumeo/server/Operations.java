@@ -29,7 +29,7 @@ import io.lumeo.rest.Tasks;
 import io.lumeo.rest.operations.AuditLogWriter;
 import io.lumeo.rest.operations.EventPublisher;
 import io.lumeo.rest.operations.ManagedSystems;
-import io.lumeo.rest.operations.OperationsResources;
+import io.lumeo.rest.operations.Resources;
 import io.lumeo.rest.operations.ServedSystems;
 import io.lumeo.state.Database;
 import java.io.Closeable;
@@ -214,9 +214,9 @@ final class Operations implements Closeable {
         .accounts(accounts)
         .tasks(tasks)
         .state(state.database(), clock)
-        .witness(new AuditLogWriter(state.audit(), clock))
+        .auditor(new AuditLogWriter(state.audit(), clock))
         .metrics(out -> watch.metrics(out, Set.of("lumeo_build_info")))
-        .resources(new OperationsResources(managed, systems, Version.current()));
+        .resources(Resources.ofAgent(managed, systems, Version.current()));
     told.oidc().ifPresent(provider -> vouchedBy(provider, http));
     if (isOpen && told.tls().isPresent()) {
       var tls = told.tls().get();

@@ -12,8 +12,8 @@ import io.lumeo.rest.Route;
 import io.lumeo.rest.Token;
 import io.lumeo.rest.client.RunningServer;
 import io.lumeo.rest.client.ServedFrom;
+import io.lumeo.rest.operations.Resources;
 import io.lumeo.rest.operations.ServedSystems;
-import io.lumeo.rest.operations.StorageResources;
 import io.lumeo.thin.PoolFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -157,8 +157,8 @@ public final class Server implements AutoCloseable {
         operations.isPresent()
             ? operations.get().attach(http, own, state)
             : new ServedSystems(Optional.empty(), own, state, MountGuard::new);
-    http.resources(new StorageResources(systems, pool.map(ServedPool::volumes)));
-    full.ifPresent(http::witness);
+    http.resources(Resources.ofStorage(systems, pool.map(ServedPool::volumes)));
+    full.ifPresent(http::auditor);
     return http.start();
   }
 

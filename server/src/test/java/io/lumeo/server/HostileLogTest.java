@@ -77,7 +77,7 @@ class HostileLogTest {
         var server =
             RestServer.builder(address, Token.in(folder), "test", "0.0")
                 .accounts(Accounts.open(database, Clock.systemUTC()))
-                .witness(_ -> {
+                .auditor(_ -> {
                   throw new IOException("the disk is full");
                 })
                 .start();

@@ -126,7 +126,7 @@ public final class RestServer implements AutoCloseable {
     return new Builder(address, token, instance, version);
   }
 
-  /// What is served, and to whom.
+  /// A server's settings.
   public static final class Builder {
     private static final Set<String> OUR_HOSTS = Set.of("localhost", "127.0.0.1", "[::1]");
 
@@ -177,12 +177,12 @@ public final class RestServer implements AutoCloseable {
     }
 
     /// The event bus for changes. The server closes it when it stops.
-    public Builder events(Events told) {
-      events = told;
+    public Builder events(Events bus) {
+      events = bus;
       return this;
     }
 
-    /// Lets in others than the owner too, by their own accounts.
+    /// Enables users and API tokens besides the owner's token.
     public Builder accounts(Accounts known) {
       accounts = known;
       return this;
@@ -197,7 +197,7 @@ public final class RestServer implements AutoCloseable {
       return this;
     }
 
-    /// Remembers what it answered, so that a client can ask twice for one change.
+    /// Enables idempotency keys.
     ///
     /// @param state open for writing, for as long as this serves
     public Builder state(Database state, InstantSource clock) throws StateException {
@@ -205,15 +205,15 @@ public final class RestServer implements AutoCloseable {
       return this;
     }
 
-    /// Does what a client would not wait for. The server stops them when it stops.
+    /// Enables background tasks. The server stops them when it stops.
     public Builder tasks(Tasks done) {
       tasks = done;
       return this;
     }
 
-    /// Has everything that is done written down.
-    public Builder witness(Auditor told) {
-      auditor = told;
+    /// Audits all changes.
+    public Builder auditor(Auditor log) {
+      auditor = log;
       return this;
     }
 
@@ -223,7 +223,7 @@ public final class RestServer implements AutoCloseable {
       return this;
     }
 
-    /// Reverse proxies by which others come, and which say for whom they ask.
+    /// The trusted reverse proxies.
     public Builder proxies(Collection<InetAddress> known) {
       proxies = Set.copyOf(known);
       return this;

@@ -17,7 +17,6 @@ final class ServerResources implements ResourceGroup {
   private final String instance;
   private final String version;
   private final @Nullable OpenPool pool;
-  private final @Nullable Metrics metrics;
   private final List<Answer.Source> pages;
   private final Events events;
   private final SlowRequests slow;
@@ -38,7 +37,6 @@ final class ServerResources implements ResourceGroup {
     this.instance = instance;
     this.version = version;
     this.pool = pool;
-    this.metrics = pool == null ? null : new Metrics(pool, version);
     this.pages = pages;
     this.events = events;
     this.slow = slow;
@@ -106,7 +104,7 @@ final class ServerResources implements ResourceGroup {
   }
 
   private Answer metrics() throws IOException {
-    var own = metrics == null ? Answer.Source.NOTHING : metrics.page();
+    var own = pool == null ? Answer.Source.NOTHING : new Metrics(pool, version).page();
     return Answer.flowing(
         Metrics.MEDIA_TYPE,
         out -> {

@@ -42,12 +42,6 @@ public record TaskView(
         result);
   }
 
-  TaskView doneBy(String thisPlan) {
-    return new TaskView(
-        id, title, verb, object, state, done, total, startedAt, endedAt, by, thisPlan, problem,
-        result);
-  }
-
   TaskView ended(State end, Instant at, @Nullable Problem why, @Nullable Object came) {
     return new TaskView(
         id, title, verb, object, end, done, total, startedAt, at, by, plan, why, came);

@@ -255,7 +255,7 @@ public final class Tasks implements AutoCloseable {
 
     /// Links it to a plan, which outlives the process.
     void isDoneBy(String plan) {
-      view = view.doneBy(plan);
+      view = Records.with(view, "plan", plan);
       store.save(view);
     }
 

@@ -10,8 +10,8 @@ import io.lumeo.pools.IoView;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
+import io.lumeo.rest.operations.Resources;
 import io.lumeo.rest.operations.ServedSystems;
-import io.lumeo.rest.operations.StorageResources;
 import io.lumeo.state.Database;
 import io.lumeo.storage.Json;
 import io.lumeo.testing.Timeouts;
@@ -83,7 +83,7 @@ final class Api implements AutoCloseable {
                     .tasks(tasks)
                     .events(events)
                     .state(database, Clock.systemUTC())
-                    .witness(deeds::add))
+                    .auditor(deeds::add))
             .start();
   }
 
@@ -112,7 +112,7 @@ final class Api implements AutoCloseable {
     var systems =
         new ServedSystems(
             Optional.empty(), Optional.of(host), state, _ -> (_, _) -> new AdmissionCheck.Open());
-    return http.pool(pool).resources(new StorageResources(systems, Optional.of(pool)));
+    return http.pool(pool).resources(Resources.ofStorage(systems, Optional.of(pool)));
   }
 
   String uri(String path) {

@@ -185,7 +185,7 @@ class ChangeRequestsTest {
             throw new StorageException.OutOfSpace(verb + " " + targets);
           }
         };
-    try (var full = new Api(other, pool -> pool, builder -> builder.witness(failing))) {
+    try (var full = new Api(other, pool -> pool, builder -> builder.auditor(failing))) {
 
       for (var route : full.server.routes()) {
         if (route.isChange && !route.isStorageChange && !route.template().endsWith("/session")) {

@@ -26,8 +26,6 @@ public final class Advisor {
   /// Sizes are multiples of this where no group has extents.
   private static final long OWN_UNIT_BYTES = 1 << 20;
 
-  private static final Duration IN_THE_TRASH = Duration.ofDays(7);
-
   private final Inventory inventory;
   private final Planning planning;
   private final List<String> options;
@@ -236,7 +234,8 @@ public final class Advisor {
       return List.of(command(purge));
     }
     boolean classic = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT;
-    return propose(new Change.Trash(volume.uuid(), classic ? Duration.ZERO : IN_THE_TRASH));
+    return propose(
+        new Change.Trash(volume.uuid(), classic ? Duration.ZERO : Change.Trash.USUAL_TIME));
   }
 
   /// The repair of a pool that has failed, or its check if its driver has no command to repair it.

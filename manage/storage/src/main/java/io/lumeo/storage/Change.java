@@ -2,6 +2,7 @@ package io.lumeo.storage;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -215,7 +216,33 @@ public sealed interface Change {
       @Nullable Long autoExtendStepBytes,
       @Nullable Long autoExtendMaximumBytes,
       @Nullable Long commitPeriodSeconds)
-      implements Change {}
+      implements Change {
+    /// The same as changes that the most systems can make: two options have changes of their own.
+    /// Empty if nothing is set.
+    public List<Change> simplest() {
+      if (hasRareOptions() || autoExtendMaximumBytes != null) {
+        return List.of(this);
+      }
+      var changes = new ArrayList<Change>();
+      if (discards != null) {
+        changes.add(new SetDiscards(pool, discards));
+      }
+      if (errorIfNoSpace != null) {
+        changes.add(new SetErrorIfNoSpace(pool, errorIfNoSpace));
+      }
+      return changes;
+    }
+
+    /// Whether it sets an option that no other change can.
+    public boolean hasRareOptions() {
+      return lowWaterBytes != null
+          || zeroNewBlocks != null
+          || readOnly != null
+          || noSpaceTimeoutSeconds != null
+          || autoExtendStepBytes != null
+          || commitPeriodSeconds != null;
+    }
+  }
 
   /// Sends a pool one of the messages of the kernel's thin-pool target: `create_thin 7`.
   record SendPoolMessage(String pool, String message) implements Change {
@@ -247,7 +274,10 @@ public sealed interface Change {
 
   /// Moves a volume to the trash, from where it can be restored. It may be purged after
   /// `timeToLive`. Needs [Capability#TRASH].
-  record Trash(String volume, Duration timeToLive) implements Change {}
+  record Trash(String volume, Duration timeToLive) implements Change {
+    /// How long what a person deletes can come back, unless they say otherwise.
+    public static final Duration USUAL_TIME = Duration.ofDays(7);
+  }
 
   record RestoreFromTrash(String volume) implements Change {}
 

@@ -17,6 +17,17 @@ public abstract class ForwardingSystem implements StorageSystem {
     this.system = system;
   }
 
+  /// A call that is forwarded.
+  @FunctionalInterface
+  protected interface Operation<T> {
+    T on(StorageSystem system) throws StorageFailure;
+  }
+
+  /// Passes a call on to the delegate. A subclass may choose another system for each call.
+  protected <T> T forward(Operation<T> operation) throws StorageFailure {
+    return operation.on(system);
+  }
+
   @Override
   public String name() {
     return system.name();
@@ -24,7 +35,7 @@ public abstract class ForwardingSystem implements StorageSystem {
 
   @Override
   public Inventory inventory() throws StorageFailure {
-    return system.inventory();
+    return forward(to -> to.inventory());
   }
 
   @Override
@@ -34,12 +45,12 @@ public abstract class ForwardingSystem implements StorageSystem {
 
   @Override
   public Inventory outline() throws StorageFailure {
-    return system.outline();
+    return forward(to -> to.outline());
   }
 
   @Override
   public CheckResult diagnose(Function<Inventory, Advisor> advisors) throws StorageFailure {
-    return system.diagnose(advisors);
+    return forward(to -> to.diagnose(advisors));
   }
 
   @Override
@@ -49,55 +60,55 @@ public abstract class ForwardingSystem implements StorageSystem {
 
   @Override
   public Map<String, @Nullable Object> details(String uuid) throws StorageFailure {
-    return system.details(uuid);
+    return forward(to -> to.details(uuid));
   }
 
   @Override
   public List<UsageSample> usage() throws StorageFailure {
-    return system.usage();
+    return forward(to -> to.usage());
   }
 
   @Override
   public List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
-    return system.snapshotSpace(pool);
+    return forward(to -> to.snapshotSpace(pool));
   }
 
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
       throws StorageFailure {
-    return system.exclusiveBytes(volumes, progress);
+    return forward(to -> to.exclusiveBytes(volumes, progress));
   }
 
   @Override
   public Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
-    return system.delta(snapshot, base);
+    return forward(to -> to.delta(snapshot, base));
   }
 
   @Override
   public Delta delta(String snapshot, @Nullable String base, long begin, int limit)
       throws StorageFailure {
-    return system.delta(snapshot, base, begin, limit);
+    return forward(to -> to.delta(snapshot, base, begin, limit));
   }
 
   @Override
   public VolumeParts open(String volume, List<Extent> parts, boolean writable)
       throws StorageFailure {
-    return system.open(volume, parts, writable);
+    return forward(to -> to.open(volume, parts, writable));
   }
 
   @Override
   public Plan plan(Change change) throws StorageFailure {
-    return system.plan(change);
+    return forward(to -> to.plan(change));
   }
 
   @Override
   public Plan planFromLastLook(Change change) throws StorageFailure {
-    return system.planFromLastLook(change);
+    return forward(to -> to.planFromLastLook(change));
   }
 
   @Override
   public Plan preview(Change change) throws StorageFailure {
-    return system.preview(change);
+    return forward(to -> to.preview(change));
   }
 
   @Override
@@ -107,31 +118,31 @@ public abstract class ForwardingSystem implements StorageSystem {
 
   @Override
   public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
-    return system.apply(plan, progress);
+    return forward(to -> to.apply(plan, progress));
   }
 
   @Override
   public List<UnfinishedPlan> unfinished() throws StorageFailure {
-    return system.unfinished();
+    return forward(to -> to.unfinished());
   }
 
   @Override
   public List<UnfinishedPlan> unfinished(Inventory seen) throws StorageFailure {
-    return system.unfinished(seen);
+    return forward(to -> to.unfinished(seen));
   }
 
   @Override
   public Outcome finish(UnfinishedPlan plan, Progress progress) throws StorageFailure {
-    return system.finish(plan, progress);
+    return forward(to -> to.finish(plan, progress));
   }
 
   @Override
   public Outcome undo(UnfinishedPlan plan, Progress progress) throws StorageFailure {
-    return system.undo(plan, progress);
+    return forward(to -> to.undo(plan, progress));
   }
 
   @Override
   public Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure {
-    return system.inspect(request, progress);
+    return forward(to -> to.inspect(request, progress));
   }
 }

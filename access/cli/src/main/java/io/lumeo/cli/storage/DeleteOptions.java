@@ -15,7 +15,6 @@ import picocli.CommandLine.Option;
 /// The options of `volume delete` and `snapshot delete`.
 
 final class DeleteOptions extends DestroyOptions {
-  private static final Duration USUAL_TIME = Duration.ofDays(7);
 
   @Option(names = "--now", description = "Skip the trash and free its space at once. Asks first.")
   private boolean now;
@@ -38,7 +37,8 @@ final class DeleteOptions extends DestroyOptions {
     var words = new ArrayList<>(List.of(names.address(volume).toString()));
     words.addAll(words());
     return Request.of(
-            new Change.Trash(volume.uuid(), Objects.requireNonNullElse(keepFor, USUAL_TIME)))
+            new Change.Trash(
+                volume.uuid(), Objects.requireNonNullElse(keepFor, Change.Trash.USUAL_TIME)))
         .saying(what + " is in the trash")
         .hinting(
             "to get it back:        lumeo trash restore " + PlanText.command(words),

@@ -189,40 +189,14 @@ final class PoolCommands {
         names -> {
           var wanted = settings.change(thinPool(names, address).uuid());
           return threshold == null
-              ? Request.of(simplest(wanted)).saying("set " + settings)
+              ? Request.of(wanted.simplest()).saying("set " + settings)
               : Request.of(selfExtension(wanted, threshold, step));
         });
   }
 
-  /// Two options have changes of their own, which systems without the other options accept too.
-  private static List<Change> simplest(Change.SetPoolOptions wanted) {
-    if (hasRareOptions(wanted) || wanted.autoExtendMaximumBytes() != null) {
-      return List.of(wanted);
-    }
-    var changes = new ArrayList<Change>();
-    var discards = wanted.discards();
-    if (discards != null) {
-      changes.add(new Change.SetDiscards(wanted.pool(), discards));
-    }
-    var error = wanted.errorIfNoSpace();
-    if (error != null) {
-      changes.add(new Change.SetErrorIfNoSpace(wanted.pool(), error));
-    }
-    return changes;
-  }
-
-  private static boolean hasRareOptions(Change.SetPoolOptions wanted) {
-    return wanted.lowWaterBytes() != null
-        || wanted.zeroNewBlocks() != null
-        || wanted.readOnly() != null
-        || wanted.noSpaceTimeoutSeconds() != null
-        || wanted.autoExtendStepBytes() != null
-        || wanted.commitPeriodSeconds() != null;
-  }
-
   private static Change selfExtension(Change.SetPoolOptions wanted, int threshold, int step)
       throws StorageException {
-    if (hasRareOptions(wanted) || wanted.discards() != null || wanted.errorIfNoSpace() != null) {
+    if (wanted.hasRareOptions() || wanted.discards() != null || wanted.errorIfNoSpace() != null) {
       throw new StorageException.InvalidArgument(
           "--auto-extend-at goes only with --auto-extend-by and --auto-extend-max; set the rest with another command");
     }

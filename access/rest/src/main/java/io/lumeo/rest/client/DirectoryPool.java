@@ -8,20 +8,13 @@ import io.lumeo.pools.PoolFailures;
 import io.lumeo.pools.PoolSystem;
 import io.lumeo.pools.Turn;
 import io.lumeo.storage.Change;
-import io.lumeo.storage.Delta;
-import io.lumeo.storage.Extent;
-import io.lumeo.storage.Inspection;
-import io.lumeo.storage.InspectionRequest;
-import io.lumeo.storage.Inventory;
+import io.lumeo.storage.ForwardingSystem;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.Progress;
-import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UnfinishedPlan;
-import io.lumeo.storage.UsageSample;
-import io.lumeo.storage.VolumeParts;
 import io.lumeo.thin.PoolFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -29,15 +22,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 
 /// The pool of a folder as a [StorageSystem]: its server while one runs, else its files. That is
 /// decided at each use, so a server may start and stop in between. Safe for use by several threads.
-public final class DirectoryPool implements StorageSystem {
+public final class DirectoryPool extends ForwardingSystem {
   private final Path directory;
   private final PoolSystem local;
 
@@ -56,8 +46,13 @@ public final class DirectoryPool implements StorageSystem {
       Path state,
       InstantSource clock,
       RandomGenerator random) {
+    this(directory, new PoolSystem(name, files(directory), host, state, clock, random));
+  }
+
+  private DirectoryPool(Path directory, PoolSystem local) {
+    super(local);
     this.directory = directory;
-    this.local = new PoolSystem(name, files(directory), host, state, clock, random);
+    this.local = local;
   }
 
   /// One whose volumes are not looked into.
@@ -97,21 +92,17 @@ public final class DirectoryPool implements StorageSystem {
     return Optional.of(OpenPool.open(files));
   }
 
-  @FunctionalInterface
-  private interface Use<T> {
-    T of(StorageSystem system) throws StorageFailure;
-  }
-
-  private <T> T use(Use<T> use) throws StorageFailure {
+  @Override
+  protected <T> T forward(Operation<T> operation) throws StorageFailure {
     var server = findServer();
     if (server.isPresent()) {
-      return use.of(server.get());
+      return operation.on(server.get());
     }
     try {
-      return use.of(local);
+      return operation.on(local);
     } catch (StorageFailure.Busy busy) {
       // A server that was starting may be what has the files.
-      return use.of(findServer().orElseThrow(() -> busy));
+      return operation.on(findServer().orElseThrow(() -> busy));
     }
   }
 
@@ -130,16 +121,6 @@ public final class DirectoryPool implements StorageSystem {
             .map(server -> new RemoteSystem(name(), server, local::inspections));
     remote = found;
     return found;
-  }
-
-  @Override
-  public String name() {
-    return local.name();
-  }
-
-  @Override
-  public boolean isInventoryCheap() {
-    return true;
   }
 
   @Override
@@ -169,97 +150,29 @@ public final class DirectoryPool implements StorageSystem {
 
   @Override
   public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
-    return change(system -> system.apply(plan, progress));
+    return change(target -> target.apply(plan, progress));
   }
 
   @Override
   public Outcome finish(UnfinishedPlan half, Progress progress) throws StorageFailure {
-    return change(system -> system.finish(half, progress));
+    return change(target -> target.finish(half, progress));
   }
 
   @Override
   public Outcome undo(UnfinishedPlan half, Progress progress) throws StorageFailure {
-    return change(system -> system.undo(half, progress));
+    return change(target -> target.undo(half, progress));
   }
 
   /// The caller may count on the server to record the change, so it is not made without it.
-  private Outcome change(Use<Outcome> change) throws StorageFailure {
+  private Outcome change(Operation<Outcome> change) throws StorageFailure {
     boolean wasServed = recordsChanges();
-    return use(system -> {
-      if (wasServed && system.equals(local)) {
+    return forward(target -> {
+      if (wasServed && target.equals(local)) {
         throw new StorageFailure.Moved(
             "the server of %s has stopped since the plan was made; plan again"
                 .formatted(directory));
       }
-      return change.of(system);
+      return change.on(target);
     });
-  }
-
-  @Override
-  public Inventory inventory() throws StorageFailure {
-    return use(system -> system.inventory());
-  }
-
-  @Override
-  public Map<String, @Nullable Object> details(String uuid) throws StorageFailure {
-    return use(system -> system.details(uuid));
-  }
-
-  @Override
-  public List<UsageSample> usage() throws StorageFailure {
-    return use(system -> system.usage());
-  }
-
-  @Override
-  public List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
-    return use(system -> system.snapshotSpace(pool));
-  }
-
-  @Override
-  public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
-      throws StorageFailure {
-    return use(system -> system.exclusiveBytes(volumes, progress));
-  }
-
-  @Override
-  public Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
-    return use(system -> system.delta(snapshot, base));
-  }
-
-  @Override
-  public Delta delta(String snapshot, @Nullable String base, long begin, int limit)
-      throws StorageFailure {
-    return use(system -> system.delta(snapshot, base, begin, limit));
-  }
-
-  @Override
-  public VolumeParts open(String volume, List<Extent> parts, boolean writable)
-      throws StorageFailure {
-    return use(system -> system.open(volume, parts, writable));
-  }
-
-  @Override
-  public Plan plan(Change change) throws StorageFailure {
-    return use(system -> system.plan(change));
-  }
-
-  @Override
-  public Plan planFromLastLook(Change change) throws StorageFailure {
-    return use(system -> system.planFromLastLook(change));
-  }
-
-  @Override
-  public List<UnfinishedPlan> unfinished() throws StorageFailure {
-    return use(system -> system.unfinished());
-  }
-
-  @Override
-  public List<UnfinishedPlan> unfinished(Inventory seen) throws StorageFailure {
-    return use(system -> system.unfinished(seen));
-  }
-
-  @Override
-  public Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure {
-    return use(system -> system.inspect(request, progress));
   }
 }

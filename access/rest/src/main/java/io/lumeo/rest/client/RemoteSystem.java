@@ -22,6 +22,7 @@ import io.lumeo.storage.Plan;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.Purpose;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
@@ -192,16 +193,7 @@ record RemoteSystem(
   }
 
   private Plan named(Plan plan) {
-    return new Plan(
-        plan.id(),
-        name,
-        plan.change(),
-        plan.pool(),
-        plan.sequence(),
-        plan.preconditions(),
-        plan.steps(),
-        plan.expected(),
-        plan.notes());
+    return Records.with(plan, "system", name);
   }
 
   @Override

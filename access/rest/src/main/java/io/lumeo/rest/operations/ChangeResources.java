@@ -54,9 +54,6 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
   /// Deletes for good and at once.
   private static final String NOW = "now";
 
-  /// How long what is removed by hand can come back, as at the command line.
-  private static final Duration USUALLY_KEPT = Duration.ofDays(7);
-
   private static final long MOST_HOURS = 10 * 8760;
 
   /// Builds a change from a request and what the system holds.
@@ -275,7 +272,8 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
           "nothing lies in the trash for %d hours; ask for %d at most, which are ten years"
               .formatted(hours.get(), MOST_HOURS));
     }
-    return new Change.Trash(volume.uuid(), hours.map(Duration::ofHours).orElse(USUALLY_KEPT));
+    return new Change.Trash(
+        volume.uuid(), hours.map(Duration::ofHours).orElse(Change.Trash.USUAL_TIME));
   }
 
   private static String inTrash(NameResolver named, Call call) throws StorageFailure {

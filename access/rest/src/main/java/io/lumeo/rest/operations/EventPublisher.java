@@ -29,6 +29,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
@@ -43,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 public final class EventPublisher implements Monitoring {
   private final Watch watch;
   private final Events events;
-  private final Glances glances;
+  private final Scan scan;
   private final Predicate<HostSettings> isServed;
 
   /// The volumes of the last poll, by system and uuid. The polls of one system are in order.
@@ -69,7 +70,7 @@ public final class EventPublisher implements Monitoring {
     this.isServed = isServed;
     this.watch = watch;
     this.events = events;
-    this.glances = new Glances(watch, state, events, tasks, pool);
+    this.scan = new Scan(state, tasks, pool);
   }
 
   @Override
@@ -119,7 +120,7 @@ public final class EventPublisher implements Monitoring {
   @Override
   public List<PeriodicJob> duties() {
     var all = new ArrayList<>(watch.duties());
-    all.add(glances);
+    all.add(scan);
     return all;
   }
 
@@ -143,15 +144,15 @@ public final class EventPublisher implements Monitoring {
     watch.close();
   }
 
+  /// The scan that runs once a second.
+  ///
   /// What existed before there were subscribers is not published; all later changes are, even
   /// before the first scan. For one thread at a time.
-  private static final class Glances implements PeriodicJob {
+  private final class Scan implements PeriodicJob {
     private static final Duration EVERY = Duration.ofSeconds(1);
     private static final int MOST_LINES = 100;
 
-    private final Watch watch;
     private final AgentState state;
-    private final Events events;
     private final Tasks tasks;
     private final Optional<OpenPool> pool;
 
@@ -159,11 +160,8 @@ public final class EventPublisher implements Monitoring {
     private Map<String, AlertView> alerts;
     private @Nullable PoolView seen;
 
-    Glances(Watch watch, AgentState state, Events events, Tasks tasks, Optional<OpenPool> pool)
-        throws IOException {
-      this.watch = watch;
+    Scan(AgentState state, Tasks tasks, Optional<OpenPool> pool) throws IOException {
       this.state = state;
-      this.events = events;
       this.tasks = tasks;
       this.pool = pool;
       this.told = lastLine();
@@ -182,7 +180,11 @@ public final class EventPublisher implements Monitoring {
       tasks.follow(this::ending);
       alerts();
       if (pool.isPresent()) {
-        pool(pool.get());
+        var current = pool.get().pool();
+        if (!current.equals(seen)) {
+          events.publish(Events.Type.POOL, current);
+        }
+        seen = current;
       }
       return now.plus(EVERY);
     }
@@ -254,15 +256,7 @@ public final class EventPublisher implements Monitoring {
           && before.state() == now.state()
           && before.severity() == now.severity()
           && before.remedies().equals(now.remedies())
-          && java.util.Objects.equals(before.silencedBy(), now.silencedBy());
-    }
-
-    private void pool(OpenPool service) throws IOException {
-      var now = service.pool();
-      if (!now.equals(seen)) {
-        events.publish(Events.Type.POOL, now);
-      }
-      seen = now;
+          && Objects.equals(before.silencedBy(), now.silencedBy());
     }
   }
 }

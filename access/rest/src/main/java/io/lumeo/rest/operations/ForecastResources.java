@@ -26,27 +26,17 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The REST routes for measurements, forecasts and what needs attention.
-final class ForecastResources implements ResourceGroup {
+record ForecastResources(ManagedSystems managed, String version) implements ResourceGroup {
   private static final int USUAL_POINTS = 300;
   private static final int MOST_POINTS = 2000;
   private static final int POINTS_AHEAD = 24;
-
-  private final ManagedSystems managed;
-  private final String version;
-
-  ForecastResources(ManagedSystems managed, String version) {
-    this.managed = managed;
-    this.version = version;
-  }
 
   @Override
   public List<Route> routes() {
@@ -117,7 +107,7 @@ final class ForecastResources implements ResourceGroup {
   /// @param reservedBytes what is set aside for pools and volumes, and holds none yet
   public record Capacity(long sizeBytes, long usedBytes, long reservedBytes, long freeBytes) {}
 
-  private Answer overview() throws IOException {
+  private Answer overview() {
     var now = managed.now();
     var needs = new ArrayList<Need>();
     var statuses = managed.watch().statuses();
@@ -140,7 +130,7 @@ final class ForecastResources implements ResourceGroup {
         Comparator.comparing(Need::severity, Comparator.reverseOrder())
             .thenComparing(Need::since)
             .thenComparing(Need::title));
-    var inventories = managed.inventories(Optional.empty());
+    var inventories = managed.inventories();
     return Answer.ok(
         new Overview(status, needs, capacity(inventories), earliest(inventories), version));
   }
@@ -220,14 +210,9 @@ final class ForecastResources implements ResourceGroup {
 
   private Answer series(Call call) throws IOException {
     var system = wanted(call, "system");
-    var inventory =
-        managed
-            .member(system)
-            .inventory()
-            .orElseThrow(() ->
-                new StorageException.Failed(
-                    "%s was not looked at yet; try again in a moment".formatted(system)));
-    var key = new SeriesKey(system, uuid(inventory, wanted(call, "object")), measure(call));
+    var uuid = uuid(managed.member(system).seen(), wanted(call, "object"));
+    var measure = call.word("measure", Measure.class, "'%s' is not measured; it is one of %s");
+    var key = new SeriesKey(system, uuid, measure.orElse(Measure.DATA_USED));
     var now = managed.now();
     var to = instant(call, "to").orElse(now);
     var from = instant(call, "from").orElse(to.minus(Duration.ofDays(7)));
@@ -264,21 +249,6 @@ final class ForecastResources implements ResourceGroup {
     }
     throw new StorageException.NotFound(
         "%s has nothing that is called '%s'".formatted(inventory.system(), object));
-  }
-
-  private static Measure measure(Call call) throws StorageException {
-    var word = call.query("measure").orElse("data-used");
-    return Arrays.stream(Measure.values())
-        .filter(measure -> Records.word(measure).equals(word))
-        .findFirst()
-        .orElseThrow(() ->
-            new StorageException.InvalidArgument(
-                "'%s' is not measured; it is one of %s"
-                    .formatted(
-                        word,
-                        Arrays.stream(Measure.values())
-                            .map(Records::word)
-                            .collect(Collectors.joining(", ")))));
   }
 
   private static Optional<Instant> instant(Call call, String name) throws InvalidJson {

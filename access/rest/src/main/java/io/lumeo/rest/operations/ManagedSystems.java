@@ -13,7 +13,6 @@ import io.lumeo.rest.Route;
 import io.lumeo.storage.Inventory;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -58,23 +57,21 @@ public record ManagedSystems(EmbeddedAgent agent, Watch watch, ConfigurationFold
   ///
   /// @throws StorageException.NotFound if there is none of that name
   List<Member> members(Optional<String> name) throws StorageException {
-    if (name.isEmpty()) {
-      return members();
-    }
-    return List.of(member(name.get()));
+    return name.isEmpty() ? members() : List.of(member(name.get()));
   }
 
   Member member(String name) throws StorageException {
     return Member.named(name, members());
   }
 
-  /// The inventories of all systems ever seen, or of one.
+  /// The inventories of all systems ever seen.
+  List<Inventory> inventories() {
+    return members().stream().flatMap(member -> member.inventory().stream()).toList();
+  }
+
+  /// The same, or that of one system.
   List<Inventory> inventories(Optional<String> system) throws StorageException {
-    var inventories = new ArrayList<Inventory>();
-    for (var member : members(system)) {
-      member.inventory().ifPresent(inventories::add);
-    }
-    return inventories;
+    return system.isEmpty() ? inventories() : member(system.get()).inventory().stream().toList();
   }
 
   static Author author(Caller caller) {

@@ -20,17 +20,14 @@ import io.lumeo.policies.Timetable;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
 import io.lumeo.rest.Page;
-import io.lumeo.rest.Problem;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Route;
 import io.lumeo.rest.Shape;
 import io.lumeo.rest.operations.PolicyView.CopyView;
 import io.lumeo.rest.operations.PolicyView.RetentionView;
-import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,12 +37,11 @@ import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The REST routes for policies, their runs, retention and growth.
-final class PolicyResources implements ResourceGroup {
+record PolicyResources(ManagedSystems managed) implements ResourceGroup {
   static final String POLICIES = "/api/v1/policies";
   static final String POLICY = POLICIES + "/{policy}";
 
@@ -56,12 +52,6 @@ final class PolicyResources implements ResourceGroup {
   private static final int RUNS_SHOWN = 10;
   private static final int USUAL_DAYS = 30;
   private static final int MOST_DAYS = 400;
-
-  private final ManagedSystems managed;
-
-  PolicyResources(ManagedSystems managed) {
-    this.managed = managed;
-  }
 
   @Override
   public List<Route> routes() {
@@ -81,7 +71,7 @@ final class PolicyResources implements ResourceGroup {
             .giving(Shape.one(PolicyView.class)),
         Route.of(
                 "POST", POLICY + "/run", "runs a policy now, or says what that would do", this::run)
-            .asking("dryRun", "boolean")
+            .asking(Route.DRY_RUN, "boolean")
             .giving(Shape.many(RunView.class)),
         Route.of("GET", "/api/v1/retention", "which snapshots are kept, and why", this::retention)
             .asking("policy", "string")
@@ -100,15 +90,11 @@ final class PolicyResources implements ResourceGroup {
             .toList());
   }
 
-  private ResolvedPolicy find(String id) throws IOException {
-    try {
-      return ResolvedPolicy.of(managed.configuration().policy(id));
-    } catch (StorageFailure failure) {
-      throw Problem.exception(failure);
-    }
+  private ResolvedPolicy find(String id) throws StorageFailure {
+    return ResolvedPolicy.of(managed.configuration().policy(id));
   }
 
-  PolicyView view(String id) throws IOException {
+  PolicyView view(String id) throws StorageFailure {
     return view(find(id));
   }
 
@@ -140,13 +126,10 @@ final class PolicyResources implements ResourceGroup {
 
   private List<String> selected(ResolvedPolicy terms) {
     var names = new ArrayList<String>();
-    for (var member : managed.members()) {
-      member
-          .inventory()
-          .ifPresent(inventory ->
-              terms
-                  .volumes(member.name(), inventory)
-                  .forEach(volume -> names.add(member.name() + ": " + inventory.nameOf(volume))));
+    for (var seen : managed.inventories()) {
+      terms
+          .volumes(seen.system(), seen)
+          .forEach(volume -> names.add(seen.system() + ": " + seen.nameOf(volume)));
     }
     return names;
   }
@@ -255,14 +238,16 @@ final class PolicyResources implements ResourceGroup {
 
   // --- a policy that runs now
 
-  private Answer run(Call call) throws IOException {
+  private Answer run(Call call) throws StorageFailure, IOException, InterruptedException {
     return Answer.ok(run(call, call.segment("policy"), managed.members()));
   }
 
   /// Runs a policy on these systems in the caller's name, or says what that would do.
-  List<RunView> run(Call call, String policy, List<Member> members) throws IOException {
+  List<RunView> run(Call call, String policy, List<Member> members)
+      throws StorageFailure, IOException, InterruptedException {
     var terms = find(policy);
-    var state = managed.state().askedBy(ManagedSystems.actor(call.caller()), call.flag("dryRun"));
+    var state =
+        managed.state().askedBy(ManagedSystems.actor(call.caller()), call.flag(Route.DRY_RUN));
     var lines = new ArrayList<RunView>();
     for (var member : members) {
       lines.addAll(run(member, terms, state));
@@ -273,7 +258,7 @@ final class PolicyResources implements ResourceGroup {
 
   /// An unreachable system does not stop the others.
   private List<RunView> run(Member member, ResolvedPolicy terms, AgentState state)
-      throws IOException {
+      throws IOException, InterruptedException {
     try {
       var context = new RunContext(member.setup(), state, managed.watch(), () -> false);
       var ended = RunNow.run(context, terms, context.system().outline());
@@ -282,9 +267,6 @@ final class PolicyResources implements ResourceGroup {
       return lines;
     } catch (StorageFailure | StorageException failure) {
       return List.of(RunView.failed(member.name(), "policy.run", failure));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("the server is stopping");
     }
   }
 
@@ -366,19 +348,14 @@ final class PolicyResources implements ResourceGroup {
       String reason,
       List<String> hints) {}
 
-  private Answer growth() throws IOException {
+  private Answer growth() {
+    var rules = managed.configuration().growth();
     var lines = new ArrayList<GrowthView>();
-    for (var inventory : managed.inventories(Optional.empty())) {
-      lines.addAll(growth(inventory));
+    for (var seen : managed.inventories()) {
+      GrowthItem.of(seen.system(), seen, rules, managed.watch())
+          .forEach(item -> lines.add(view(seen.system(), item)));
     }
     return Answer.ok(lines);
-  }
-
-  private List<GrowthView> growth(Inventory inventory) {
-    var rules = managed.configuration().growth();
-    return GrowthItem.of(inventory.system(), inventory, rules, managed.watch()).stream()
-        .map(item -> view(inventory.system(), item))
-        .toList();
   }
 
   private GrowthView view(String system, GrowthItem item) {

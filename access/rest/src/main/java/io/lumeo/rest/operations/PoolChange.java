@@ -4,9 +4,6 @@ import io.lumeo.storage.Change;
 import io.lumeo.storage.StorageFailure;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// What to change of a pool or volume group: one size, its devices, or any of its
@@ -28,7 +25,6 @@ public record PoolChange(
     @Nullable Long autoExtendStepBytes,
     @Nullable Long autoExtendMaximumBytes,
     @Nullable Long commitPeriodSeconds) {
-
   /// The change of the pool with this uuid.
   Change of(String pool) throws StorageFailure {
     var changes = new ArrayList<Change>();
@@ -41,48 +37,24 @@ public record PoolChange(
     if (!devices.isEmpty()) {
       changes.add(new Change.AddDevices(pool, devices));
     }
-    settings(pool).ifPresent(changes::add);
+    var options =
+        new Change.SetPoolOptions(
+            pool,
+            lowWaterBytes,
+            discards,
+            zeroNewBlocks,
+            readOnly,
+            errorIfNoSpace,
+            noSpaceTimeoutSeconds,
+            autoExtendStepBytes,
+            autoExtendMaximumBytes,
+            commitPeriodSeconds);
+    var simplest = options.simplest();
+    changes.addAll(simplest.size() > 1 ? List.of(options) : simplest); // a request is one plan
     if (changes.size() != 1) {
       throw new StorageFailure.InvalidArgument(
           "one thing is changed at a time: dataSizeBytes, metadataSizeBytes, devices or settings");
     }
     return changes.getFirst();
-  }
-
-  /// Two settings have changes of their own, which more systems can make.
-  private Optional<Change> settings(String pool) {
-    long count =
-        Stream.<@Nullable Object>of(
-                lowWaterBytes,
-                discards,
-                zeroNewBlocks,
-                readOnly,
-                errorIfNoSpace,
-                noSpaceTimeoutSeconds,
-                autoExtendStepBytes,
-                autoExtendMaximumBytes,
-                commitPeriodSeconds)
-            .filter(Objects::nonNull)
-            .count();
-    if (count == 1 && errorIfNoSpace != null) {
-      return Optional.of(new Change.SetErrorIfNoSpace(pool, errorIfNoSpace));
-    }
-    if (count == 1 && discards != null) {
-      return Optional.of(new Change.SetDiscards(pool, discards));
-    }
-    return count == 0
-        ? Optional.empty()
-        : Optional.of(
-            new Change.SetPoolOptions(
-                pool,
-                lowWaterBytes,
-                discards,
-                zeroNewBlocks,
-                readOnly,
-                errorIfNoSpace,
-                noSpaceTimeoutSeconds,
-                autoExtendStepBytes,
-                autoExtendMaximumBytes,
-                commitPeriodSeconds));
   }
 }

@@ -18,20 +18,12 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /// The resources that only the served pool has: its driver's details, and its NBD exports.
-final class ServedPoolResources implements ResourceGroup {
+record ServedPoolResources(ServedSystems systems, OpenPool volumes) implements ResourceGroup {
   private static final String POOL = SystemResources.SYSTEM + "/pools/{pool}";
   private static final String EXPORTS = SystemResources.SYSTEM + "/exports";
 
   /// Of the map of a pool's data, unless it is asked for another.
   private static final String USUAL_PARTS = "512";
-
-  private final ServedSystems systems;
-  private final OpenPool volumes;
-
-  ServedPoolResources(ServedSystems systems, OpenPool volumes) {
-    this.systems = systems;
-    this.volumes = volumes;
-  }
 
   @Override
   public List<Route> routes() {
@@ -94,18 +86,13 @@ final class ServedPoolResources implements ResourceGroup {
   private Answer export(Call call) throws IOException {
     var name = call.segment("export");
     var exports = exports(call);
-    return exports.stream()
-        .filter(export -> export.name().equals(name))
-        .findFirst()
-        .map(Answer::ok)
-        .orElseThrow(() ->
-            new StorageException.NotFound(
-                "there is no export '%s'; there are %s"
-                    .formatted(
-                        name,
-                        exports.stream()
-                            .map(ExportView::name)
-                            .limit(10)
-                            .collect(Collectors.joining(", ")))));
+    for (var export : exports) {
+      if (export.name().equals(name)) {
+        return Answer.ok(export);
+      }
+    }
+    var some = exports.stream().map(ExportView::name).limit(10).collect(Collectors.joining(", "));
+    throw new StorageException.NotFound(
+        "there is no export '%s'; there are %s".formatted(name, some));
   }
 }

@@ -1,0 +1,42 @@
+package io.lumeo.rest.operations;
+
+import io.lumeo.pools.OpenPool;
+import io.lumeo.rest.ResourceGroup;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// The groups of REST routes that a server mounts.
+public final class Resources {
+  private Resources() {}
+
+  /// The tree `/api/v1/systems`. It needs no agent and no state, so every server has it.
+  ///
+  /// @param pool that the server serves
+  public static ResourceGroup ofStorage(ServedSystems systems, Optional<? extends OpenPool> pool) {
+    var all = join(new SystemResources(systems), new ChangeResources(systems));
+    return pool.isEmpty()
+        ? all
+        : join(all, new ServedPoolResources(systems, pool.get()), new DriverResources(systems));
+  }
+
+  /// What only a server with an agent has.
+  ///
+  /// @param version of this program
+  public static ResourceGroup ofAgent(
+      ManagedSystems managed, ServedSystems systems, String version) {
+    var configuration = new ConfigurationResources(managed);
+    var policies = new PolicyResources(managed);
+    return join(
+        new SnapshotResources(managed, systems),
+        new ForecastResources(managed, version),
+        policies,
+        new PolicyChangeResources(managed, policies, configuration),
+        new AlertResources(managed, systems),
+        new RecordResources(managed),
+        configuration);
+  }
+
+  private static ResourceGroup join(ResourceGroup... groups) {
+    return () -> Stream.of(groups).flatMap(group -> group.routes().stream()).toList();
+  }
+}
