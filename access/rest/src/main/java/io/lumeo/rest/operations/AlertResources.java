@@ -1,5 +1,6 @@
 package io.lumeo.rest.operations;
 
+import io.lumeo.agent.watch.Watch;
 import io.lumeo.alerts.Alert;
 import io.lumeo.alerts.KnownAlert;
 import io.lumeo.alerts.LabelMatcher;
@@ -83,7 +84,8 @@ record AlertResources(ManagedSystems managed, ServedSystems systems) implements 
       @Nullable String silencedBy,
       @Nullable Double value,
       Map<String, String> labels) {
-    static AlertView of(KnownAlert known) {
+
+    static AlertView of(KnownAlert known, Watch watch) {
       var alert = known.alert();
       return new AlertView(
           alert.fingerprint(),
@@ -96,7 +98,7 @@ record AlertResources(ManagedSystems managed, ServedSystems systems) implements 
           known.text().title(),
           known.text().meaning(),
           known.text().next(),
-          Remedy.of(alert).stream().map(RemedyView::of).toList(),
+          Remedy.of(alert, watch.commandOptions()).stream().map(RemedyView::of).toList(),
           known.since(),
           known.silence().map(Silence::id).orElse(null),
           Double.isFinite(alert.value()) ? Double.valueOf(alert.value()) : null,
@@ -107,7 +109,11 @@ record AlertResources(ManagedSystems managed, ServedSystems systems) implements 
   private Answer alerts(Call call) {
     return Answer.ok(
         Page.narrowed(
-            call, managed.watch().alerts().stream().map(AlertView::of).toList(), NARROWED));
+            call,
+            managed.watch().alerts().stream()
+                .map(known -> AlertView.of(known, managed.watch()))
+                .toList(),
+            NARROWED));
   }
 
   // --- remedies
@@ -156,7 +162,7 @@ record AlertResources(ManagedSystems managed, ServedSystems systems) implements 
               .formatted(call.caller().name(), system));
     }
     var remedy =
-        Remedy.of(alert).stream()
+        Remedy.of(alert, managed.watch().commandOptions()).stream()
             .filter(any -> any.id().equals(call.segment("remedy")))
             .findFirst()
             .orElseThrow(() ->

@@ -247,7 +247,7 @@ public final class EventPublisher implements Monitoring {
 
     private Map<String, AlertView> alertsNow() {
       return watch.alerts().stream()
-          .map(AlertView::of)
+          .map(known -> AlertView.of(known, watch))
           .collect(Collectors.toMap(AlertView::id, alert -> alert));
     }
 

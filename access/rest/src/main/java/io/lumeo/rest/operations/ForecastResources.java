@@ -115,7 +115,7 @@ record ForecastResources(ManagedSystems managed, String version) implements Reso
     managed.watch().alerts().stream()
         .filter(known -> known.alert().phase() == Alert.Phase.FIRING && known.silence().isEmpty())
         .filter(known -> known.severity() != Severity.INFO)
-        .map(AlertView::of)
+        .map(known -> AlertView.of(known, managed.watch()))
         .map(Need::of)
         .forEach(needs::add);
     for (var member : managed.members()) {

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// An action that mends an alert and that a program can carry out: a planned change, or the run of
@@ -33,7 +34,9 @@ public record Remedy(
   }
 
   /// The remedies of an alert, the best first. None once its condition has ended.
-  public static List<Remedy> of(Alert alert) {
+  ///
+  /// @param options by which a command finds the configuration; those of changes have them already
+  public static List<Remedy> of(Alert alert, List<String> options) {
     var remedies = new ArrayList<Remedy>();
     for (var advice : alert.advice()) {
       var change = advice.change();
@@ -46,8 +49,9 @@ public record Remedy(
         && MENDED_BY_A_RUN.contains(alert.rule())
         && alert.phase() != Alert.Phase.RESOLVED
         && alert.fallingSince() == null) {
+      var words = Stream.concat(Stream.of(policy), options.stream()).map(Words::quoted).toList();
       remedies.add(
-          new Remedy(Action.RUN, "lumeo policy run " + Words.quoted(policy), null, policy));
+          new Remedy(Action.RUN, "lumeo policy run " + String.join(" ", words), null, policy));
     }
     return List.copyOf(remedies);
   }

@@ -128,7 +128,7 @@ class RemediesTest {
     assertThat(statuses.fileSystem()).isEqualTo(new Thresholds(0.9, 0.95));
 
     // What only waits for its end hides nothing.
-    assertThat(Remedy.of(poolDataFull(look(full.state(), List.of())).alert()))
+    assertThat(Remedy.of(poolDataFull(look(full.state(), List.of())).alert(), List.of()))
         .extracting(Remedy::action)
         .startsWith(Remedy.Action.EXTEND);
   }
@@ -138,8 +138,15 @@ class RemediesTest {
     var late = Observation.of("lumeo_policy_overdue", Map.of("host", "db1", "policy", "daily"), 1);
     var alerts =
         Evaluator.evaluate(AlertState.empty(), List.of(late), AlertSettings.defaults(), NOW);
-    assertThat(Remedy.of(alerts.standing().getFirst().alert()))
-        .containsExactly(new Remedy(Remedy.Action.RUN, "lumeo policy run daily", null, "daily"));
+    assertThat(
+            Remedy.of(
+                alerts.standing().getFirst().alert(), List.of("--config", "/my pool/lumeo.yaml")))
+        .containsExactly(
+            new Remedy(
+                Remedy.Action.RUN,
+                "lumeo policy run daily --config '/my pool/lumeo.yaml'",
+                null,
+                "daily"));
   }
 
   @Test

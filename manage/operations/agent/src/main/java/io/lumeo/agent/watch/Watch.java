@@ -238,6 +238,11 @@ public final class Watch implements Monitoring {
     return alerting.known();
   }
 
+  /// The options by which a pasted command finds this agent's configuration.
+  public List<String> commandOptions() {
+    return AlertMapping.commandOptions(configuration.get());
+  }
+
   /// The status of everything, by the alerts that fire.
   public StatusBoard statuses() {
     return alerting.statuses();
