@@ -2,8 +2,8 @@ import { defineConfig } from 'vitest/config';
 import type { TestSpecification } from 'vitest/node';
 import { BaseSequencer } from 'vitest/node';
 
-/** The pictures are taken before anything is changed, and the alerts are mended when nobody needs them any more. */
-const ORDER = ['pages', 'hostile', 'jobs', 'storage', 'remedies', 'third'];
+/** The pictures are taken before anything is changed, and the alerts are mended before a write can raise one that only time ends. */
+const ORDER = ['pages', 'hostile', 'remedies', 'jobs', 'storage', 'third'];
 
 class InOrder extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {

@@ -2,8 +2,8 @@ import type { ReactNode } from 'react';
 import { useState } from 'react';
 import { useConnection } from './api/events.ts';
 import { useResource } from './api/live.ts';
-import type { Alert, Task } from './api/model.ts';
-import { AlertsPage } from './pages/alerts.tsx';
+import type { Task } from './api/model.ts';
+import { AlertsPage, useFiring } from './pages/alerts.tsx';
 import { AuditPage } from './pages/audit.tsx';
 import { HostPage, HostsPage } from './pages/hosts.tsx';
 import { OverviewPage } from './pages/overview.tsx';
@@ -16,6 +16,8 @@ import { TasksPage } from './pages/tasks.tsx';
 import { TrashPage } from './pages/trash.tsx';
 import { VolumePage } from './pages/volume.tsx';
 import { SnapshotsPage, VolumesPage } from './pages/volumes.tsx';
+import { Action } from './parts/action.tsx';
+import { Opener } from './parts/dialog.tsx';
 import { Boundary, Empty, Page } from './parts/page.tsx';
 import { Begun } from './parts/work.tsx';
 import { Link, useAddress } from './router.tsx';
@@ -119,8 +121,7 @@ function Shell() {
 
 function Firing() {
   const { t } = useWords();
-  const { data } = useResource<Alert[]>('/alerts');
-  const firing = data?.filter((alert) => alert.state === 'firing' && alert.severity !== 'info' && !alert.silencedBy) ?? [];
+  const firing = useFiring().filter((alert) => alert.severity !== 'info' && !alert.silencedBy);
   return firing.length > 0 ? (
     <span className={firing.some((alert) => alert.severity === 'critical') ? 'tally critical' : 'tally'}>
       {firing.length} <span className="unseen">{t.alerts.states.firing}</span>
@@ -148,47 +149,29 @@ function Person() {
   const { session, leave } = useSession();
   const language = useLanguage();
   const light = useLight();
-  const [isChanging, setChanging] = useState(false);
+  const switchTo = (next: typeof language): void => void loadCatalog(next).finally(() => chooseLanguage(next));
   return (
-    <>
-      <div className="person">
-        <div className="choices">
-          <select
-            aria-label={t.settings.light}
-            value={light}
-            onChange={(event) => chooseLight(event.target.value as typeof light)}
-          >
-            <option value="system">{t.settings.lights.system}</option>
-            <option value="light">{t.settings.lights.light}</option>
-            <option value="dark">{t.settings.lights.dark}</option>
-          </select>
-          <select
-            aria-label={t.settings.language}
-            value={language}
-            onChange={(event) => {
-              const next = event.target.value as typeof language;
-              void loadCatalog(next).finally(() => chooseLanguage(next));
-            }}
-          >
-            <option value="en">English</option>
-            <option value="zh-CN">简体中文</option>
-          </select>
-        </div>
-        <p>
-          <strong>{session.user}</strong> <span>{t.roles[session.role]}</span>
-        </p>
-        {session.user !== OWNER && (
-          <button type="button" className="plain" onClick={() => setChanging(true)}>
-            {t.password.change}
-          </button>
-        )}
-        <button type="button" className="plain" onClick={() => void leave()}>
-          {t.signOut}
-        </button>
-        <small>Lumeo {session.version}</small>
+    <div className="person">
+      <div className="choices">
+        <select aria-label={t.settings.light} value={light} onChange={(event) => chooseLight(event.target.value as typeof light)}>
+          <option value="system">{t.settings.lights.system}</option>
+          <option value="light">{t.settings.lights.light}</option>
+          <option value="dark">{t.settings.lights.dark}</option>
+        </select>
+        <select aria-label={t.settings.language} value={language} onChange={(event) => switchTo(event.target.value as typeof language)}>
+          <option value="en">English</option>
+          <option value="zh-CN">简体中文</option>
+        </select>
       </div>
-      {isChanging && <ChangePassword onClose={() => setChanging(false)} />}
-    </>
+      <p>
+        <strong>{session.user}</strong> <span>{t.roles[session.role]}</span>
+      </p>
+      {session.user !== OWNER && (
+        <Opener label={t.password.change} style="plain" needs="viewer" dialog={(onClose) => <ChangePassword onClose={onClose} />} />
+      )}
+      <Action label={t.signOut} style="plain" onDo={leave} />
+      <small>Lumeo {session.version}</small>
+    </div>
   );
 }
 
@@ -206,11 +189,7 @@ function NoSuchPage() {
   const { t } = useWords();
   return (
     <Page title={t.noPage.title}>
-      <Empty title={t.noPage.about(location.pathname)}>
-        <p>
-          <Link href="/">{t.noPage.next}</Link>
-        </p>
-      </Empty>
+      <Empty title={t.noPage.about(location.pathname)} about={<Link href="/">{t.noPage.next}</Link>} />
     </Page>
   );
 }

@@ -1,22 +1,15 @@
 import type { AnchorHTMLAttributes, MouseEvent, ReactNode } from 'react';
-import { useSyncExternalStore } from 'react';
+import { store } from './store.ts';
 
 /** Which page is shown is what the address says; the browser's history does the rest. */
 
-const listeners = new Set<() => void>();
+const shown = store(location.pathname);
 
-window.addEventListener('popstate', () => listeners.forEach((listener) => listener()));
+window.addEventListener('popstate', () => shown.set(location.pathname));
 
 /** The segments of the path, decoded: `/volumes/a%20b` is ['volumes', 'a b']. */
 export function useAddress(): string[] {
-  const path = useSyncExternalStore(
-    (listener) => {
-      listeners.add(listener);
-      return () => listeners.delete(listener);
-    },
-    () => location.pathname,
-  );
-  return segments(path);
+  return segments(shown.useValue());
 }
 
 export function segments(path: string): string[] {
@@ -39,7 +32,7 @@ export function to(...parts: string[]): string {
 
 export function go(address: string, how: 'push' | 'replace' = 'push'): void {
   history[how === 'push' ? 'pushState' : 'replaceState'](null, '', address);
-  listeners.forEach((listener) => listener());
+  shown.set(location.pathname);
   if (how === 'push') {
     window.scrollTo(0, 0);
     document.querySelector<HTMLElement>('main')?.focus();

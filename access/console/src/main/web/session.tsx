@@ -1,10 +1,10 @@
 import type { ReactNode } from 'react';
-import { createContext, useCallback, useContext, useEffect, useMemo, useState } from 'react';
+import { createContext, useContext, useEffect, useMemo, useState } from 'react';
 import { listen } from './api/events.ts';
 import { forget } from './api/live.ts';
 import type { Role, Session } from './api/model.ts';
 import { Problem, change, get, onSignedOut, signWith } from './api/request.ts';
-import { segments, to } from './router.tsx';
+import { go, segments, to } from './router.tsx';
 
 /** Who uses the console, and what they may do. */
 
@@ -52,11 +52,7 @@ export async function leaveForProvider(): Promise<void> {
 export function SessionGate({ signIn, children }: Gate) {
   const [state, setState] = useState<State>({ is: 'asking' });
 
-  const enter = useCallback(async (body: SignIn): Promise<void> => {
-    const session = await change<Session>('POST', '/session', body);
-    signWith(session.csrf);
-    setState({ is: 'in', session });
-  }, []);
+  const enter = async (body: SignIn): Promise<void> => setState(await enterBy(body));
 
   useEffect(() => {
     onSignedOut(() => {
@@ -130,12 +126,12 @@ function broughtAlong(): SignIn | null {
   const query = new URLSearchParams(location.search);
   const link = query.get('link');
   if (link !== null) {
-    history.replaceState(null, '', location.pathname);
+    go(location.pathname, 'replace');
     return { link };
   }
   const state = query.get('state');
   if (location.pathname === '/log-in' && state !== null) {
-    history.replaceState(null, '', sessionStorage.getItem(PLACE) ?? '/');
+    go(sessionStorage.getItem(PLACE) ?? '/', 'replace');
     return { provider: { state, code: query.get('code'), error: query.get('error') } };
   }
   return null;

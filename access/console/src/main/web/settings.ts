@@ -1,11 +1,9 @@
-import { useSyncExternalStore } from 'react';
+import { store } from './store.ts';
 
 /** What somebody likes to have on this browser: the language and the light. */
 
 export type Language = 'en' | 'zh-CN';
 export type Light = 'system' | 'light' | 'dark';
-
-const listeners = new Set<() => void>();
 
 function read(key: string): string | null {
   try {
@@ -23,33 +21,26 @@ function write(key: string, value: string): void {
   }
 }
 
-let language: Language =
-  (read('language') as Language | null) ?? (navigator.language.startsWith('zh') ? 'zh-CN' : 'en');
-let light: Light = (read('light') as Light | null) ?? 'system';
+const language = store<Language>((read('language') as Language | null) ?? (navigator.language.startsWith('zh') ? 'zh-CN' : 'en'));
+const light = store<Light>((read('light') as Light | null) ?? 'system');
 
-function subscribe(listener: () => void): () => void {
-  listeners.add(listener);
-  return () => listeners.delete(listener);
-}
-
-export const useLanguage = (): Language => useSyncExternalStore(subscribe, () => language);
-export const useLight = (): Light => useSyncExternalStore(subscribe, () => light);
+export const useLanguage = language.useValue;
+export const useLight = light.useValue;
 
 export function chooseLanguage(next: Language): void {
-  language = next;
+  language.set(next);
   write('language', next);
   show();
 }
 
 export function chooseLight(next: Light): void {
-  light = next;
+  light.set(next);
   write('light', next);
   show();
 }
 
 /** Tells the page's own element, from which the styles take it. */
 export function show(): void {
-  document.documentElement.lang = language;
-  document.documentElement.dataset['light'] = light;
-  listeners.forEach((listener) => listener());
+  document.documentElement.lang = language.get();
+  document.documentElement.dataset['light'] = light.get();
 }

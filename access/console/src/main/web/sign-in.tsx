@@ -1,8 +1,8 @@
 import type { FormEvent } from 'react';
 import { useEffect, useState } from 'react';
 import { get } from './api/request.ts';
-import { Field } from './parts/dialog.tsx';
-import { Failure } from './parts/page.tsx';
+import { useAction } from './parts/action.tsx';
+import { TextField } from './parts/dialog.tsx';
 import { Command } from './parts/small.tsx';
 import type { SignIn as Body } from './session.tsx';
 import { leaveForProvider } from './session.tsx';
@@ -13,27 +13,15 @@ interface SignInProps {
   problem: Error | null;
 }
 
-export function SignIn({ enter, problem: first }: SignInProps) {
+export function SignIn({ enter, problem }: SignInProps) {
   const { t } = useWords();
   const [user, setUser] = useState('');
   const [password, setPassword] = useState('');
-  const [problem, setProblem] = useState(first);
-  const [isBusy, setBusy] = useState(false);
-
+  const { run, isBusy, failure } = useAction(problem);
   const provider = useProvider();
-
-  const attempt = async (signIn: () => Promise<void>): Promise<void> => {
-    setBusy(true);
-    try {
-      await signIn();
-    } catch (failure) {
-      setProblem(failure as Error);
-      setBusy(false);
-    }
-  };
   const submit = (event: FormEvent): void => {
     event.preventDefault();
-    void attempt(async () => enter({ user, password }));
+    run(() => enter({ user, password }));
   };
 
   return (
@@ -41,37 +29,14 @@ export function SignIn({ enter, problem: first }: SignInProps) {
       <form onSubmit={submit}>
         <Mark />
         <h1>{t.signIn.title}</h1>
-        {problem && <Failure problem={problem} />}
-        <Field label={t.signIn.user}>
-          {(id) => (
-            <input
-              id={id}
-              value={user}
-              autoComplete="username"
-              autoCapitalize="none"
-              spellCheck={false}
-              required
-              onChange={(event) => setUser(event.target.value)}
-            />
-          )}
-        </Field>
-        <Field label={t.signIn.password}>
-          {(id) => (
-            <input
-              id={id}
-              type="password"
-              value={password}
-              autoComplete="current-password"
-              required
-              onChange={(event) => setPassword(event.target.value)}
-            />
-          )}
-        </Field>
+        {failure}
+        <TextField label={t.signIn.user} autoComplete="username" autoCapitalize="none" required value={user} onChange={setUser} />
+        <TextField label={t.signIn.password} type="password" autoComplete="current-password" required value={password} onChange={setPassword} />
         <button type="submit" className="primary" disabled={isBusy}>
           {isBusy ? t.working : t.signIn.action}
         </button>
         {provider !== null && (
-          <button type="button" disabled={isBusy} onClick={() => void attempt(leaveForProvider)}>
+          <button type="button" disabled={isBusy} onClick={() => run(leaveForProvider)}>
             {t.signIn.with(provider)}
           </button>
         )}

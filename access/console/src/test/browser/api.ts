@@ -2,11 +2,11 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import type { Pool, Volume } from '../../main/web/api/model.ts';
+import type { Configuration, Pool, System, Volume } from '../../main/web/api/model.ts';
 
 /** The server that is visited, asked as a program asks it: with the token of its owner. */
 
-const folder = process.env['LUMEO_DIR'] ?? 'lumeo-data';
+export const folder = process.env['LUMEO_DIR'] ?? 'lumeo-data';
 const token = readFileSync(join(folder, 'token'), 'utf8').trim();
 const { restHost, restPort } = JSON.parse(readFileSync(join(folder, 'server.json'), 'utf8')) as {
   restHost: string;
@@ -42,9 +42,24 @@ export async function api<T>(
 /** The system that the server serves itself. */
 export const LOCAL = '/systems/local';
 
-export async function createVolume(name: string, sizeBytes: number, tags: string[] = []): Promise<void> {
+export async function createVolume(name: string, sizeBytes: number): Promise<void> {
   const [pool] = await api<Pool[]>('GET', `${LOCAL}/pools`);
-  await api('POST', `${LOCAL}/volumes`, { name, pool: pool?.uuid, sizeBytes, tags });
+  await api('POST', `${LOCAL}/volumes`, { name, pool: pool?.uuid, sizeBytes });
+}
+
+/**
+ * Adds a host to the configuration, and returns when it has been polled.
+ *
+ * @param more is appended, where the last list of the file is that of the policies
+ * @returns what puts the configuration back
+ */
+export async function addHost(name: string, fields: string, more = ''): Promise<() => Promise<void>> {
+  const { text } = await api<Configuration>('GET', '/configuration');
+  await api('PUT', '/configuration', { text: text.replace(/^hosts: \[/m, `hosts: [{name: ${name}, ${fields}}, `) + more, comment: `add ${name}` });
+  while ((await api<System[]>('GET', '/systems')).find((system) => system.name === name)?.state !== 'ok') {
+    await setTimeout(100);
+  }
+  return () => api('PUT', '/configuration', { text, comment: `remove ${name}` });
 }
 
 /** Speaks NBD to a volume, as a virtual machine does. Returns when the server has seen the client go. */

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import type { Forecast, Role, Volume } from '../../main/web/api/model.ts';
+import type { Forecast, Role, Task, Volume } from '../../main/web/api/model.ts';
 import { LOCAL, PASSWORD, api, createVolume, server } from './api.ts';
 import { DESK, Visit, test } from './visit.ts';
 
@@ -86,7 +86,7 @@ test('a policy is edited, and its next runs are seen before it is saved', async 
   await page.locator('.kept-of-day li').first().waitFor();
 
   await page.getByRole('button', { name: 'Save' }).click();
-  await page.getByRole('button', { name: 'Save' }).waitFor({ state: 'detached' });
+  await page.getByRole('button', { name: 'Discard changes' }).waitFor({ state: 'detached' });
   await visit.go('/settings/configuration');
   expect(await page.locator('.editor').inputValue()).toContain('30 4 * * *');
 
@@ -136,11 +136,16 @@ test('a snapshot is held in a name, and what was done is found in a record that 
   await visit.end();
 });
 
-test('a snapshot with a file system is proven to be readable, which can be stopped, and the map shows where it lies', async ({ browser }) => {
+test('a snapshot with a file system is proven to be readable, which can be stopped, gives a file back, and the map shows where it lies', async ({ browser }) => {
   await createVolume('papers', 64 * 2 ** 20);
   const folder = mkdtempSync(join(tmpdir(), 'papers-'));
   const image = join(folder, 'ext4');
-  execFileSync('mkfs.ext4', ['-q', image, '64M']);
+  const files = join(folder, 'files');
+  const letter = Buffer.concat([Buffer.from('<script>hacked=1</script>'), Buffer.from([0, 255, 254])]);
+  mkdirSync(files);
+  writeFileSync(join(files, 'a letter.html'), letter);
+  symlinkSync('/etc/passwd', join(files, 'out'));
+  execFileSync('mkfs.ext4', ['-q', '-d', files, image, '64M']);
   const { address } = await api<Volume>('GET', `${LOCAL}/volumes/papers`);
   execFileSync('qemu-img', ['convert', '-n', '-f', 'raw', '-O', 'raw', image, address ?? '']);
   rmSync(folder, { recursive: true });
@@ -152,6 +157,16 @@ test('a snapshot with a file system is proven to be readable, which can be stopp
   await page.getByRole('button', { name: 'Verify', exact: true }).click();
   await page.getByRole('status').getByText(/papers-monday can be read/).waitFor();
 
+  await page.getByRole('button', { name: 'Get a file back' }).click();
+  await page.getByLabel('Path of the file').fill('/out');
+  await page.getByRole('button', { name: 'Download' }).click();
+  await page.getByRole('dialog').getByText('it is not there').waitFor(); // a link never leads to a file of the server
+  visit.forgive(/422 \(/);
+  await page.getByLabel('Path of the file').fill('/a letter.html');
+  const [download] = await Promise.all([page.waitForEvent('download'), visit.confirm('Download')]);
+  expect(download.suggestedFilename()).toBe('a letter.html');
+  expect(readFileSync(await download.path())).toEqual(letter);
+
   await visit.go('/pools/local/pool');
   const map = page.getByRole('img', { name: /parts hold something/ });
   const [used, all] = ((await map.getAttribute('aria-label')) ?? '').match(/\d+/g) ?? [];
@@ -162,18 +177,21 @@ test('a snapshot with a file system is proven to be readable, which can be stopp
   await visit.go('/tasks');
   const seen = await api<Volume[]>('GET', '/systems/local/snapshots');
   const papers = seen.find(({ name }) => name === 'papers-monday')?.uuid;
-  // A look takes a moment only, in which a page that is asked from here may not be fast enough: so it clicks by itself.
+  // A verification takes a moment only, so the page clicks by itself. If it is too late all the same, another is started.
   await page.evaluate(() => {
-    new MutationObserver((_, observer) => {
-      const button = document.querySelector<HTMLElement>('.tasks button');
-      if (button) {
-        observer.disconnect();
-        button.click();
-      }
-    }).observe(document.body, { childList: true, subtree: true });
+    const stop = (): void => document.querySelector<HTMLElement>('.lines button:enabled:not([data-pressed])')?.click();
+    document.addEventListener('click', ({ target }) => (target as Element).setAttribute('data-pressed', ''));
+    new MutationObserver(stop).observe(document.body, { childList: true, subtree: true });
   });
-  await api('POST', `/systems/local/snapshots/${papers}/verify`, undefined, { Prefer: 'respond-async' });
-  await page.locator('.tasks li', { hasText: 'Stopped' }).waitFor();
+  const verify = async (): Promise<string> => {
+    const { id } = await api<Task>('POST', `/systems/local/snapshots/${papers}/verify`, undefined, { Prefer: 'respond-async' });
+    const state = async (): Promise<string> => (await api<Task>('GET', `/tasks/${id}`)).state;
+    await expect.poll(state).not.toBe('running');
+    return state();
+  };
+  await expect.poll(verify).toBe('cancelled');
+  await page.locator('.lines li', { hasText: 'Stopped' }).waitFor();
+  visit.forgive(/422 \(.* at .*\/tasks\//); // what had ended could not be stopped
   await visit.end();
   await api('DELETE', `${LOCAL}/snapshots/papers-monday?now=true`);
   await api('DELETE', `${LOCAL}/volumes/papers?now=true`);
@@ -218,23 +236,6 @@ test('a report is made, and opens as a page of its own', async ({ browser }) => 
   await page.locator('.lines a').first().click();
   const report = await opening;
   await report.getByRole('heading', { level: 1 }).waitFor();
-  await visit.end();
-});
-
-test('an alert is silenced for a while, with a reason, and told of again', async ({ browser }) => {
-  const visit = await Visit.signedIn(browser, 'operator');
-  const { page } = visit;
-  await visit.go('/alerts');
-  await page.getByText(/he pool on local is/).first().waitFor();
-  await page.getByText('lumeo pool extend').first().waitFor();
-  await page.getByRole('button', { name: /^Silence: .*he pool on local is/ }).click();
-  await page.getByLabel('Why').fill('a larger disk comes tomorrow');
-  await page.getByRole('dialog').getByRole('button', { name: 'Silence' }).click();
-  await page.getByRole('dialog').waitFor({ state: 'detached' });
-  await page.getByText('· silenced').waitFor();
-  await page.getByRole('button', { name: 'End it now: a larger disk comes tomorrow' }).click();
-  await page.getByText('Nothing is silenced.').waitFor();
-  await page.getByRole('button', { name: /^Silence: .*he pool on local is/ }).waitFor();
   await visit.end();
 });
 

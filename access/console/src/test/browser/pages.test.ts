@@ -1,5 +1,6 @@
 import { mkdirSync } from 'node:fs';
 import type { FrameLocator, Page } from 'playwright-core';
+import type axe from 'axe-core';
 import { expect } from 'vitest';
 import type { Report, Volume } from '../../main/web/api/model.ts';
 import { LOCAL, api, createVolume } from './api.ts';
@@ -20,11 +21,11 @@ function call([one = '', another = '']: string[]): void {
   }
 }
 
-/** At night a page has other colours, and nothing else. */
-const LOOKS: { where: string; look: Look; rules: string[] }[] = [
-  { where: 'at a desk', look: DESK, rules: [] },
-  { where: 'at night', look: NIGHT, rules: ['color-contrast'] },
-  { where: 'on a phone', look: PHONE, rules: [] },
+/** At night a page has other colours, and nothing else; on a phone it has the same. Contrast is the slowest rule. */
+const LOOKS: { where: string; look: Look; rules: axe.RunOptions }[] = [
+  { where: 'at a desk', look: DESK, rules: {} },
+  { where: 'at night', look: NIGHT, rules: { runOnly: ['color-contrast'] } },
+  { where: 'on a phone', look: PHONE, rules: { rules: { 'color-contrast': { enabled: false } } } },
 ];
 
 test('every page can be read and used by everybody', async ({ browser }) => {
@@ -35,7 +36,7 @@ test('every page can be read and used by everybody', async ({ browser }) => {
       await visit.look(look);
       expect(await visit.page.locator('main .failure').allTextContents(), `${name} ${where}`).toEqual([]);
       expect(await visit.overhang(), `${name} is wider than its window ${where}`).toBe(0);
-      expect(await visit.barriers(...rules), `${name} ${where}`).toEqual([]);
+      expect(await visit.barriers(rules), `${name} ${where}`).toEqual([]);
       if (pictures && (look === DESK ? PICTURED.has(name) : name === 'overview')) {
         mkdirSync(pictures, { recursive: true });
         const suffix = look === DESK ? '' : look === NIGHT ? '-dark' : '-phone';

@@ -1,47 +1,27 @@
+import { setTimeout } from 'node:timers/promises';
 import type { Configuration, Role } from '../../main/web/api/model.ts';
-import { LOCAL, PASSWORD, api, createVolume, nbd } from './api.ts';
+import { PASSWORD, api } from './api.ts';
 
-/**
- * A small estate for the visitors: people, volumes that hold something, a family, a policy, and with them a pool of 760
- * MiB that is full enough for an alert. Run once.
- */
+/** People and a policy for the pool that `ConsoleInChromiumIT` has filled. Run once. */
 export default async function prepare(): Promise<void> {
   for (const role of ['viewer', 'operator', 'administrator'] satisfies Role[]) {
     await api('POST', '/users', { name: role, role, password: PASSWORD });
   }
-  for (const [name, sizeBytes] of [['db', 200], ['mail', 80], ['builds', 40], ['wiki', 20]] as const) {
-    await createVolume(name, sizeBytes * 2 ** 30, ['production']);
-  }
-  await write('db', 0, 300);
-  await write('mail', 0, 120);
-  await write('builds', 0, 60);
-  await api('POST', `${LOCAL}/snapshots`, { name: 'db-monday', origin: 'db' });
-  await write('db', 40, 90);
-  await api('POST', `${LOCAL}/snapshots`, [
-    { name: 'db-tuesday', origin: 'db' },
-    { name: 'mail-tuesday', origin: 'mail' },
-  ]);
-  await write('db', 100, 50);
-  await api('POST', `${LOCAL}/volumes`, { name: 'db-trial', origin: 'db-monday' });
-  await write('db-trial', 0, 20);
-  await api('POST', `${LOCAL}/snapshots`, { name: 'db-trial-done', origin: 'db-trial' });
-
-  // The data of a month are written in seconds. That is no runaway writer, and its alert would end only with time.
-  const { text } = await api<Configuration>('GET', '/configuration');
+  // The policy must not run by itself during the tests, so it is in a zone where 3 o'clock is hours away.
+  const zone = new Date().getUTCHours() < 4 ? 'America/New_York' : 'UTC';
   const more = `
-alerts: {rules: {pool-filling-fast: {enabled: false}}}
 monitors: {pollInterval: 5s, slowestPoll: 5s}
 policies:
   - id: daily
     title: Everything, once a day
-    volumes: [{name: "*"}]
+    volumes: [{host: local, name: "*"}]
     schedule: 0 3 * * *
+    zone: ${zone}
     retention: {hourly: 0, daily: 7, weekly: 4, monthly: 12}
 `;
+  const { text } = await api<Configuration>('GET', '/configuration');
   await api('PUT', '/configuration', { text: text + more, comment: 'take snapshots of everything' });
-}
-
-/** Writes over NBD, as whoever uses the volume does; both in MiB. */
-async function write(volume: string, from: number, length: number): Promise<void> {
-  await nbd(volume, `write -P 7 ${from}M ${length}M`);
+  while ((await api<unknown[]>('GET', '/forecasts')).length === 0 || (await api<unknown[]>('GET', '/alerts')).length === 0) {
+    await setTimeout(200);
+  }
 }

@@ -1,7 +1,7 @@
 import { execSync } from 'node:child_process';
-import { afterAll, beforeAll, expect, vi } from 'vitest';
-import type { Configuration, System } from '../../main/web/api/model.ts';
-import { api, nbd } from './api.ts';
+import { beforeAll, expect } from 'vitest';
+import type { Volume } from '../../main/web/api/model.ts';
+import { addHost, api, nbd } from './api.ts';
 import { Visit, test } from './visit.ts';
 
 /** The same pages and buttons for every system: the pool that the server serves, and one that it only manages. */
@@ -9,29 +9,12 @@ import { Visit, test } from './visit.ts';
 /** A folder with an empty pool. */
 const archive = process.env['LUMEO_ARCHIVE'] ?? '';
 
-let before = '';
+beforeAll(() => addHost('archive', `kind: pool, folder: '${archive}'`));
 
-beforeAll(async () => {
-  before = (await api<Configuration>('GET', '/configuration')).text;
-  const one = `{name: archive, kind: pool, folder: '${archive}'}`;
-  const text = before.replace(/^hosts: \[/m, `hosts: [${one}, `);
-  await api('PUT', '/configuration', { text, comment: 'the archive' });
-  await vi.waitFor(
-    async () => {
-      const systems = await api<System[]>('GET', '/systems');
-      expect(systems.find(({ name }) => name === 'archive')?.state).toBe('ok');
-    },
-    { timeout: 120_000, interval: 200 },
-  );
-});
-
-afterAll(async () => {
-  await api('PUT', '/configuration', { text: before, comment: 'without the archive' });
-});
-
-/** A snapshot that is taken while the dialog is open does not become the one to go back to. */
-async function expectTargetOfRollbackToStay({ page }: Visit): Promise<void> {
+/** While the dialog is open, a new snapshot makes it plan again, and neither that nor a deleted one changes its target. */
+async function expectRollbackToStayWhatWasChosen({ page }: Visit): Promise<void> {
   const dialog = page.getByRole('dialog');
+  const submit = dialog.getByRole('button', { name: 'Roll back' });
   await page.getByRole('button', { name: 'Roll back', exact: true }).click();
   await dialog.getByText(/becomes what .*before is/).waitFor();
   const target = await dialog.getByRole('combobox').inputValue();
@@ -40,9 +23,30 @@ async function expectTargetOfRollbackToStay({ page }: Visit): Promise<void> {
   await dialog.getByRole('option', { name: /^later/ }).waitFor({ state: 'attached' });
   expect(await dialog.getByRole('combobox').inputValue()).toBe(target);
 
-  await dialog.getByRole('button', { name: 'Cancel' }).click();
+  await dialog.getByLabel('Type “work” to go on').fill('work');
+  const planned = page.waitForResponse(/dryRun=true/);
+  await submit.click();
+  await dialog.getByText('The pool has changed').waitFor();
+  await planned;
+
+  await dialog.getByRole('combobox').selectOption({ index: 0 });
+  await dialog.getByText(/becomes what .*later is/).waitFor();
   await api('DELETE', '/systems/local/snapshots/later?now=true');
-  await page.getByRole('link', { name: /^later/ }).waitFor({ state: 'detached' });
+  await dialog.getByRole('option', { name: /^later/ }).waitFor({ state: 'detached' });
+  expect(await submit.isDisabled()).toBe(true);
+  await dialog.getByRole('button', { name: 'Cancel' }).click();
+}
+
+/** The snapshot `before` of `work` goes from the served pool to the archive. */
+async function expectCopyToArrive(visit: Visit): Promise<void> {
+  const dialog = visit.page.getByRole('dialog');
+  await visit.page.getByRole('button', { name: 'Copy elsewhere' }).click();
+  await dialog.getByLabel('To the pool').selectOption({ label: 'archive:pool' });
+  await dialog.getByText('carry 1 MiB, all that it holds').waitFor();
+  await visit.confirm('Copy');
+  expect(await api<Volume[]>('GET', '/systems/archive/snapshots')).toMatchObject([{ name: 'before', usedBytes: 2 ** 20 }]);
+  await api('DELETE', '/systems/archive/snapshots/before?now=true');
+  await api('DELETE', '/systems/local/snapshots/before/holds/copy-to-archive');
 }
 
 for (const system of ['local', 'archive']) {
@@ -77,7 +81,8 @@ for (const system of ['local', 'archive']) {
       await nbd('work', 'write -P 2 0 8M');
       await page.getByText(/^[1-9][\d.]* MiB\/s$/).first().waitFor(); // the chart moves
       await page.getByText('Deleting it for good would free 8 MiB').waitFor(); // seen without loading anew
-      await expectTargetOfRollbackToStay(visit);
+      await expectRollbackToStayWhatWasChosen(visit);
+      await expectCopyToArrive(visit);
     } else {
       const copy = await page.getByText(/^lumeo snapshot copy /).textContent();
       execSync(`${process.cwd()}/../../bin/${copy}`, { cwd: archive }); // as it is pasted

@@ -1,28 +1,10 @@
-import { afterAll, beforeAll, expect, vi } from 'vitest';
-import type { Configuration, System } from '../../main/web/api/model.ts';
-import { api } from './api.ts';
+import { beforeAll, expect } from 'vitest';
+import { addHost } from './api.ts';
 import { Visit, test } from './visit.ts';
 
 /** A kind of system that the console has never heard of: the tests' `FakeDriver`. */
 
-let before = '';
-
-beforeAll(async () => {
-  before = (await api<Configuration>('GET', '/configuration')).text;
-  const text = before.replace(/^hosts: \[/m, 'hosts: [{name: rack, kind: fake}, ');
-  await api('PUT', '/configuration', { text, comment: 'the rack' });
-  await vi.waitFor(
-    async () => {
-      const systems = await api<System[]>('GET', '/systems');
-      expect(systems.find(({ name }) => name === 'rack')?.state).toBe('ok');
-    },
-    { timeout: 120_000, interval: 200 },
-  );
-});
-
-afterAll(async () => {
-  await api('PUT', '/configuration', { text: before, comment: 'without the rack' });
-});
+beforeAll(() => addHost('rack', 'kind: fake'));
 
 test('a third kind of system shows its own word, takes a snapshot and offers no rollback or trim', async ({ browser }) => {
   const visit = await Visit.signedIn(browser, 'operator');

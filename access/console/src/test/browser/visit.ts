@@ -168,14 +168,14 @@ export class Visit {
     );
   }
 
-  /** What breaks WCAG 2 A or AA badly, by axe's rules or only these. */
-  async barriers(...rules: string[]): Promise<string[]> {
+  /** What breaks WCAG 2 A or AA badly, by axe's rules or a choice of them. */
+  async barriers(rules: axe.RunOptions = {}): Promise<string[]> {
     if (!(await this.page.evaluate(() => 'axe' in globalThis))) {
       await this.page.evaluate(axe.source);
     }
-    const found = await this.page.evaluate(async (only) => {
+    const found = await this.page.evaluate(async (chosen) => {
       const run = (globalThis as unknown as { axe: typeof axe }).axe.run;
-      const options = { resultTypes: ['violations' as const], ...(only.length > 0 ? { runOnly: only } : {}) };
+      const options = { resultTypes: ['violations' as const], ...chosen };
       return (await run(document, options)).violations.map((violation) => ({
         impact: violation.impact,
         text: `${violation.id}: ${violation.help}: ${violation.nodes

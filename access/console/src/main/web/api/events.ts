@@ -1,4 +1,4 @@
-import { useSyncExternalStore } from 'react';
+import { store } from '../store.ts';
 import { merge, refresh } from './live.ts';
 
 /** The server's events, and whether they arrive. */
@@ -19,18 +19,9 @@ const TOGETHER_MILLIS = 400;
 const RETRY_MILLIS = 3_000;
 const ASK_AGAIN_MILLIS = 15_000;
 
-let connection: Connection = 'connecting';
-const listeners = new Set<() => void>();
+const connection = store<Connection>('connecting');
 
-export function useConnection(): Connection {
-  return useSyncExternalStore(
-    (listener) => {
-      listeners.add(listener);
-      return () => listeners.delete(listener);
-    },
-    () => connection,
-  );
-}
+export const useConnection = connection.useValue;
 
 /** Listens until what it returns is called. While no events arrive, what is shown is asked for again and again. */
 export function listen(): () => void {
@@ -52,13 +43,13 @@ export function listen(): () => void {
   const connect = (): void => {
     source = new EventSource('/api/v1/events');
     source.onopen = () => {
-      if (connection === 'lost') {
+      if (connection.get() === 'lost') {
         void refresh('/'); // whatever was missed
       }
-      become('live');
+      connection.set('live');
     };
     source.onerror = () => {
-      become('lost');
+      connection.set('lost');
       if (source?.readyState === EventSource.CLOSED) {
         retry = window.setTimeout(connect, RETRY_MILLIS);
       }
@@ -76,7 +67,7 @@ export function listen(): () => void {
 
   connect();
   const asking = window.setInterval(() => {
-    if (connection === 'lost') {
+    if (connection.get() === 'lost') {
       void refresh('/');
     }
   }, ASK_AGAIN_MILLIS);
@@ -85,11 +76,6 @@ export function listen(): () => void {
     window.clearTimeout(retry);
     window.clearTimeout(together);
     window.clearInterval(asking);
-    become('connecting');
+    connection.set('connecting');
   };
-}
-
-function become(next: Connection): void {
-  connection = next;
-  listeners.forEach((listener) => listener());
 }

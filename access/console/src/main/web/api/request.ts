@@ -35,6 +35,8 @@ export function onSignedOut(listener: () => void): void {
   whenSignedOut = listener;
 }
 
+export type Method = 'POST' | 'PUT' | 'PATCH' | 'DELETE';
+
 export interface Answer<T> {
   body: T;
   etag: string | null;
@@ -52,31 +54,31 @@ export async function get<T>(path: string): Promise<T> {
 }
 
 /** Changes something, once: a repetition after a lost answer finds what the first one did. */
-export async function change<T>(
-  method: 'POST' | 'PUT' | 'PATCH' | 'DELETE',
-  path: string,
-  body?: unknown,
-  options: Options = {},
-): Promise<T> {
-  return (await ask<T>(method, path, body, options)).body;
+export async function change<T>(method: Method, path: string, body?: unknown): Promise<T> {
+  return (await ask<T>(method, path, body)).body;
 }
 
 /** Begins what may take long: a task, unless it is done already. */
-export async function begin(
-  method: 'POST' | 'PATCH' | 'DELETE',
-  path: string,
-  body?: unknown,
-): Promise<Task | null> {
+export async function begin(method: Method, path: string, body?: unknown): Promise<Task | null> {
   const answer = await ask<Task>(method, path, body, { mayTakeLong: true });
   return answer.status === 202 ? answer.body : null;
 }
 
-export async function ask<T>(
-  method: string,
-  path: string,
-  body?: unknown,
-  options: Options = {},
-): Promise<Answer<T>> {
+/** Saves the response as a file. Its type is fixed here, so that no browser renders it. */
+export async function download(path: string, body: unknown, name: string): Promise<void> {
+  const content = await (await send('POST', path, body, {})).blob();
+  const href = URL.createObjectURL(new Blob([content], { type: 'application/octet-stream' }));
+  Object.assign(document.createElement('a'), { href, download: name }).click();
+  window.setTimeout(() => URL.revokeObjectURL(href), 60_000); // Safari reads it after the click
+}
+
+export async function ask<T>(method: Method | 'GET', path: string, body?: unknown, options: Options = {}): Promise<Answer<T>> {
+  const response = await send(method, path, body, options);
+  const text = await response.text();
+  return { body: (text === '' ? null : JSON.parse(text)) as T, etag: response.headers.get('ETag'), status: response.status };
+}
+
+async function send(method: string, path: string, body: unknown, options: Options): Promise<Response> {
   const headers: Record<string, string> = { Accept: 'application/json' };
   if (method !== 'GET') {
     headers['X-CSRF-Token'] = csrf;
@@ -104,12 +106,7 @@ export async function ask<T>(
   if (!response.ok) {
     throw await problem(response, path);
   }
-  const text = await response.text();
-  return {
-    body: (text === '' ? null : JSON.parse(text)) as T,
-    etag: response.headers.get('ETag'),
-    status: response.status,
-  };
+  return response;
 }
 
 async function problem(response: Response, path: string): Promise<Problem> {

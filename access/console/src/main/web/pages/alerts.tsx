@@ -4,8 +4,10 @@ import { refresh, useResource } from '../api/live.ts';
 import type { Alert, Remedy, Silence } from '../api/model.ts';
 import { change } from '../api/request.ts';
 import { bytes } from '../format.ts';
+import { Action } from '../parts/action.tsx';
+import type { Closing } from '../parts/dialog.tsx';
 import { Choice, Dialog, Opener, TextField } from '../parts/dialog.tsx';
-import { Failure, Loaded, Page, Section } from '../parts/page.tsx';
+import { Line, Lines, Loaded, Page, Section } from '../parts/page.tsx';
 import { Planned } from '../parts/planned.tsx';
 import { Command, State, TONES, Time } from '../parts/small.tsx';
 import { Link, to } from '../router.tsx';
@@ -46,18 +48,22 @@ export function AlertsPage() {
         }}
       </Loaded>
       <Section title={t.alerts.silences} about={t.alerts.silencesAbout}>
-        <Loaded of={silences}>{(all) => <Silences silences={all} />}</Loaded>
+        <Lines of={silences} empty={<p className="hint">{t.alerts.noSilences}</p>}>
+          {(silence) => <SilenceLine key={silence.id} silence={silence} />}
+        </Lines>
       </Section>
     </Page>
   );
 }
 
+export function useFiring(): Alert[] {
+  return useResource<Alert[]>('/alerts').data?.filter(({ state }) => state === 'firing') ?? [];
+}
+
 /** The alerts of one system, or of one of its pools or volumes. */
 export function AlertsOf({ system, subject }: { system: string; subject?: string }) {
-  const alerts = useResource<Alert[]>('/alerts').data?.filter(
-    (alert) => alert.state === 'firing' && alert.system === system && (subject ?? alert.subject) === alert.subject,
-  );
-  return alerts && alerts.length > 0 && <Alerts alerts={alerts} />;
+  const alerts = useFiring().filter((alert) => alert.system === system && (subject ?? alert.subject) === alert.subject);
+  return alerts.length > 0 && <Alerts alerts={alerts} />;
 }
 
 export function Alerts({ alerts }: { alerts: Alert[] }) {
@@ -151,7 +157,7 @@ function Step({ text }: { text: string }) {
 
 const HOURS = [1, 4, 24, 72, 168];
 
-function SilenceAlert({ alert, onClose }: { alert: Alert; onClose: () => void }) {
+function SilenceAlert({ alert, onClose }: Closing & { alert: Alert }) {
   const { t, say } = useWords();
   const [hours, setHours] = useState(4);
   const [comment, setComment] = useState('');
@@ -171,55 +177,22 @@ function SilenceAlert({ alert, onClose }: { alert: Alert; onClose: () => void })
         <strong>{say(alert.summary)}</strong>
       </p>
       <p>{t.alerts.silenceAbout}</p>
-      <Choice
-        label={t.alerts.howLong}
-        value={String(hours)}
-        onChange={(value) => setHours(Number(value))}
-        of={HOURS.map((each) => [String(each), each < 48 ? t.hours(each) : t.days(each / 24)])}
-      />
+      <Choice label={t.alerts.howLong} value={hours} onChange={setHours} of={HOURS.map((each) => [each, each < 48 ? t.hours(each) : t.days(each / 24)])} />
       <TextField label={t.alerts.why} value={comment} onChange={setComment} />
     </Dialog>
   );
 }
 
-function Silences({ silences }: { silences: Silence[] }) {
+function SilenceLine({ silence }: { silence: Silence }) {
   const { t } = useWords();
   const { may } = useSession();
-  const [problem, setProblem] = useState<Error | null>(null);
-  const end = async (id: string): Promise<void> => {
-    try {
-      await change('DELETE', `/silences/${encodeURIComponent(id)}`);
-      await refresh('/alerts', '/silences', '/overview');
-    } catch (failure) {
-      setProblem(failure as Error);
-    }
-  };
-  if (silences.length === 0) {
-    return <p className="hint">{t.alerts.noSilences}</p>;
-  }
+  const end = (): Promise<void> => change('DELETE', to('silences', silence.id)).then(() => refresh('/alerts', '/silences', '/overview'));
   return (
-    <>
-      {problem && <Failure problem={problem} />}
-      <ul className="lines">
-        {silences.map((silence) => (
-          <li key={silence.id}>
-            <div>
-              <strong>{silence.comment}</strong>
-              <p>
-                {silence.matchers.join(', ')} · {silence.author}
-              </p>
-            </div>
-            <span>
-              {t.alerts.until} <Time at={silence.until} />
-            </span>
-            {may('operator') && !silence.isConfigured && (
-              <button type="button" onClick={() => void end(silence.id)} aria-label={`${t.alerts.end}: ${silence.comment}`}>
-                {t.alerts.end}
-              </button>
-            )}
-          </li>
-        ))}
-      </ul>
-    </>
+    <Line title={silence.comment} about={`${silence.matchers.join(', ')} · ${silence.author}`}>
+      <span>
+        {t.alerts.until} <Time at={silence.until} />
+      </span>
+      {may('operator') && !silence.isConfigured && <Action label={t.alerts.end} of={silence.comment} onDo={end} />}
+    </Line>
   );
 }

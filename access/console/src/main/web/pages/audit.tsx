@@ -4,8 +4,9 @@ import type { AuditRecord } from '../api/model.ts';
 import { change, get } from '../api/request.ts';
 import { deed, named } from '../deeds.ts';
 import { count, moment } from '../format.ts';
-import { Empty, Failure, Loaded, Page } from '../parts/page.tsx';
-import { State } from '../parts/small.tsx';
+import { Action } from '../parts/action.tsx';
+import { Empty, Loaded, Page } from '../parts/page.tsx';
+import { Fact, Facts, State } from '../parts/small.tsx';
 import { useWords } from '../words/index.ts';
 
 const PAGE = 100;
@@ -22,32 +23,15 @@ export function AuditPage() {
   const [text, setText] = useState('');
   const [query, setQuery] = useState('');
   const [verdict, setVerdict] = useState<Verdict | null>(null);
-  const [problem, setProblem] = useState<Error | null>(null);
   useEffect(() => {
     const asking = window.setTimeout(() => setQuery(text), 250);
     return () => window.clearTimeout(asking);
   }, [text]);
   const first = `/audit?limit=${PAGE}${query ? `&text=${encodeURIComponent(query)}` : ''}`;
   const records = useResource<AuditRecord[]>(first);
-  const verify = async (): Promise<void> => {
-    setProblem(null);
-    try {
-      setVerdict(await change<Verdict>('POST', '/audit/verify'));
-    } catch (failure) {
-      setProblem(failure as Error);
-    }
-  };
+  const verify = (): Promise<void> => change<Verdict>('POST', '/audit/verify').then(setVerdict);
   return (
-    <Page
-      title={t.pages.audit}
-      about={t.audit.about}
-      actions={
-        <button type="button" onClick={() => void verify()}>
-          {t.audit.verify}
-        </button>
-      }
-    >
-      {problem && <Failure problem={problem} />}
+    <Page title={t.pages.audit} about={t.audit.about} actions={<Action label={t.audit.verify} onDo={verify} />}>
       {verdict && (
         <p className="calm" role="status">
           <State tone={verdict.valid ? 'good' : 'critical'}>
@@ -67,14 +51,8 @@ export function AuditPage() {
           onChange={(event) => setText(event.target.value)}
         />
       </div>
-      <Loaded of={records}>
-        {(newest) =>
-          newest.length === 0 ? (
-            <Empty title={query ? t.audit.noneSuch : t.audit.none} />
-          ) : (
-            <Records key={query} query={first} newest={newest} />
-          )
-        }
+      <Loaded of={records} empty={<Empty title={query ? t.audit.noneSuch : t.audit.none} />}>
+        {(newest) => <Records key={query} query={first} newest={newest} />}
       </Loaded>
     </Page>
   );
@@ -85,18 +63,12 @@ function Records({ query, newest }: { query: string; newest: AuditRecord[] }) {
   const { t } = useWords();
   const [older, setOlder] = useState<AuditRecord[]>([]);
   const [isEnd, setEnd] = useState(newest.length < PAGE);
-  const [problem, setProblem] = useState<Error | null>(null);
   const known = new Set(newest.map((each) => each.sequence));
   const all = [...newest, ...older.filter((each) => !known.has(each.sequence))];
   const more = async (): Promise<void> => {
-    const last = all.at(-1);
-    try {
-      const next = await get<AuditRecord[]>(`${query}&after=${last?.sequence ?? ''}`);
-      setOlder([...older, ...next]);
-      setEnd(next.length < PAGE);
-    } catch (failure) {
-      setProblem(failure as Error);
-    }
+    const next = await get<AuditRecord[]>(`${query}&after=${all.at(-1)?.sequence ?? ''}`);
+    setOlder([...older, ...next]);
+    setEnd(next.length < PAGE);
   };
   return (
     <>
@@ -105,12 +77,7 @@ function Records({ query, newest }: { query: string; newest: AuditRecord[] }) {
           <Record key={record.sequence} record={record} />
         ))}
       </ol>
-      {problem && <Failure problem={problem} retry={more} />}
-      {!isEnd && (
-        <button type="button" onClick={() => void more()}>
-          {t.audit.older}
-        </button>
-      )}
+      {!isEnd && <Action label={t.audit.older} onDo={more} />}
     </>
   );
 }
@@ -129,28 +96,16 @@ function Record({ record }: { record: AuditRecord }) {
           </span>
           <span className={`result ${record.result}`}>{t.results[record.result] ?? record.result}</span>
         </summary>
-        <dl className="facts">
-          <div>
-            <dt>{t.audit.sequence}</dt>
-            <dd>{record.sequence}</dd>
-          </div>
-          <div>
-            <dt>{t.audit.verb}</dt>
-            <dd>{record.verb}</dd>
-          </div>
-          <div>
-            <dt>{t.audit.object}</dt>
-            <dd>{record.object || '–'}</dd>
-          </div>
-          <div>
-            <dt>{t.audit.via}</dt>
-            <dd>{record.via}</dd>
-          </div>
+        <Facts>
+          <Fact name={t.audit.sequence}>{record.sequence}</Fact>
+          <Fact name={t.audit.verb}>{record.verb}</Fact>
+          <Fact name={t.audit.object}>{record.object || '–'}</Fact>
+          <Fact name={t.audit.via}>{record.via}</Fact>
           <div>
             <dt>{t.audit.reason}</dt>
             <dd>{say(record.reason || '–')}</dd>
           </div>
-        </dl>
+        </Facts>
         <div className="two">
           <Values title={t.audit.before} of={record.before} />
           <Values title={t.audit.after} of={record.after} />

@@ -3,6 +3,7 @@ import type { Pool, Volume } from '../api/model.ts';
 import { bytes, moment, parseBytes } from '../format.ts';
 import { nameNow, safeOnHost } from '../lineage.ts';
 import { Counted, wouldFree } from '../parts/counted.tsx';
+import type { Closing } from '../parts/dialog.tsx';
 import { Check, Choice, TextField } from '../parts/dialog.tsx';
 import { Planned } from '../parts/planned.tsx';
 import { go, to } from '../router.tsx';
@@ -11,10 +12,6 @@ import { at, pathOf, useStorage } from '../storage.ts';
 import { useWords } from '../words/index.ts';
 
 /** The dialogs that change volumes, snapshots and pools, the same for every system. */
-
-interface Closing {
-  onClose: () => void;
-}
 
 type OfVolume = Closing & { volume: Located<Volume> };
 
@@ -25,7 +22,7 @@ export function CreateVolume({ onClose }: Closing) {
   const [name, setName] = useState('');
   const [size, setSize] = useState('10 GiB');
   const idOf = (each: Located<Pool>): string => `${each.system}:${each.uuid}`;
-  const pool = pools.find((each) => idOf(each) === chosen) ?? pools.find(({ thin }) => thin) ?? pools[0];
+  const pool = chosen ? pools.find((each) => idOf(each) === chosen) : (pools.find(({ thin }) => thin) ?? pools[0]);
   const sizeBytes = parseBytes(size);
   const body = { name, pool: pool?.uuid, sizeBytes };
   return (
@@ -36,8 +33,8 @@ export function CreateVolume({ onClose }: Closing) {
       onClose={onClose}
       leave={(uuid) => go(to('volumes', pool?.system ?? '', uuid))}
     >
-      {pool && pools.length > 1 && (
-        <Choice label={t.pool} value={idOf(pool)} onChange={setChosen} of={pools.map((each) => [idOf(each), `${each.system}:${each.path}`])} />
+      {(pools.length > 1 || chosen) && (
+        <Choice label={t.pool} value={pool ? idOf(pool) : chosen} onChange={setChosen} of={pools.map((each) => [idOf(each), `${each.system}:${each.path}`])} />
       )}
       <TextField label={t.name} value={name} onChange={setName} />
       <TextField label={t.size} value={size} onChange={setSize} hint={t.volumes.sizeHint} mistake={sizeBytes ? null : t.sizeMistake} />
@@ -51,17 +48,18 @@ export function canSnapshot({ capabilities }: Volume): boolean {
 
 export function TakeSnapshot({ choices, onClose }: Closing & { choices: Located<Volume>[] }) {
   const { t } = useWords();
-  const [chosen, setChosen] = useState(choices[0] ? pathOf(choices[0]) : '');
+  // One that is deleted meanwhile stays chosen, and the server says so: no other takes its place.
+  const [volume, setVolume] = useState(choices[0]);
   const [typed, setName] = useState<string | null>(null);
   const [percent, setPercent] = useState('20');
   const [now] = useState(() => new Date());
-  const volume = choices.find((each) => pathOf(each) === chosen) ?? choices[0];
   if (!volume) {
     return null;
   }
   const name = typed ?? safeOnHost(nameNow(volume.name, now));
   const needsStore = !volume.capabilities.includes('thin-snapshot');
-  const body = { name, origin: volume.uuid, ...(needsStore ? { storePercent: Number(percent) } : {}) };
+  // Read-only, as the command takes it: only such a snapshot can be copied.
+  const body = { name, origin: volume.uuid, readOnly: true, ...(needsStore ? { storePercent: Number(percent) } : {}) };
   return (
     <Planned
       title={t.snapshots.takeOf(volume.name)}
@@ -70,7 +68,7 @@ export function TakeSnapshot({ choices, onClose }: Closing & { choices: Located<
       onClose={onClose}
     >
       {choices.length > 1 && (
-        <Choice label={t.volume} value={pathOf(volume)} onChange={setChosen} of={choices.map((each) => [pathOf(each), `${each.system}:${each.path}`])} />
+        <Choice label={t.volume} value={pathOf(volume)} onChange={(path) => setVolume(choices.find((each) => pathOf(each) === path))} of={choices.map((each) => [pathOf(each), `${each.system}:${each.path}`])} />
       )}
       <TextField label={t.name} value={name} onChange={setName} />
       {needsStore && <TextField label={t.changes.store} hint={t.changes.storeHint} value={percent} onChange={setPercent} />}
@@ -210,23 +208,32 @@ export function Delete({ volume, onClose }: OfVolume) {
   );
 }
 
-export function RollBack({ volume, snapshots, onClose }: OfVolume & { snapshots: Volume[] }) {
-  const { t, language } = useWords();
-  // Fixed when the dialog opens: a snapshot that a policy takes meanwhile must not become the target.
+/**
+ * A choice among snapshots, at first the newest. It is fixed when the dialog opens: a snapshot that a policy takes or deletes
+ * meanwhile must not make another one the target.
+ */
+export function useSnapshotChoice<T extends Volume>(label: string, snapshots: T[]) {
+  const { language } = useWords();
   const [chosen, setChosen] = useState(snapshots[0]?.uuid ?? '');
+  const text = ({ name, createdAt }: Volume): string => (createdAt ? `${name} · ${moment(createdAt, language)}` : name);
+  const field = <Choice label={label} value={chosen} onChange={setChosen} of={snapshots.map((each) => [each.uuid, text(each)])} />;
+  return { snapshot: snapshots.find(({ uuid }) => uuid === chosen), field };
+}
+
+export function RollBack({ volume, snapshots, onClose }: OfVolume & { snapshots: Volume[] }) {
+  const { t } = useWords();
+  const { snapshot, field } = useSnapshotChoice(t.changes.rollBackTo, snapshots);
   const [keepContent, setKept] = useState(true);
-  const snapshot = snapshots.find(({ uuid }) => uuid === chosen) ?? snapshots[0];
-  const label = ({ name, createdAt }: Volume): string => (createdAt ? `${name} · ${moment(createdAt, language)}` : name);
   return (
     <Planned
       title={t.changes.of(t.changes.rollBack, volume.name)}
       action={t.changes.rollBack}
-      wish={{ method: 'POST', path: `${pathOf(volume)}/rollback`, body: { snapshot: snapshot?.uuid, keepContent } }}
+      wish={snapshot ? { method: 'POST', path: `${pathOf(volume)}/rollback`, body: { snapshot: snapshot.uuid, keepContent } } : null}
       confirm={volume.name}
       isLong
       onClose={onClose}
     >
-      <Choice label={t.changes.rollBackTo} value={snapshot?.uuid ?? ''} onChange={setChosen} of={snapshots.map((each) => [each.uuid, label(each)])} />
+      {field}
       <Check label={t.changes.keep} value={keepContent} onChange={setKept} />
     </Planned>
   );

@@ -1,9 +1,11 @@
-import { useEffect, useRef, useState } from 'react';
+import { useRef, useState } from 'react';
+import { useAnswer } from '../api/answer.ts';
 import { refresh, useResource } from '../api/live.ts';
 import type { Configuration, ConfigurationVersion, Mistake } from '../api/model.ts';
-import { ask, change } from '../api/request.ts';
-import { Dialog, Field } from '../parts/dialog.tsx';
-import { Empty, Failure, Loaded, Section } from '../parts/page.tsx';
+import { Problem, ask, change } from '../api/request.ts';
+import type { Closing } from '../parts/dialog.tsx';
+import { Dialog, Opener, TextField } from '../parts/dialog.tsx';
+import { Empty, Failure, Line, Lines, Loaded, Section } from '../parts/page.tsx';
 import { Time } from '../parts/small.tsx';
 import { useSession } from '../session.tsx';
 import { useWords } from '../words/index.ts';
@@ -14,7 +16,7 @@ export function ConfigurationPart() {
   const { may } = useSession();
   const configuration = useResource<Configuration>('/configuration');
   const versions = useResource<ConfigurationVersion[]>('/configuration/versions');
-  const [shown, setShown] = useState<ConfigurationVersion | null>(null);
+  const latest = versions.data?.[0]?.number ?? 0;
   return (
     <>
       <Section title={t.settings.configuration} about={t.settings.configurationAbout}>
@@ -23,38 +25,15 @@ export function ConfigurationPart() {
         </Loaded>
       </Section>
       <Section title={t.settings.history}>
-        <Loaded of={versions}>
-          {(all) =>
-            all.length === 0 ? (
-              <Empty title={t.settings.noHistory} />
-            ) : (
-              <ul className="lines">
-                {all.map((version) => (
-                  <li key={version.number}>
-                    <div>
-                      <strong>
-                        {version.number}. {say(version.comment ?? '–')}
-                      </strong>
-                      <p>{version.author}</p>
-                    </div>
-                    <Time at={version.at} />
-                    <button
-                      type="button"
-                      onClick={() => setShown(version)}
-                      aria-label={`${t.settings.difference}: ${String(version.number)}`}
-                    >
-                      {t.settings.difference}
-                    </button>
-                  </li>
-                ))}
-              </ul>
-            )
-          }
-        </Loaded>
+        <Lines of={versions} empty={<Empty title={t.settings.noHistory} />}>
+          {(version) => (
+            <Line key={version.number} title={`${version.number}. ${say(version.comment ?? '–')}`} about={version.author}>
+              <Time at={version.at} />
+              <Opener label={t.settings.difference} of={String(version.number)} dialog={(onClose) => <Version version={version} latest={latest} onClose={onClose} />} />
+            </Line>
+          )}
+        </Lines>
       </Section>
-      {shown && (
-        <Version version={shown} latest={versions.data?.[0]?.number ?? 0} onClose={() => setShown(null)} />
-      )}
     </>
   );
 }
@@ -62,24 +41,10 @@ export function ConfigurationPart() {
 function Editor({ text: saved, isReadOnly }: { text: string; isReadOnly: boolean }) {
   const { t, say } = useWords();
   const [text, setText] = useState(saved);
-  const [found, setFound] = useState<Mistake[]>([]);
-  const mistakes = text === saved ? [] : found;
-  const [problem, setProblem] = useState<Error | null>(null);
+  const { answer = [], problem } = useAnswer<Mistake[]>('POST', text === saved ? null : '/configuration/check', { text });
+  const mistakes = text === saved ? [] : answer;
   const [isSaving, setSaving] = useState(false);
   const area = useRef<HTMLTextAreaElement>(null);
-
-  useEffect(() => {
-    if (text === saved) {
-      return undefined;
-    }
-    const checking = window.setTimeout(() => {
-      change<Mistake[]>('POST', '/configuration/check', { text }).then((answer) => {
-        setFound(answer);
-        setProblem(null);
-      }, setProblem);
-    }, 400);
-    return () => window.clearTimeout(checking);
-  }, [text, saved]);
 
   const show = (mistake: Mistake): void => {
     const lines = text.split('\n');
@@ -126,7 +91,7 @@ function Editor({ text: saved, isReadOnly }: { text: string; isReadOnly: boolean
   );
 }
 
-function Save({ text, before, onClose }: { text: string; before: string; onClose: () => void }) {
+function Save({ text, before, onClose }: Closing & { text: string; before: string }) {
   const { t } = useWords();
   const [comment, setComment] = useState('');
   return (
@@ -137,27 +102,19 @@ function Save({ text, before, onClose }: { text: string; before: string; onClose
       onDo={async () => {
         const now = await ask<Configuration>('GET', '/configuration');
         if (now.body.text !== before) {
-          throw new Error(t.settings.changedMeanwhile);
+          throw new Problem(412, t.settings.saveConfiguration, t.settings.changedMeanwhile);
         }
         await ask('PUT', '/configuration', { text, comment }, { ifMatch: now.etag });
         await refresh('/configuration', '/policies', '/systems', '/overview');
       }}
     >
-      <Field label={t.comment}>
-        {(id) => <input id={id} value={comment} onChange={(event) => setComment(event.target.value)} />}
-      </Field>
+      <TextField label={t.comment} value={comment} onChange={setComment} />
     </Dialog>
   );
 }
 
-interface VersionProps {
-  version: ConfigurationVersion;
-  latest: number;
-  onClose: () => void;
-}
-
 /** What going back to a version would change; of the one in force, what it has changed. */
-function Version({ version, latest, onClose }: VersionProps) {
+function Version({ version, latest, onClose }: Closing & { version: ConfigurationVersion; latest: number }) {
   const { t } = useWords();
   const isInForce = version.number === latest;
   const since = isInForce ? '' : `?from=${latest}`;

@@ -33,18 +33,10 @@ export function Systems() {
     { key: 'volumes', title: t.pages.volumes, show: known((each) => each.volumes), by: (each) => each.volumes, isNumber: true, isExtra: true },
     { key: 'snapshots', title: t.pages.snapshots, show: known((each) => each.snapshots), by: (each) => each.snapshots, isNumber: true, isExtra: true },
   ];
+  const configure = <Link href="/settings/configuration">{t.hosts.toConfiguration}</Link>;
   return (
-    <Loaded of={systems}>
-      {(all) =>
-        all.length === 0 ? (
-          <Empty title={t.hosts.none}>
-            <p>{t.hosts.noneNext}</p>
-            <Link href="/settings/configuration">{t.hosts.toConfiguration}</Link>
-          </Empty>
-        ) : (
-          <Table label={t.pages.hosts} rows={all} columns={columns} id={(each) => each.name} href={(each) => to('hosts', each.name)} />
-        )
-      }
+    <Loaded of={systems} empty={<Empty title={t.hosts.none} about={t.hosts.noneNext} action={configure} />}>
+      {(all) => <Table label={t.pages.hosts} rows={all} columns={columns} id={(each) => each.name} href={(each) => to('hosts', each.name)} />}
     </Loaded>
   );
 }

@@ -4,7 +4,7 @@ import type { Forecast, Overview, System, User } from '../api/model.ts';
 import { bytes, count, day } from '../format.ts';
 import { Opener } from '../parts/dialog.tsx';
 import { Future } from '../parts/future.tsx';
-import { Empty, Loaded, Page, Section } from '../parts/page.tsx';
+import { Empty, Line, Loaded, Page, Section } from '../parts/page.tsx';
 import { Bar, State } from '../parts/small.tsx';
 import { Link, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
@@ -14,7 +14,7 @@ import { Alerts } from './alerts.tsx';
 import { GrowVolume, canGrow } from './changes.tsx';
 import { Systems, Unanswered } from './hosts.tsx';
 import { ExtendPool } from './pools.tsx';
-import { UserDialog } from './settings.tsx';
+import { NewUser } from './settings.tsx';
 import { NewSnapshot, NewVolume } from './volumes.tsx';
 
 /** What needs a person, worst first; then how full it all is, and when it will be. */
@@ -35,7 +35,7 @@ export function OverviewPage() {
                 <Capacity capacity={all.capacity} />
               </Section>
               <Section title={t.overview.earliest}>
-                {all.earliestFull ? <Earliest forecast={all.earliestFull} /> : <Empty title={t.overview.never}>{t.overview.neverAbout}</Empty>}
+                {all.earliestFull ? <Earliest forecast={all.earliestFull} /> : <Empty title={t.overview.never} about={t.overview.neverAbout} />}
               </Section>
             </div>
           </>
@@ -88,11 +88,7 @@ function FirstSteps() {
   const steps = [
     { ...t.firstSteps.volume, isDone: systems.some(({ volumes }) => volumes > 0), button: <NewVolume /> },
     { ...t.firstSteps.snapshot, isDone: systems.some(({ snapshots }) => snapshots > 0), button: <NewSnapshot /> },
-    {
-      ...t.firstSteps.user,
-      isDone: users?.length !== 0,
-      button: <Opener label={t.settings.addUser} style="primary" dialog={(onClose) => <UserDialog user={null} isFirst onClose={onClose} />} />,
-    },
+    { ...t.firstSteps.user, isDone: users?.length !== 0, button: <NewUser isFirst /> },
   ];
   if (!may('operator') || systems.length === 0 || steps.every(({ isDone }) => isDone)) {
     return null;
@@ -101,13 +97,9 @@ function FirstSteps() {
     <Section title={t.firstSteps.title}>
       <ol className="lines">
         {steps.map(({ title, about, isDone, button }) => (
-          <li key={title}>
-            <div>
-              <strong>{title}</strong>
-              <p>{about}</p>
-            </div>
+          <Line key={title} title={title} about={about}>
             {isDone ? <State tone="good">{t.tasks.states.done}</State> : button}
-          </li>
+          </Line>
         ))}
       </ol>
     </Section>

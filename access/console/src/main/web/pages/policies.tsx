@@ -1,15 +1,18 @@
-import { useEffect, useState } from 'react';
+import { useState } from 'react';
+import { useAnswer } from '../api/answer.ts';
 import { refresh, useResource } from '../api/live.ts';
-import type { Policy, PolicyPreview, Retention, System, Volume } from '../api/model.ts';
+import type { Alert, Policy, PolicyPreview, Retention, System, Volume } from '../api/model.ts';
 import { change } from '../api/request.ts';
 import type { CalendarDay } from '../calendar.ts';
 import { calendarOf, longestFirst } from '../calendar.ts';
 import { clock, moment } from '../format.ts';
-import { Choice, Dialog, Field, Opener, TextField } from '../parts/dialog.tsx';
+import { Action } from '../parts/action.tsx';
+import type { Closing } from '../parts/dialog.tsx';
+import { Choice, Dialog, Opener, TextField } from '../parts/dialog.tsx';
 import { Empty, Failure, Loaded, Page, Section } from '../parts/page.tsx';
 import { Planned } from '../parts/planned.tsx';
 import type { Tone } from '../parts/small.tsx';
-import { Fact, Facts, State, Tags, Time } from '../parts/small.tsx';
+import { Fact, Facts, State, Status, Tags, Time } from '../parts/small.tsx';
 import type { Column } from '../parts/table.tsx';
 import { Table } from '../parts/table.tsx';
 import { go, to } from '../router.tsx';
@@ -17,6 +20,7 @@ import { useSession } from '../session.tsx';
 import type { Located } from '../storage.ts';
 import type { Words } from '../words/index.ts';
 import { useWords } from '../words/index.ts';
+import { Alerts, useFiring } from './alerts.tsx';
 
 export function PoliciesPage() {
   const { t } = useWords();
@@ -24,16 +28,8 @@ export function PoliciesPage() {
   const make = <Opener label={t.policies.make} style="primary" dialog={(onClose) => <MakePolicy onClose={onClose} />} />;
   return (
     <Page title={t.pages.policies} about={t.policies.about} actions={make}>
-      <Loaded of={policies}>
-        {(all) =>
-          all.length === 0 ? (
-            <Empty title={t.policies.none} action={make}>
-              <p>{t.policies.noneNext}</p>
-            </Empty>
-          ) : (
-            <Policies policies={all} />
-          )
-        }
+      <Loaded of={policies} empty={<Empty title={t.policies.none} about={t.policies.noneNext} action={make} />}>
+        {(all) => <Policies policies={all} />}
       </Loaded>
     </Page>
   );
@@ -42,26 +38,26 @@ export function PoliciesPage() {
 function Policies({ policies }: { policies: Policy[] }) {
   const { t } = useWords();
   const columns: Column<Policy>[] = [
+    { key: 'state', title: t.state, show: (each) => <PolicyStatus policy={each} /> },
     { key: 'name', title: t.name, show: (each) => each.title || each.id, by: (each) => each.title || each.id },
     { key: 'schedule', title: t.policies.howOften, show: (each) => t.policies.periods[each.schedule] ?? <code>{each.schedule}</code>, isExtra: true },
-    { key: 'next', title: t.policies.next, show: (each) => (each.enabled ? <Time at={each.next[0]?.due} /> : <Paused />), by: (each) => each.next[0]?.due ?? '~' },
+    { key: 'next', title: t.policies.next, show: (each) => <Time at={each.enabled ? each.next[0]?.due : null} />, by: (each) => each.next[0]?.due ?? '~' },
     { key: 'last', title: t.policies.last, show: (each) => <LastRun policy={each} />, isExtra: true },
     { key: 'volumes', title: t.pages.volumes, show: (each) => each.volumes.length, by: (each) => each.volumes.length, isNumber: true },
   ];
-  return (
-    <Table
-      label={t.pages.policies}
-      rows={policies}
-      columns={columns}
-      id={(each) => each.id}
-      href={(each) => to('policies', each.id)}
-    />
-  );
+  return <Table label={t.pages.policies} rows={policies} columns={columns} id={(each) => each.id} href={(each) => to('policies', each.id)} />;
 }
 
-function Paused() {
+function useAlertsOf({ id }: Policy): Alert[] {
+  return useFiring().filter(({ labels }) => labels['policy'] === id);
+}
+
+/** As bad as its worst alert, like every other state. */
+function PolicyStatus({ policy }: { policy: Policy }) {
   const { t } = useWords();
-  return <State tone="warning">{t.policies.paused}</State>;
+  const severities = useAlertsOf(policy).map(({ severity }) => severity);
+  const status = (['critical', 'warning'] as const).find((level) => severities.includes(level)) ?? 'ok';
+  return policy.enabled ? <Status of={{ status }} /> : <State tone={status === 'critical' ? status : 'warning'}>{t.policies.paused}</State>;
 }
 
 const RESULTS: Record<string, Tone> = { succeeded: 'good', done: 'good', failed: 'critical' };
@@ -91,7 +87,7 @@ export function PolicyPage({ id }: { id: string }) {
     <Page
       title={policy?.title || id}
       within={{ title: t.pages.policies, href: '/policies' }}
-      about={policy?.enabled === false && <Paused />}
+      about={policy && <PolicyStatus policy={policy} />}
       actions={policy && <Actions policy={policy} />}
     >
       <Loaded of={policies}>{() => (policy ? <Edited policy={policy} /> : <Empty title={t.gone} />)}</Loaded>
@@ -126,7 +122,8 @@ function Actions({ policy }: { policy: Policy }) {
           <Planned title={t.changes.of(t.actions.run, name)} action={t.policies.run} wish={{ method: 'POST', path: `${path}/run` }} onClose={onClose} />
         )}
       />
-      <Opener label={turn} dialog={asking(turn, turnAbout, () => write('PATCH', path, { paused: policy.enabled }))} />
+      {/* The key closes an open dialog when somebody else does the same: it would turn into its opposite. */}
+      <Opener key={turn} label={turn} dialog={asking(turn, turnAbout, () => write('PATCH', path, { paused: policy.enabled }))} />
       <Opener label={t.policies.remove} style="dangerous" dialog={asking(t.policies.remove, t.policies.removeAbout, remove)} />
     </>
   );
@@ -144,7 +141,7 @@ function Edited({ policy }: { policy: Policy }) {
   const { may } = useSession();
   const [edited, setEdited] = useState<Partial<Draft>>({});
   const draft: Draft = { ...policy, ...edited, retention: { ...policy.retention, ...edited.retention } };
-  const [problem, setProblem] = useState<Error | null>(null);
+  const alerts = useAlertsOf(policy);
   const [discarded, setDiscarded] = useState(0);
   const isChanged =
     draft.schedule !== policy.schedule ||
@@ -152,11 +149,11 @@ function Edited({ policy }: { policy: Policy }) {
     BUCKETS.some((bucket) => draft.retention[bucket] !== policy.retention[bucket]);
   const discard = (): void => {
     setEdited({});
-    setProblem(null);
     setDiscarded(discarded + 1);
   };
   return (
     <>
+      {alerts.length > 0 && <Alerts alerts={alerts} />}
       <Section title={t.policies.covers}>
         <Facts>
           <Fact name={t.pages.volumes}>
@@ -183,50 +180,28 @@ function Edited({ policy }: { policy: Policy }) {
         <fieldset className="policy" disabled={!may('operator')}>
           <legend className="unseen">{t.policies.when}</legend>
           <ScheduleField key={discarded} value={draft.schedule} onChange={(schedule) => setEdited({ ...edited, schedule })} />
-          <Field label={t.policies.zone}>
-            {(field) => (
-              <>
-                <input
-                  id={field}
-                  value={draft.zone}
-                  list="zones"
-                  onChange={(event) => setEdited({ ...edited, zone: event.target.value })}
-                />
-                <datalist id="zones">
-                  {ZONES.map((zone) => (
-                    <option key={zone}>{zone}</option>
-                  ))}
-                </datalist>
-              </>
-            )}
-          </Field>
+          <TextField label={t.policies.zone} list="zones" value={draft.zone} onChange={(zone) => setEdited({ ...edited, zone })} />
+          <datalist id="zones">
+            {ZONES.map((zone) => (
+              <option key={zone}>{zone}</option>
+            ))}
+          </datalist>
           <div className="buckets">
             {BUCKETS.map((bucket) => (
-              <Field key={bucket} label={t.policies.buckets[bucket]}>
-                {(field) => (
-                  <input
-                    id={field}
-                    type="number"
-                    min={0}
-                    value={draft.retention[bucket] ?? 0}
-                    onChange={(event) =>
-                      setEdited({
-                        ...edited,
-                        retention: { ...edited.retention, [bucket]: Math.max(0, Number(event.target.value)) },
-                      })
-                    }
-                  />
-                )}
-              </Field>
+              <TextField
+                key={bucket}
+                label={t.policies.buckets[bucket]}
+                type="number"
+                min={0}
+                value={String(draft.retention[bucket] ?? 0)}
+                onChange={(kept) => setEdited({ ...edited, retention: { ...edited.retention, [bucket]: Math.max(0, Number(kept)) } })}
+              />
             ))}
           </div>
         </fieldset>
-        {problem && <Failure problem={problem} />}
         {isChanged && (
           <div className="actions">
-            <button type="button" className="primary" onClick={() => void write('PATCH', to('policies', policy.id), edited).then(discard, setProblem)}>
-              {t.save}
-            </button>
+            <Action label={t.save} style="primary" onDo={() => write('PATCH', to('policies', policy.id), edited).then(discard)} />
             <button type="button" onClick={discard}>
               {t.policies.discard}
             </button>
@@ -241,35 +216,11 @@ function Edited({ policy }: { policy: Policy }) {
 const PREVIEW_DAYS = 35;
 
 /** What would come of it: when it runs, and what is kept for how long. */
-function Preview({ draft }: { draft: Draft }) {
+function Preview({ draft: { schedule, zone, retention } }: { draft: Draft }) {
   const { t, language } = useWords();
-  const { schedule, zone } = draft;
-  const retention = JSON.stringify(draft.retention);
-  const [preview, setPreview] = useState<(PolicyPreview & { zone: string }) | null>(null);
-  const [problem, setProblem] = useState<Error | null>(null);
-  useEffect(() => {
-    let isCurrent = true;
-    const asking = window.setTimeout(() => {
-      const wanted = { schedule, zone, retention: JSON.parse(retention) as Retention, days: PREVIEW_DAYS };
-      change<PolicyPreview>('POST', '/policies/preview', wanted).then(
-        (next) => {
-          if (isCurrent) {
-            setPreview({ ...next, zone });
-            setProblem(null);
-          }
-        },
-        (failure: Error) => {
-          if (isCurrent) {
-            setProblem(failure);
-          }
-        },
-      );
-    }, 250);
-    return () => {
-      isCurrent = false;
-      window.clearTimeout(asking);
-    };
-  }, [schedule, zone, retention]);
+  const { answer, asked, problem } = useAnswer<PolicyPreview>('POST', '/policies/preview', { schedule, zone, retention, days: PREVIEW_DAYS });
+  // Not the zone that is being typed, which may be none yet.
+  const preview = answer && { ...answer, zone: (asked as Draft).zone };
   return (
     <>
       {problem && <Failure problem={problem} />}
@@ -391,7 +342,7 @@ function ScheduleField({ value, onChange }: { value: string; onChange: (schedule
 const USUALLY_KEPT: Record<string, string> = { '@hourly': '24', '@daily': '7', '@weekly': '4' };
 
 /** @param volume the one that it is for; without it, the dialog asks */
-export function MakePolicy({ volume, onClose }: { volume?: Located<Volume>; onClose: () => void }) {
+export function MakePolicy({ volume, onClose }: Closing & { volume?: Located<Volume> }) {
   const { t } = useWords();
   const systems = useResource<System[]>('/systems').data ?? [];
   const [chosen, setSystem] = useState(volume?.system);

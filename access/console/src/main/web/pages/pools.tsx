@@ -56,17 +56,8 @@ export function Pools({ system }: { system?: string }) {
   ];
   const pageOf = (each: Located<Pool>): string => to('pools', each.system, each.uuid);
   return (
-    <Loaded of={pools}>
-      {(all) =>
-        all.length === 0 ? (
-          <Empty title={t.pools.none}>
-            <p>{t.pools.noneNext}</p>
-            <Command text="lumeo up /srv/pool" />
-          </Empty>
-        ) : (
-          <Table label={t.pages.pools} rows={all} columns={columns} id={pageOf} href={pageOf} />
-        )
-      }
+    <Loaded of={pools} empty={<Empty title={t.pools.none} about={t.pools.noneNext} action={<Command text="lumeo up /srv/pool" />} />}>
+      {(all) => <Table label={t.pages.pools} rows={all} columns={columns} id={pageOf} href={pageOf} />}
     </Loaded>
   );
 }

@@ -3,8 +3,9 @@ import { refresh, useResource } from '../api/live.ts';
 import type { Report } from '../api/model.ts';
 import { change } from '../api/request.ts';
 import { day } from '../format.ts';
+import type { Closing } from '../parts/dialog.tsx';
 import { Choice, Dialog, Opener } from '../parts/dialog.tsx';
-import { Empty, Loaded, Page } from '../parts/page.tsx';
+import { Empty, Line, Lines, Page } from '../parts/page.tsx';
 import { Time } from '../parts/small.tsx';
 import { to } from '../router.tsx';
 import type { Translate } from '../words/translator.ts';
@@ -18,31 +19,20 @@ export function ReportsPage() {
   const { t, language } = useWords();
   const reports = useResource<Report[]>('/reports');
   const make = <Opener label={t.reports.make} style="primary" dialog={(onClose) => <MakeReport onClose={onClose} />} />;
+  const link = (report: Report) => (
+    <a href={language === 'en' ? fileOf(report.id) : to('reports', report.id)} target="_blank" rel="noreferrer">
+      {t.overview.between(day(report.from, language), day(report.to, language))}
+    </a>
+  );
   return (
     <Page title={t.pages.reports} about={t.reports.about} actions={make}>
-      <Loaded of={reports}>
-        {(all) =>
-          all.length === 0 ? (
-            <Empty title={t.reports.none} action={make}>
-              <p>{t.reports.noneNext}</p>
-            </Empty>
-          ) : (
-            <ul className="lines">
-              {all.map((report) => (
-                <li key={report.id}>
-                  <div>
-                    <a href={language === 'en' ? fileOf(report.id) : to('reports', report.id)} target="_blank" rel="noreferrer">
-                      {t.overview.between(day(report.from, language), day(report.to, language))}
-                    </a>
-                    <p>{report.title === BY_HAND ? t.reports.byHand : report.title}</p>
-                  </div>
-                  <Time at={report.createdAt} />
-                </li>
-              ))}
-            </ul>
-          )
-        }
-      </Loaded>
+      <Lines of={reports} empty={<Empty title={t.reports.none} about={t.reports.noneNext} action={make} />}>
+        {(report) => (
+          <Line key={report.id} title={link(report)} about={report.title === BY_HAND ? t.reports.byHand : report.title}>
+            <Time at={report.createdAt} />
+          </Line>
+        )}
+      </Lines>
     </Page>
   );
 }
@@ -81,7 +71,7 @@ function translate(report: Document, say: Translate, language: string): void {
 
 const DAYS = [1, 7, 30, 90];
 
-function MakeReport({ onClose }: { onClose: () => void }) {
+function MakeReport({ onClose }: Closing) {
   const { t } = useWords();
   const [days, setDays] = useState(7);
   return (
@@ -94,7 +84,7 @@ function MakeReport({ onClose }: { onClose: () => void }) {
         await refresh('/reports');
       }}
     >
-      <Choice label={t.reports.span} value={String(days)} onChange={(value) => setDays(Number(value))} of={DAYS.map((each) => [String(each), t.days(each)])} />
+      <Choice label={t.reports.span} value={days} onChange={setDays} of={DAYS.map((each) => [each, t.days(each)])} />
     </Dialog>
   );
 }

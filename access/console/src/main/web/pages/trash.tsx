@@ -1,7 +1,7 @@
 import type { TrashItem } from '../api/model.ts';
 import { Counted, wouldFree } from '../parts/counted.tsx';
 import { Opener } from '../parts/dialog.tsx';
-import { Empty, Loaded, Page } from '../parts/page.tsx';
+import { Empty, Line, Lines, Page } from '../parts/page.tsx';
 import { Planned } from '../parts/planned.tsx';
 import { Time } from '../parts/small.tsx';
 import type { Located } from '../storage.ts';
@@ -14,22 +14,10 @@ export function TrashPage() {
   const trash = useStorage('trash');
   return (
     <Page title={t.pages.trash} about={t.trash.about}>
-      <Loaded of={trash}>
-        {(all) =>
-          all.length === 0 ? (
-            <Empty title={t.trash.none} />
-          ) : (
-            <>
-              <ul className="lines">
-                {all.map((item) => (
-                  <Item key={`${item.system}:${item.uuid}`} item={item} />
-                ))}
-              </ul>
-              <Counted volumes={all} />
-            </>
-          )
-        }
-      </Loaded>
+      <Lines of={trash} empty={<Empty title={t.trash.none} />}>
+        {(item) => <Item key={`${item.system}:${item.uuid}`} item={item} />}
+      </Lines>
+      {trash.data?.[0] && <Counted volumes={trash.data} />}
     </Page>
   );
 }
@@ -39,11 +27,7 @@ function Item({ item }: { item: Located<TrashItem> }) {
   const path = at(item.system, 'trash', item.uuid);
   const dialog = (action: string) => ({ title: t.changes.of(action, item.was), action });
   return (
-    <li>
-      <div>
-        <strong>{item.was}</strong>
-        <p>{[item.system, wouldFree(item, t)].filter(Boolean).join(' · ')}</p>
-      </div>
+    <Line title={item.was} about={[item.system, wouldFree(item, t)].filter(Boolean).join(' · ')}>
       <span>
         {t.trash.until} <Time at={item.until} />
       </span>
@@ -60,6 +44,6 @@ function Item({ item }: { item: Located<TrashItem> }) {
           <Planned {...dialog(t.trash.purge)} wish={{ method: 'DELETE', path, query: { now: 'true' } }} confirm={item.was} isLong onClose={onClose} />
         )}
       />
-    </li>
+    </Line>
   );
 }

@@ -19,6 +19,7 @@ import { AlertsOf } from './alerts.tsx';
 import { Clone, Delete, GrowVolume, Rename, RollBack, SetTags, Simple, TakeSnapshot, canGrow, canSnapshot } from './changes.tsx';
 import { Keeping } from './keeping.tsx';
 import { MakePolicy } from './policies.tsx';
+import { Recovery } from './recovery.tsx';
 import { fillOf, takenBytes } from './volumes.tsx';
 
 interface Of {
@@ -53,8 +54,9 @@ function Actions({ volume, all }: Of & { all: Located<Volume>[] }) {
   const { isSnapshot, isUnlocked, capabilities } = volume;
   const target = isSnapshot ? all.find((each) => each.uuid === volume.originUuid && !each.isSnapshot) : volume;
   const snapshots = (isSnapshot ? [volume] : relatives(all, volume)).filter((each) => each.capabilities.includes('roll-back'));
+  // The key closes an open Lock when somebody else locks: it would turn into Unlock.
   const simple = (verb: string, action: string) => (
-    <Opener label={action} dialog={(onClose) => <Simple volume={volume} verb={verb} action={action} onClose={onClose} />} />
+    <Opener key={verb} label={action} dialog={(onClose) => <Simple volume={volume} verb={verb} action={action} onClose={onClose} />} />
   );
   return (
     <>
@@ -84,7 +86,7 @@ function Details({ volume, all }: Of & { all: Located<Volume>[] }) {
   const { t } = useWords();
   const system = useSystem(volume.system);
   const family = lineage(all, volume.uuid);
-  const snapshot = volume.isSnapshot ? volume : relatives(all, volume).find(({ originUuid }) => originUuid === volume.uuid);
+  const snapshots = volume.isSnapshot ? [volume] : relatives(all, volume).filter(({ originUuid }) => originUuid === volume.uuid);
   return (
     <>
       <AlertsOf system={volume.system} subject={volume.uuid} />
@@ -96,7 +98,7 @@ function Details({ volume, all }: Of & { all: Located<Volume>[] }) {
           </ul>
         </Section>
       )}
-      {system && snapshot && <Recovery address={addressOf(system, snapshot)} name={snapshot.name} />}
+      {system && <Recovery system={system} snapshots={snapshots} />}
       {volume.isSnapshot && <Keeping snapshot={volume} />}
       {system && <Access volume={volume} system={system} />}
       <Futures uuid={volume.uuid} />
@@ -161,23 +163,6 @@ function Member({ descent: { volume, children }, current }: { descent: Descent<L
         </ul>
       )}
     </li>
-  );
-}
-
-/** These write to the server's own disks, which only a shell there may do. */
-function Recovery({ address, name }: { address: string; name: string }) {
-  const { t } = useWords();
-  return (
-    <Section title={t.snapshots.recovery} about={t.snapshots.recoveryAbout(name)}>
-      <Facts>
-        <Fact name={t.snapshots.restoreFile}>
-          <Command text={`lumeo snapshot restore ${address} --file PATH --to ./restored`} />
-        </Fact>
-        <Fact name={t.snapshots.copyTo}>
-          <Command text={`lumeo snapshot copy ${address} ./backup`} />
-        </Fact>
-      </Facts>
-    </Section>
   );
 }
 

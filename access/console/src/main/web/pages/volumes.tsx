@@ -20,8 +20,8 @@ export function VolumesPage() {
   return (
     <Page title={t.pages.volumes} about={t.volumes.about} actions={<NewVolume />}>
       <Unanswered />
-      <Loaded of={volumes}>
-        {(all) => (all.length === 0 ? <Empty title={t.volumes.none}>{t.volumes.noneNext}</Empty> : <Volumes volumes={all} />)}
+      <Loaded of={volumes} empty={<Empty title={t.volumes.none} about={t.volumes.noneNext} />}>
+        {(all) => <Volumes volumes={all} />}
       </Loaded>
     </Page>
   );
@@ -39,17 +39,13 @@ export function SnapshotsPage() {
   return (
     <Page title={t.pages.snapshots} about={t.snapshots.about} actions={<NewSnapshot />}>
       <Unanswered />
-      <Loaded of={snapshots}>
-        {(all) =>
-          all.length === 0 ? (
-            <Empty title={t.snapshots.none}>{t.snapshots.noneNext}</Empty>
-          ) : (
-            <>
-              <Timeline snapshots={all} />
-              <Volumes volumes={all} isSnapshots />
-            </>
-          )
-        }
+      <Loaded of={snapshots} empty={<Empty title={t.snapshots.none} about={t.snapshots.noneNext} />}>
+        {(all) => (
+          <>
+            <Timeline snapshots={all} />
+            <Volumes volumes={all} isSnapshots />
+          </>
+        )}
       </Loaded>
     </Page>
   );

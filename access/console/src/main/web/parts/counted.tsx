@@ -1,4 +1,4 @@
-import { useCallback, useEffect, useState } from 'react';
+import { useEffect, useState } from 'react';
 import { refresh, useResource } from '../api/live.ts';
 import type { System, Volume } from '../api/model.ts';
 import { change } from '../api/request.ts';
@@ -8,6 +8,7 @@ import type { Located } from '../storage.ts';
 import { at } from '../storage.ts';
 import type { Words } from '../words/index.ts';
 import { useWords } from '../words/index.ts';
+import { Action } from './action.tsx';
 import { Failure } from './page.tsx';
 
 type Counting = Pick<Located<Volume>, 'system' | 'uuid'>;
@@ -22,34 +23,23 @@ const FEW = 100;
 export function Counted({ volumes, children }: { volumes: (Counting & Pick<Volume, 'countedAt'>)[]; children?: string }) {
   const { t, language } = useWords();
   const served = useResource<System[]>('/systems').data?.find((system) => system.served)?.name;
-  const [isBusy, setBusy] = useState(false);
   const [problem, setProblem] = useState<Error | null>(null);
-  const start = useCallback((wanted: Counting[]) => count(wanted).then(() => setProblem(null), setProblem), []);
 
   const near = volumes.filter(({ system }) => system === served).map(({ system, uuid }) => ({ system, uuid }));
   const unasked = near.length > 0 && near.length <= FEW ? JSON.stringify(near) : null;
   useEffect(() => {
     if (unasked !== null) {
-      void start(JSON.parse(unasked) as Counting[]);
+      count(JSON.parse(unasked) as Counting[]).then(() => setProblem(null), setProblem);
     }
-  }, [unasked, start]);
+  }, [unasked]);
 
-  const countNow = async (): Promise<void> => {
-    setBusy(true);
-    await start(volumes);
-    setBusy(false);
-  };
   const [oldest] = volumes.flatMap(({ countedAt }) => countedAt ?? []).toSorted();
   return (
-    <>
-      <p className="hint">
-        {children} {oldest ? t.volumes.counted(ago(oldest, language)) : t.volumes.notCounted}{' '}
-        <button type="button" className="plain" disabled={isBusy} onClick={() => void countNow()}>
-          {isBusy ? t.working : t.volumes.countNow}
-        </button>
-      </p>
+    <div className="hint">
+      {children} {oldest ? t.volumes.counted(ago(oldest, language)) : t.volumes.notCounted}{' '}
+      <Action label={t.volumes.countNow} style="plain" onDo={() => count(volumes).finally(() => setProblem(null))} />
       {problem && <Failure problem={problem} />}
-    </>
+    </div>
   );
 }
 

@@ -1,23 +1,26 @@
-import type { FormEvent, ReactNode } from 'react';
+import type { FormEvent, InputHTMLAttributes, ReactNode } from 'react';
 import { useId, useLayoutEffect, useRef, useState } from 'react';
 import { createPortal } from 'react-dom';
+import type { Role } from '../api/model.ts';
 import { useSession } from '../session.tsx';
 import { useWords } from '../words/index.ts';
-import { Failure } from './page.tsx';
+import type { ButtonProps } from './action.tsx';
+import { useAction } from './action.tsx';
 
-interface OpenerProps {
-  label: string;
-  /** What it is for, where several such buttons stand on a page. */
-  of?: string;
-  style?: 'primary' | 'dangerous' | undefined;
+export interface Closing {
+  onClose: () => void;
+}
+
+interface OpenerProps extends ButtonProps {
+  needs?: Role;
   dialog: (onClose: () => void) => ReactNode;
 }
 
-/** A button that opens a dialog. Viewers change nothing, so they do not see it. */
-export function Opener({ label, of, style, dialog }: OpenerProps) {
+/** A button that opens a dialog. Viewers change nothing, so they do not see it unless it `needs` no more. */
+export function Opener({ label, of, style, needs = 'operator', dialog }: OpenerProps) {
   const [isOpen, setOpen] = useState(false);
   return (
-    useSession().may('operator') && (
+    useSession().may(needs) && (
       <>
         <button type="button" className={style} aria-label={of && `${label}: ${of}`} onClick={() => setOpen(true)}>
           {label}
@@ -28,7 +31,7 @@ export function Opener({ label, of, style, dialog }: OpenerProps) {
   );
 }
 
-interface DialogProps {
+interface DialogProps extends Closing {
   title: string;
   /** What the button that does it says. */
   action: string;
@@ -39,7 +42,6 @@ interface DialogProps {
   isWide?: boolean;
   /** Done when what it returns is; what it throws is shown here. */
   onDo: () => Promise<unknown>;
-  onClose: () => void;
 }
 
 /** Asks before something is done, and stays when it could not be. */
@@ -47,8 +49,7 @@ export function Dialog(props: DialogProps) {
   const { title, action, children, confirm, isReady = true, isWide, onDo, onClose } = props;
   const { t } = useWords();
   const dialog = useRef<HTMLDialogElement>(null);
-  const [problem, setProblem] = useState<Error | null>(null);
-  const [isBusy, setBusy] = useState(false);
+  const { run, isBusy, failure } = useAction();
   const [typed, setTyped] = useState('');
   const titleId = useId();
 
@@ -58,18 +59,9 @@ export function Dialog(props: DialogProps) {
     return () => shown?.close(); // which gives the focus back to whatever opened it
   }, []);
 
-  const submit = async (event: FormEvent): Promise<void> => {
+  const submit = (event: FormEvent): void => {
     event.preventDefault();
-    setBusy(true);
-    setProblem(null);
-    try {
-      await onDo();
-      onClose();
-    } catch (failure) {
-      setProblem(failure as Error);
-    } finally {
-      setBusy(false);
-    }
+    run(() => onDo().then(onClose));
   };
 
   // Outside the list or header of its button, whose styles it must not inherit.
@@ -85,14 +77,14 @@ export function Dialog(props: DialogProps) {
         }
       }}
     >
-      <form onSubmit={(event) => void submit(event)}>
+      <form onSubmit={submit}>
         <h2 id={titleId}>{title}</h2>
         {children}
         {confirm !== undefined && <TextField label={t.typeName(confirm)} value={typed} onChange={setTyped} />}
-        {problem && <Failure problem={problem} />}
+        {failure}
         <footer className="actions">
           <button type="button" onClick={onClose}>
-            {t.cancel}
+            {isBusy ? t.close : t.cancel}
           </button>
           <button
             type="submit"
@@ -115,7 +107,7 @@ interface FieldProps {
   children: (id: string, about: string) => ReactNode;
 }
 
-export function Field({ label, hint, mistake, children }: FieldProps) {
+function Field({ label, hint, mistake, children }: FieldProps) {
   const id = useId();
   return (
     <div className="field">
@@ -128,33 +120,39 @@ export function Field({ label, hint, mistake, children }: FieldProps) {
   );
 }
 
-interface InputProps<T> {
-  label: string;
+interface InputProps<T> extends Omit<FieldProps, 'children'> {
   value: T;
   onChange: (value: T) => void;
 }
 
-export function TextField({ value, onChange, ...field }: InputProps<string> & Omit<FieldProps, 'children'>) {
+type Attributes = Omit<InputHTMLAttributes<HTMLInputElement>, 'value' | 'onChange'>;
+
+export function TextField({ label, hint, mistake, onChange, ...input }: InputProps<string> & Attributes) {
   return (
-    <Field {...field}>
+    <Field label={label} hint={hint} mistake={mistake}>
       {(id, about) => (
-        <input id={id} aria-describedby={about} value={value} autoComplete="off" spellCheck={false} onChange={(event) => onChange(event.target.value)} />
+        <input id={id} aria-describedby={about} autoComplete="off" spellCheck={false} {...input} onChange={(event) => onChange(event.target.value)} />
       )}
     </Field>
   );
 }
 
-/** @param of each value with its label */
-export function Choice({ label, value, onChange, of }: InputProps<string> & { of: [string, string][] }) {
+/**
+ * A value that is no longer among the choices shows as none: a browser would show the first in its place.
+ *
+ * @param of each value with its label
+ */
+export function Choice<T extends string | number>({ value, onChange, of, ...field }: InputProps<T> & { of: [T, string][] }) {
   return (
-    <Field label={label}>
-      {(id) => (
-        <select id={id} value={value} onChange={(event) => onChange(event.target.value)}>
+    <Field {...field}>
+      {(id, about) => (
+        <select id={id} aria-describedby={about} value={value} onChange={(event) => onChange(of[event.target.selectedIndex]?.[0] ?? value)}>
           {of.map(([each, text]) => (
             <option key={each} value={each}>
               {text}
             </option>
           ))}
+          {!of.some(([each]) => each === value) && <option value={value}>–</option>}
         </select>
       )}
     </Field>

@@ -42,12 +42,11 @@ interface SectionProps {
   about?: ReactNode;
   actions?: ReactNode;
   children: ReactNode;
-  className?: string;
 }
 
-export function Section({ title, about, actions, children, className = '' }: SectionProps) {
+export function Section({ title, about, actions, children }: SectionProps) {
   return (
-    <section className={`section ${className}`} aria-label={title}>
+    <section className="section" aria-label={title}>
       <header className="section-head">
         <h2>{title}</h2>
         {about && <p>{about}</p>}
@@ -58,20 +57,21 @@ export function Section({ title, about, actions, children, className = '' }: Sec
   );
 }
 
-/** Shows what arrived; until then that it is on its way, and if it cannot come, why. */
-export function Loaded<T>({
-  of,
-  children,
-}: {
+interface LoadedProps<T> {
   of: Resource<T>;
+  /** Shown in place of an empty list. */
+  empty?: ReactNode;
   children: (data: T) => ReactNode;
-}) {
+}
+
+/** Shows what arrived; until then that it is on its way, and if it cannot come, why. */
+export function Loaded<T>({ of, empty, children }: LoadedProps<T>) {
   const { t } = useWords();
   if (of.data !== undefined) {
     return (
       <>
         {of.problem && <Failure problem={of.problem} retry={of.reload} isOld />}
-        {children(of.data)}
+        {empty && Array.isArray(of.data) && of.data.length === 0 ? empty : children(of.data)}
       </>
     );
   }
@@ -82,6 +82,24 @@ export function Loaded<T>({
     <p className="loading" role="status">
       {t.loading}
     </p>
+  );
+}
+
+/** A loaded list, with a `Line` for each item. */
+export function Lines<T>({ children, ...list }: Omit<LoadedProps<T[]>, 'children'> & { children: (item: T) => ReactNode }) {
+  return <Loaded {...list}>{(all) => <ul className="lines">{all.map(children)}</ul>}</Loaded>;
+}
+
+/** One item of a list, with its times and buttons as children. */
+export function Line({ title, about, children }: { title: ReactNode; about: ReactNode; children: ReactNode }) {
+  return (
+    <li>
+      <div>
+        <strong>{title}</strong>
+        <p>{about}</p>
+      </div>
+      {children}
+    </li>
   );
 }
 
@@ -113,19 +131,11 @@ export function Failure({ problem, retry, isOld = false }: FailureProps) {
 }
 
 /** Nothing here yet, and what to do about it. */
-export function Empty({
-  title,
-  children,
-  action,
-}: {
-  title: string;
-  children?: ReactNode;
-  action?: ReactNode;
-}) {
+export function Empty({ title, about, action }: { title: string; about?: ReactNode; action?: ReactNode }) {
   return (
     <div className="empty">
       <strong>{title}</strong>
-      {children}
+      {about && <p>{about}</p>}
       {action && <div className="actions">{action}</div>}
     </div>
   );

@@ -1,9 +1,12 @@
 import type { ReactNode } from 'react';
-import { useEffect, useState } from 'react';
+import { useEffect, useRef, useState } from 'react';
+import { useAnswer } from '../api/answer.ts';
 import type { Change, Plan, RemedyResult, RunLine } from '../api/model.ts';
+import type { Method } from '../api/request.ts';
 import { change } from '../api/request.ts';
 import { deed } from '../deeds.ts';
 import { useWords } from '../words/index.ts';
+import type { Closing } from './dialog.tsx';
 import { Dialog } from './dialog.tsx';
 import { Failure } from './page.tsx';
 import { changed, work } from './work.tsx';
@@ -11,14 +14,14 @@ import { changed, work } from './work.tsx';
 /** The one dialog for changes of storage: it shows the server's plan, and applies that plan or nothing. */
 
 export interface Wish {
-  method: 'POST' | 'PATCH' | 'DELETE';
+  method: Method;
   /** Below /api/v1. */
   path: string;
   query?: Record<string, string>;
   body?: unknown;
 }
 
-interface PlannedProps {
+interface PlannedProps extends Closing {
   title: string;
   action: string;
   /** Null while the input is incomplete. */
@@ -28,8 +31,7 @@ interface PlannedProps {
   /** It may take minutes, so it goes on as a task. */
   isLong?: boolean;
   children?: ReactNode;
-  onClose: () => void;
-  /** Called when it is done, with the uuid of what was made; or when it has begun as a task. */
+  /** Called when it is done, with the uuid of what was made; or when its task is under way. */
   leave?: (uuid: string) => void;
 }
 
@@ -37,19 +39,30 @@ export function Planned({ title, action, wish, confirm, isLong, children, onClos
   const { t } = useWords();
   // A change alters the lists that its wish is made from. That must not start another plan.
   const [applied, setApplied] = useState<Wish | null>(null);
-  const { plan, runs, problem } = useDryRun(applied ?? wish);
+  const { plan, runs, problem, askAgain } = useDryRun(applied ?? wish);
+  const isOpen = useRef(true);
+  useEffect(() => {
+    isOpen.current = true;
+    return () => void (isOpen.current = false);
+  }, []);
   const apply = async (): Promise<void> => {
     if (!wish) {
       return;
     }
     setApplied(wish);
+    const page = location.pathname;
     try {
       const path = withQuery(wish, plan ? { sequence: String(plan.sequence) } : { dryRun: 'false' });
-      const done = await (isLong ? work(wish.method, path, wish.body) : change<Partial<Change>>(wish.method, path, wish.body));
+      const done = await (isLong ? work(wish.method, path, wish.body, isOpen) : change<Partial<Change>>(wish.method, path, wish.body));
       await changed();
-      leave?.(done?.created?.[0] ?? '');
+      if (location.pathname === page) {
+        leave?.(done?.created?.[0] ?? '');
+      }
     } catch (failure) {
+      // The plan may be out of date, and would be refused for ever.
+      await changed();
       setApplied(null);
+      askAgain();
       throw failure;
     }
   };
@@ -63,7 +76,7 @@ export function Planned({ title, action, wish, confirm, isLong, children, onClos
       onClose={onClose}
     >
       {children}
-      {problem && <Failure problem={problem} />}
+      {problem && <Failure problem={problem} retry={askAgain} />}
       {plan && <Steps plan={plan} />}
       {runs && <Runs runs={runs} />}
       {wish && !(plan ?? runs ?? problem) && (
@@ -79,40 +92,17 @@ function withQuery({ path, query }: Wish, more: Record<string, string>): string 
   return `${path}?${new URLSearchParams({ ...query, ...more }).toString()}`;
 }
 
-/** A change has a plan; the run of a policy has a line for each thing it does. */
-interface DryRun {
-  plan?: Plan;
-  runs?: RunLine[];
-  problem?: Error;
+type Answer = Change | RemedyResult | RunLine | RunLine[];
+
+function useDryRun(wish: Wish | null) {
+  const { answer, isCurrent, problem, askAgain } = useAnswer<Answer>(wish?.method ?? 'POST', wish && withQuery(wish, { dryRun: 'true' }), wish?.body);
+  return { ...(answer && isCurrent && !problem ? dryRunOf(answer) : {}), problem, askAgain };
 }
 
-const TYPING_MILLIS = 300;
-
-function useDryRun(wish: Wish | null): DryRun {
-  const text = wish && JSON.stringify(wish);
-  const [known, setKnown] = useState<DryRun & { of: string | null }>({ of: null });
-  useEffect(() => {
-    if (text === null) {
-      return undefined;
-    }
-    let isOver = false;
-    const asked = JSON.parse(text) as Wish;
-    const soon = window.setTimeout(() => {
-      void change<Change | RemedyResult | RunLine[]>(asked.method, withQuery(asked, { dryRun: 'true' }), asked.body)
-        .then(dryRunOf, (problem: Error) => ({ problem }))
-        .then((next) => isOver || setKnown({ ...next, of: text }));
-    }, TYPING_MILLIS);
-    return () => {
-      isOver = true;
-      window.clearTimeout(soon);
-    };
-  }, [text]);
-  return known.of === text ? known : {};
-}
-
-function dryRunOf(answer: Change | RemedyResult | RunLine[]): DryRun {
-  if (Array.isArray(answer)) {
-    return { runs: answer };
+/** A change has a plan; a copy or the run of a policy has a line for each thing it does. */
+function dryRunOf(answer: Answer): { plan?: Plan; runs?: RunLine[] } {
+  if (Array.isArray(answer) || 'verb' in answer) {
+    return { runs: [answer].flat() };
   }
   return 'plan' in answer ? { plan: answer.plan } : dryRunOf(answer.change ?? answer.runs);
 }

@@ -1,27 +1,38 @@
-import { useEffect, useSyncExternalStore } from 'react';
+import { useEffect } from 'react';
 import { refresh, useResource } from '../api/live.ts';
 import type { Task } from '../api/model.ts';
-import { begin, problemOf } from '../api/request.ts';
+import type { Method } from '../api/request.ts';
+import { begin, change, get, problemOf } from '../api/request.ts';
 import { titleOf } from '../deeds.ts';
 import { Link } from '../router.tsx';
+import { useSession } from '../session.tsx';
+import { store } from '../store.ts';
 import { useWords } from '../words/index.ts';
+import { Action } from './action.tsx';
 import { Failure } from './page.tsx';
 
-/** What was begun on this page and goes on while one does something else. */
+/** The ids of the tasks that were started on this page and go on in the background. */
+const begun = store<string[]>([]);
 
-let begun: string[] = [];
-const listeners = new Set<() => void>();
+const dismiss = (id: string): void => begun.set(begun.get().filter((each) => each !== id));
 
-function become(next: string[]): void {
-  begun = next;
-  listeners.forEach((listener) => listener());
-}
+const START_MILLIS = 150;
 
-/** Starts a change that may take long. What it touches is loaded again at its end. */
-export async function work(method: 'POST' | 'PATCH' | 'DELETE', path: string, body?: unknown): Promise<null> {
-  const task = await begin(method, path, body);
+/**
+ * Starts a change that may take long, and waits until it reports progress or ends. So a refusal, such as that of an
+ * outdated plan, is thrown to the dialog that can plan again, unless that has been closed.
+ */
+export async function work(method: Method, path: string, body: unknown, isOpen: { current: boolean }): Promise<null> {
+  let task = await begin(method, path, body);
+  while (isOpen.current && task?.state === 'running' && task.done === 0) {
+    await new Promise((resume) => window.setTimeout(resume, START_MILLIS));
+    task = await get<Task>(`/tasks/${task.id}`);
+  }
+  if (isOpen.current && task?.problem) {
+    throw problemOf(task.problem);
+  }
   if (task) {
-    become([...begun, task.id]);
+    begun.set([...begun.get(), task.id]);
   }
   return null;
 }
@@ -32,13 +43,7 @@ export function changed(): Promise<void> {
 }
 
 export function Begun() {
-  const ids = useSyncExternalStore(
-    (listener) => {
-      listeners.add(listener);
-      return () => listeners.delete(listener);
-    },
-    () => begun,
-  );
+  const ids = begun.useValue();
   return (
     <div className="begun" role="status">
       {ids.map((id) => (
@@ -55,7 +60,6 @@ function BegunTask({ id }: { id: string }) {
   const { t } = useWords();
   const { data: task, reload } = useResource<Task>(`/tasks/${id}`);
   const state = task?.state ?? 'running';
-  const leave = (): void => become(begun.filter((each) => each !== id));
 
   useEffect(() => {
     if (state === 'running') {
@@ -64,7 +68,7 @@ function BegunTask({ id }: { id: string }) {
     }
     void changed();
     if (state === 'done') {
-      const leaving = window.setTimeout(() => become(begun.filter((each) => each !== id)), GOODBYE_MILLIS);
+      const leaving = window.setTimeout(() => dismiss(id), GOODBYE_MILLIS);
       return () => window.clearTimeout(leaving);
     }
     return undefined;
@@ -77,13 +81,29 @@ function BegunTask({ id }: { id: string }) {
     <div className={`begun-task ${state}`}>
       <Link href="/tasks">{titleOf(task, t)}</Link>
       <span>{t.tasks.states[state]}</span>
-      {state === 'running' && <progress max={task.total || 1} {...(task.total ? { value: task.done } : {})} />}
-      {task.problem && <Failure problem={problemOf(task.problem)} />}
+      <TaskProgress task={task} />
+      <StopTask task={task} />
       {state !== 'running' && (
-        <button type="button" onClick={leave}>
+        <button type="button" onClick={() => dismiss(id)}>
           {t.close}
         </button>
       )}
     </div>
   );
+}
+
+/** How far a task is, or why it has ended. */
+export function TaskProgress({ task }: { task: Task }) {
+  const { t } = useWords();
+  return task.state === 'running' ? (
+    <progress aria-label={titleOf(task, t)} max={task.total || 1} value={task.total ? task.done : undefined} />
+  ) : (
+    task.problem && <Failure problem={problemOf(task.problem)} />
+  );
+}
+
+export function StopTask({ task }: { task: Task }) {
+  const { t } = useWords();
+  const stop = (): Promise<void> => change('DELETE', `/tasks/${task.id}`).then(() => refresh('/tasks'));
+  return useSession().may('operator') && task.state === 'running' && <Action label={t.tasks.cancel} of={titleOf(task, t)} onDo={stop} />;
 }

@@ -13,7 +13,10 @@ import io.lumeo.testing.FakeDriver;
 import io.lumeo.testing.OpenIdProvider;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
+import io.lumeo.thin.PoolFiles;
+import io.lumeo.thin.Volumes;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -47,9 +51,10 @@ class ConsoleInChromiumIT {
       @TempDir Path folder, @TempDir Path archive, @TempDir Path drivers) throws IOException {
     makePool(folder, "760M");
     makePool(archive, "1G"); // which nobody serves
+    fill(folder);
     rememberTheLastMonth(folder);
     try (var provider = OpenIdProvider.start();
-        var _ = LumeoUp.in(vouchedBy(provider, folder), withFakeDriver(drivers))) {
+        var _ = LumeoUp.in(vouchedBy(provider, folder), withFakeDrivers(drivers))) {
       var browser =
           Tool.of(List.of(ROOT.resolve("access/console/build").toString()))
               .with("LUMEO_DIR", folder.toString())
@@ -63,17 +68,63 @@ class ConsoleInChromiumIT {
     }
   }
 
-  /// `lumeo` with [FakeDriver] registered in `folder`.
-  private static Tool withFakeDriver(Path folder) throws IOException {
+  /// `lumeo` with [FakeDriver] and [TroubledDriver] registered in `folder`.
+  private static Tool withFakeDrivers(Path folder) throws IOException {
     var services = Files.createDirectories(folder.resolve("META-INF/services"));
-    Files.writeString(services.resolve(StorageDriver.class.getName()), FakeDriver.class.getName());
-    var classes = FakeDriver.class.getProtectionDomain().getCodeSource().getLocation();
-    return LumeoUp.brief()
-        .with("LUMEO_DRIVERS", folder + ":" + Path.of(URI.create(classes.toString())));
+    var drivers = List.of(FakeDriver.class, TroubledDriver.class);
+    Files.write(
+        services.resolve(StorageDriver.class.getName()),
+        drivers.stream().map(Class::getName).toList());
+    var classPath = new StringBuilder(folder.toString());
+    for (var driver : drivers) {
+      var classes = driver.getProtectionDomain().getCodeSource().getLocation();
+      classPath.append(':').append(Path.of(URI.create(classes.toString())));
+    }
+    return LumeoUp.brief().with("LUMEO_DRIVERS", classPath.toString());
   }
 
+  /// With much room for metadata, or the few blocks of one change could count as filling fast.
   private static void makePool(Path folder, String size) {
-    WholeCommand.run("pool", "create", "--data-size", size, "--dir", folder).expectSuccess();
+    WholeCommand.run("pool", "create", "--data-size", size, "--meta-size", "64M", "--dir", folder)
+        .expectSuccess();
+  }
+
+  /// Volumes and a family of snapshots, which fill the pool enough for an alert. They are written
+  /// before the server starts, whose agent would take them for a runaway writer.
+  private static void fill(Path folder) throws IOException {
+    for (var volume : List.of("db 200G", "mail 80G", "builds 40G", "wiki 20G")) {
+      lumeo(folder, "volume create %s --tag production".formatted(volume));
+    }
+    write(folder, "db", 0, 300);
+    write(folder, "mail", 0, 120);
+    write(folder, "builds", 0, 60);
+    lumeo(folder, "snapshot create db db-monday");
+    write(folder, "db", 40, 90);
+    lumeo(folder, "snapshot create db db-tuesday");
+    lumeo(folder, "snapshot create mail mail-tuesday");
+    write(folder, "db", 100, 50);
+    lumeo(folder, "volume clone db-monday db-trial");
+    write(folder, "db-trial", 0, 20);
+    lumeo(folder, "snapshot create db-trial db-trial-done");
+  }
+
+  private static void lumeo(Path folder, String words) {
+    WholeCommand.run(
+            Stream.concat(Stream.of(words.split(" ")), Stream.of("--dir", folder)).toArray())
+        .expectSuccess();
+  }
+
+  private static void write(Path folder, String volume, long fromMebibytes, long mebibytes)
+      throws IOException {
+    try (var volumes = Volumes.open(PoolFiles.in(folder), null);
+        var device = volumes.open(volume);
+        var arena = Arena.ofConfined()) {
+      var data = arena.allocate(1 << 20).fill((byte) 7);
+      for (long at = fromMebibytes; at < fromMebibytes + mebibytes; at++) {
+        device.write(at << 20, data);
+      }
+      device.flush();
+    }
   }
 
   /// For a month the pool has been filling, up to about what it holds when the visitors come.

@@ -1,0 +1,87 @@
+import { useState } from 'react';
+import type { System, Volume } from '../api/model.ts';
+import { download } from '../api/request.ts';
+import type { Closing } from '../parts/dialog.tsx';
+import { Choice, Dialog, Opener, TextField } from '../parts/dialog.tsx';
+import { Section } from '../parts/page.tsx';
+import { Planned } from '../parts/planned.tsx';
+import { Command, Fact, Facts } from '../parts/small.tsx';
+import type { Located } from '../storage.ts';
+import { addressOf, pathOf, quoted, useStorage } from '../storage.ts';
+import { useWords } from '../words/index.ts';
+import { useSnapshotChoice } from './changes.tsx';
+
+interface RecoveryProps {
+  system: System;
+  /** Of one volume, the newest first. */
+  snapshots: Located<Volume>[];
+}
+
+const restoreCommand = (address: string, path: string): string => `lumeo snapshot restore ${address} --file ${quoted(path || 'PATH')} --to ./restored`;
+
+/** Gets a file back or copies a snapshot. The commands reach what the server must not: any folder, disk or ssh host. */
+export function Recovery(props: RecoveryProps) {
+  const { t } = useWords();
+  const [newest] = props.snapshots;
+  if (!newest) {
+    return null;
+  }
+  const address = addressOf(props.system, newest);
+  const actions = (
+    <>
+      <Opener label={t.recovery.getFile} dialog={(onClose) => <GetFile {...props} onClose={onClose} />} />
+      <Opener label={t.recovery.copy} dialog={(onClose) => <Copy {...props} onClose={onClose} />} />
+    </>
+  );
+  return (
+    <Section title={t.recovery.title} about={t.recovery.about(newest.name)} actions={actions}>
+      <Facts>
+        <Fact name={t.recovery.restoreCommand}>
+          <Command text={restoreCommand(address, '')} />
+        </Fact>
+        <Fact name={t.recovery.copyCommand}>
+          <Command text={`lumeo snapshot copy ${address} ./backup`} />
+        </Fact>
+      </Facts>
+    </Section>
+  );
+}
+
+function GetFile({ system, snapshots, onClose }: RecoveryProps & Closing) {
+  const { t } = useWords();
+  const { snapshot, field } = useSnapshotChoice(t.kinds.snapshot, snapshots);
+  const [path, setPath] = useState('');
+  const name = path.slice(path.lastIndexOf('/') + 1);
+  const save = async (): Promise<void> => snapshot && download(`${pathOf(snapshot)}/download`, { path }, name);
+  return (
+    <Dialog title={t.recovery.getFile} action={t.recovery.download} isReady={snapshot !== undefined && name !== ''} onDo={save} onClose={onClose}>
+      {field}
+      <TextField label={t.recovery.path} hint={t.recovery.pathHint} value={path} onChange={setPath} />
+      <p className="hint">{t.recovery.downloadLimits}</p>
+      {snapshot && <Command text={restoreCommand(addressOf(system, snapshot), path)} />}
+    </Dialog>
+  );
+}
+
+function Copy({ system, snapshots, onClose }: RecoveryProps & Closing) {
+  const { t } = useWords();
+  const { snapshot, field } = useSnapshotChoice(t.kinds.snapshot, snapshots);
+  const pools = useStorage('pools').data?.filter(({ thin, uuid }) => thin && uuid !== snapshot?.poolUuid) ?? [];
+  // Data go only where somebody has chosen to send them.
+  const [chosen, setChosen] = useState('');
+  const pool = pools.find(({ uuid }) => uuid === chosen);
+  return (
+    <Planned
+      title={t.recovery.copy}
+      action={t.copy}
+      wish={snapshot && pool ? { method: 'POST', path: `${pathOf(snapshot)}/copy`, body: { system: pool.system, pool: pool.uuid } } : null}
+      isLong
+      onClose={onClose}
+    >
+      {field}
+      <Choice label={t.recovery.target} value={chosen} onChange={setChosen} of={pools.map((each) => [each.uuid, `${each.system}:${each.path}`])} />
+      <p className="hint">{t.recovery.otherTargets}</p>
+      {snapshot && <Command text={`lumeo snapshot copy ${addressOf(system, snapshot)} ./backup`} />}
+    </Planned>
+  );
+}

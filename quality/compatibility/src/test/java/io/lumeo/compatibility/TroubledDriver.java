@@ -1,0 +1,99 @@
+package io.lumeo.compatibility;
+
+import io.lumeo.storage.Capability;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.ForwardingSystem;
+import io.lumeo.storage.Outcome;
+import io.lumeo.storage.Plan;
+import io.lumeo.storage.PoolRemedies;
+import io.lumeo.storage.PoolTraits;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.SnapshotNames;
+import io.lumeo.storage.StorageDriver;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.testing.MemorySystem;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// The driver of `kind: troubled`, a fake system that starts with the alerts that a served pool
+/// cannot have: a full file system, and pools that only a trim or emptying the trash makes room in.
+public final class TroubledDriver implements StorageDriver {
+  private static final long MIB = 1 << 20;
+  private static final long POOL_BYTES = 1000 * MIB;
+  private static final PoolTraits TRAITS =
+      new PoolTraits(
+          "shelf",
+          true,
+          false,
+          null,
+          false,
+          null,
+          new SnapshotNames(100, false, List.of(), List.of(), null),
+          new PoolRemedies(Map.of(), "Check {name}.", null, "Give {name} another disk."));
+  private static final Map<String, MemorySystem> SYSTEMS = new ConcurrentHashMap<>();
+
+  /// For the [java.util.ServiceLoader].
+  public TroubledDriver() {}
+
+  @Override
+  public String kind() {
+    return "troubled";
+  }
+
+  @Override
+  public StorageSystem open(
+      String name, Map<String, String> options, Path state, InstantSource clock) {
+    var memory = SYSTEMS.computeIfAbsent(name, _ -> troubled(name, clock));
+    return new ForwardingSystem(memory) {
+      /// A system in memory gives its pool nothing back by itself.
+      @Override
+      public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+        var outcome = memory.apply(plan, progress);
+        if (plan.change() instanceof Change.Delete) {
+          memory.freeData("attic", POOL_BYTES);
+        }
+        return outcome;
+      }
+
+      @Override
+      public boolean isInventoryCheap() {
+        return true;
+      }
+
+      @Override
+      public Plan preview(Change change) throws StorageFailure {
+        return plan(change);
+      }
+    };
+  }
+
+  private static MemorySystem troubled(String name, InstantSource clock) {
+    var system =
+        new MemorySystem(name, clock)
+            .without(Capability.EXTEND_METADATA, Capability.EXTENDS_ITSELF);
+    for (var pool : List.of("office", "media", "attic")) {
+      system.standalonePool(pool, TRAITS, POOL_BYTES, POOL_BYTES);
+    }
+    system.write(system.thinVolume("office", "letters", 100 * MIB), 100 * MIB);
+    var films = system.thinVolume("media", "films", POOL_BYTES);
+    system.write(films, 850 * MIB);
+    system.delete(films, 500 * MIB);
+    try {
+      var attic = system.contents().pool("attic").orElseThrow().uuid();
+      var create = new Change.CreateVolume(attic, "junk", POOL_BYTES, new TreeSet<>());
+      system.apply(system.plan(create), Progress.none());
+      var junk = system.contents().volume("attic/junk").orElseThrow().uuid();
+      system.write(junk, 850 * MIB);
+      system.apply(system.plan(new Change.Trash(junk, Duration.ofDays(7))), Progress.none());
+    } catch (StorageFailure e) {
+      throw new IllegalStateException(e);
+    }
+    return system;
+  }
+}
