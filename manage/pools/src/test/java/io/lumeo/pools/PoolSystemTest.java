@@ -749,6 +749,12 @@ class PoolSystemTest {
   // --- what only a Lumeo pool has
 
   @Test
+  void aQuotaOfNothingIsNoLimitFromTheStartToo() throws Exception {
+    pool.apply(new Change.CreateVolume(pool.pool(), "v", MIB, tags(), null, 0L, null));
+    assertThat(pool.volumes.get("v").quotaBytes()).isNull();
+  }
+
+  @Test
   void aVolumeShowsItsAddressQuotaAndExternalOrigin() throws Exception {
     var base = Files.write(folder.resolve("base"), new byte[] {9}).toString();
     Files.write(Path.of(base), new byte[511], StandardOpenOption.APPEND);

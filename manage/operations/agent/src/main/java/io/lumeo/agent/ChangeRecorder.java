@@ -144,7 +144,7 @@ public final class ChangeRecorder {
   /// Records the start of an inspection or a copy, which has no plan since it changes nothing for
   /// good.
   ///
-  /// @param object what, is read, in one word; only one read of it is tracked at a time
+  /// @param object what is read, in one word; only one read of it is tracked at a time
   /// @throws IOException if that is not durable; then it must not be done
   public Open beginRead(Intent intent, String object, String reason) throws IOException {
     var open = new Open(named(intent), "look-" + object, "", "", -1);

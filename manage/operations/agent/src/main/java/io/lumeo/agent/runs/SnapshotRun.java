@@ -6,6 +6,7 @@ import io.lumeo.agent.RunContext;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.DeferredInterrupt;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.StorageFailure;
@@ -62,8 +63,10 @@ final class SnapshotRun {
     var inventory = current;
     if (!made.isEmpty() && !context.isDry()) {
       // A partial group would be inconsistent with the rest, so the whole group is taken again.
-      deleteMade(
-          current, "its run was interrupted before its group was complete, which is taken anew");
+      deleteAll(
+          made,
+          current,
+          "its run was interrupted before its group was complete, which is taken anew");
       inventory = context.system().outline();
     }
     var host = HostSnapshots.of(inventory);
@@ -143,26 +146,25 @@ final class SnapshotRun {
       }
     } finally {
       // Even an interrupted agent resumes a database that it paused.
-      var interrupted = Thread.interrupted();
-      try {
+      try (var _ = DeferredInterrupt.begin()) {
         hooks.after().ifPresent(failure -> report.add("after", failure));
-      } finally {
-        if (interrupted) {
-          Thread.currentThread().interrupt();
-        }
       }
     }
   }
 
   private void make() throws IOException {
     var together = policy.settings().together();
+    var ownNames = new ArrayList<String>();
     for (var one : wanted) {
       var change = together ? inGroup(one.change) : one.change;
       var result = context.attempt(intent("snapshot.create", one.volume), change, one.reason);
       report.add(one.name, result);
+      if (result.isGood() || (result instanceof ActionResult.Failed failed && failed.uncertain())) {
+        ownNames.add(change.name());
+      }
       if (together && !result.isGood()) {
         if (!context.isDry()) {
-          takeBack("%s failed: %s".formatted(one.name, result.words()));
+          takeBack(ownNames, "%s failed: %s".formatted(one.name, result.words()));
         }
         return;
       }
@@ -176,10 +178,14 @@ final class SnapshotRun {
         change.volume(), change.name(), change.store(), change.active(), change.readOnly(), tags);
   }
 
-  /// An incomplete group is useless, so its snapshots are deleted at once.
-  private void takeBack(String reason) throws IOException {
+  /// An incomplete group is useless, so its snapshots are deleted at once. Only those that this run
+  /// may have made: a run that began in the same second has the same key, and its group may be
+  /// whole.
+  private void takeBack(List<String> ownNames, String reason) throws IOException {
     try {
-      deleteMade(context.system().outline(), "its group is not complete: " + reason);
+      var inventory = context.system().outline();
+      var own = made(inventory).stream().filter(one -> ownNames.contains(one.name())).toList();
+      deleteAll(own, inventory, "its group is not complete: " + reason);
     } catch (StorageFailure failure) {
       var words =
           "the snapshots that were made of it could not be removed: " + failure.getMessage();
@@ -187,8 +193,9 @@ final class SnapshotRun {
     }
   }
 
-  private void deleteMade(Inventory inventory, String reason) throws IOException {
-    for (var snapshot : made(inventory)) {
+  private void deleteAll(List<Volume> snapshots, Inventory inventory, String reason)
+      throws IOException {
+    for (var snapshot : snapshots) {
       var deleted = delete(snapshot, reason);
       if (!deleted.isGood()) {
         report.add(inventory.nameOf(snapshot), deleted);

@@ -563,6 +563,20 @@ class SnapshotSchedulerTest {
     assertThat(place.runs().last(Task.snapshot("pair"), "host").orElseThrow().succeeded()).isTrue();
   }
 
+  @Test
+  void aRunThatFailsLeavesTheGroupOfAnotherRunOfTheSameSecond() throws Exception {
+    var policy = together().getFirst();
+    var now = place.time.instant();
+    var seenByBoth = system.outline();
+    run(false, policy, new RunKey("pair", now), Set.of(home, mail));
+    var group = names();
+
+    var late = new SnapshotRun(place.on(host()), policy, now).run(List.of(home, mail), seenByBoth);
+
+    assertThat(late.result()).isEqualTo(RunRecord.Result.REFUSED);
+    assertThat(names()).hasSize(2).isEqualTo(group);
+  }
+
   /// After the last snapshot, and before its end was noted.
   @Test
   void aWholeGroupIsKeptWhateverThePolicySelectsSince() throws Exception {
