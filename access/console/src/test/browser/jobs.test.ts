@@ -151,7 +151,7 @@ test('a snapshot with a file system is proven to be readable, which can be stopp
   rmSync(folder, { recursive: true });
   await api('POST', `${LOCAL}/snapshots`, { name: 'papers-monday', origin: 'papers' });
 
-  const visit = await Visit.signedIn(browser, 'operator');
+  const visit = await Visit.signedIn(browser, 'administrator');
   const { page } = visit;
   await visit.go('/snapshots/local/papers-monday');
   await page.getByRole('button', { name: 'Verify', exact: true }).click();

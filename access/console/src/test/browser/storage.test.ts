@@ -51,10 +51,10 @@ async function expectCopyToArrive(visit: Visit): Promise<void> {
 
 for (const system of ['local', 'archive']) {
   test(`a volume of ${system} is made, snapshotted, rolled back, deleted, restored and deleted for good`, async ({ browser }) => {
-    const visit = await Visit.signedIn(browser, 'operator');
+    const isServed = system === 'local';
+    const visit = await Visit.signedIn(browser, isServed ? 'administrator' : 'operator');
     const { page } = visit;
     const dialog = page.getByRole('dialog');
-    const isServed = system === 'local';
     const open = async (name: string): Promise<void> => page.getByRole('button', { name, exact: true }).click();
 
     await visit.go('/volumes');
@@ -84,6 +84,7 @@ for (const system of ['local', 'archive']) {
       await expectRollbackToStayWhatWasChosen(visit);
       await expectCopyToArrive(visit);
     } else {
+      expect(await page.getByRole('button', { name: /^(Copy elsewhere|Get a file back)$/ }).count()).toBe(0);
       const copy = await page.getByText(/^lumeo snapshot copy /).textContent();
       execSync(`${process.cwd()}/../../bin/${copy}`, { cwd: archive }); // as it is pasted
     }

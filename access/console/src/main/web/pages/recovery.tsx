@@ -29,8 +29,8 @@ export function Recovery(props: RecoveryProps) {
   const address = addressOf(props.system, newest);
   const actions = (
     <>
-      <Opener label={t.recovery.getFile} dialog={(onClose) => <GetFile {...props} onClose={onClose} />} />
-      <Opener label={t.recovery.copy} dialog={(onClose) => <Copy {...props} onClose={onClose} />} />
+      <Opener label={t.recovery.getFile} needs="administrator" dialog={(onClose) => <GetFile {...props} onClose={onClose} />} />
+      <Opener label={t.recovery.copy} needs="administrator" dialog={(onClose) => <Copy {...props} onClose={onClose} />} />
     </>
   );
   return (

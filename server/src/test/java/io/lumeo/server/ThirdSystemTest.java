@@ -150,7 +150,7 @@ class ThirdSystemTest {
   }
 
   @Test
-  void restCopiesASnapshotToASystemThatTheTokenIsFor() throws Exception {
+  void restCopiesASnapshotOnlyForAnAdministrator() throws Exception {
     serve("  - {name: own, kind: pool, folder: %s/pool}\n".formatted(folder));
     rack().overwrite(books(), new Extent(0, MIB));
     api.ask(
@@ -160,7 +160,7 @@ class ThirdSystemTest {
     var copy = RACK + "/snapshots/monday/copy";
     var own = "{\"system\": \"own\"}";
 
-    assertThat(withToken("systems/rack", copy, own).statusCode()).isEqualTo(403);
+    assertThat(as("operator", copy, own).statusCode()).isEqualTo(403);
     api.refused(404, "there is no system", "POST", copy, "{\"system\": \"/tmp/backup\"}");
     api.refused(422, "several pools", "POST", copy, "{\"system\": \"rack\"}");
     assertThat(api.ask("POST", copy + "?dryRun=true", own)).containsEntry("result", "would");
@@ -182,8 +182,8 @@ class ThirdSystemTest {
     var download = RACK + "/snapshots/monday/download";
     var page = "{\"path\": \"/www/a\\\";\\r\\n b.html\"}";
 
-    assertThat(withToken("systems/rack/volumes", download, page).statusCode()).isEqualTo(403);
-    var response = withToken("systems/rack/snapshots/monday", download, page);
+    assertThat(as("operator", download, page).statusCode()).isEqualTo(403);
+    var response = as("administrator", download, page);
     assertThat(response.body()).isEqualTo("/www/a\";\r\n b.html");
     assertThat(response.headers().map())
         .containsEntry("content-type", List.of("application/octet-stream"))
@@ -202,10 +202,10 @@ class ThirdSystemTest {
     api.refused(400, "not the path of a file", "POST", download, "{\"path\": \"\"}");
   }
 
-  /// Posts as an operator whose token has this scope.
-  private HttpResponse<String> withToken(String scope, String path, String body) throws Exception {
-    var wanted = "{\"name\": \"script\", \"role\": \"operator\", \"scopes\": [\"%s\"]}";
-    var secret = api.ask("POST", "/tokens", wanted.formatted(scope)).get("secret");
+  /// Posts with a new token of this role.
+  private HttpResponse<String> as(String role, String path, String body) throws Exception {
+    var wanted = "{\"name\": \"%s-script\", \"role\": \"%s\"}";
+    var secret = api.ask("POST", "/tokens", wanted.formatted(role, role)).get("secret");
     return api.send("POST", path, body, "Authorization", "Bearer " + secret);
   }
 

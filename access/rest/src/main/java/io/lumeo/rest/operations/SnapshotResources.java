@@ -36,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 
 /// The routes that hold, verify and copy snapshots, and download files from them. They need an
 /// agent: its policies heed the holds, and its audit log records the rest.
+///
+/// Copies and downloads need an administrator. An operator can take a snapshot of any volume, also
+/// of the one that holds the server's token and keys, and must not get at its content.
 final class SnapshotResources implements ResourceGroup {
   private static final String SNAPSHOT = SystemResources.SYSTEM + "/snapshots/{snapshot}";
   private static final String BYTES = "application/octet-stream";
@@ -81,6 +84,7 @@ final class SnapshotResources implements ResourceGroup {
             .giving(run)
             .changingStorage(),
         Route.of("POST", SNAPSHOT + "/copy", "copies it to another system", this::copy)
+            .needs(Role.ADMINISTRATOR)
             .asking(Route.DRY_RUN, "boolean")
             .taking(Shape.one(CopyRequest.class))
             .giving(run)
@@ -89,7 +93,7 @@ final class SnapshotResources implements ResourceGroup {
         // account has two at most, and the response ends when the caller loses access.
         Route.of("POST", SNAPSHOT + "/download", "gives one file that it holds", this::download)
             .harmless()
-            .needs(Role.OPERATOR)
+            .needs(Role.ADMINISTRATOR)
             .within(Route.LONG_DEADLINE)
             .taking(Shape.one(DownloadRequest.class))
             .giving(Shape.other(BYTES)));
@@ -152,11 +156,6 @@ final class SnapshotResources implements ResourceGroup {
 
   private Answer copy(Call call) throws StorageFailure, IOException {
     var wanted = call.body(CopyRequest.class);
-    if (!call.caller().reaches(List.of("systems", wanted.system()))) {
-      throw new StorageException.Denied(
-          "the token of %s is not for systems/%s, which a copy changes; ask an administrator for one that is"
-              .formatted(call.caller().name(), Words.printable(wanted.system())));
-    }
     var found = find(call);
     var host = systems.member(wanted.system()).setup();
     var there = CopyTarget.on(host, Optional.ofNullable(wanted.pool()));
