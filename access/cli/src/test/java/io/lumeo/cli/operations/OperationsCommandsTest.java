@@ -580,6 +580,7 @@ class OperationsCommandsTest {
     lumeo.fails(3, "no agent has ever looked", "alerts list");
     lumeo.fails(3, "has no report 'x'", "report x");
     lumeo.fails(3, "the configuration has no channels", "alerts test");
+    lumeo.fails(3, "the configuration has no channel 'pager'", "alerts test pager");
     lumeo.fails(2, "say either --group or --device", "tune layout");
     lumeo.fails(2, "that measures nothing", "tune layout --group vg --rounds 0");
   }
