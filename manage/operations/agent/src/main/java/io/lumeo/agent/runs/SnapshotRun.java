@@ -46,8 +46,22 @@ final class SnapshotRun {
     this.key = new RunKey(policy.id(), scheduledAt);
   }
 
-  /// Makes the run's snapshots. Those it has made already are left as they are, unless they are
-  /// half of a group, so an interrupted run can be repeated.
+  /// Repeats a run that was interrupted. Half a group would be inconsistent with the rest, so it is
+  /// deleted first and the whole group is taken again.
+  RunReport resume(Collection<String> volumes, Inventory current)
+      throws StorageFailure, IOException, InterruptedException {
+    var made = policy.settings().together() ? made(current) : List.<Volume>of();
+    if (made.isEmpty() || isWholeGroup(made)) {
+      return run(volumes, current);
+    }
+    deleteAll(
+        made,
+        current,
+        "its run was interrupted before its group was complete, which is taken anew");
+    return report.lines().isEmpty() ? run(volumes, context.system().outline()) : report;
+  }
+
+  /// Makes the run's snapshots. Those that are there already are left as they are.
   ///
   /// @param volumes their uuids
   /// @param current an inventory that no change has followed
@@ -57,19 +71,15 @@ final class SnapshotRun {
       throws StorageFailure, IOException, InterruptedException {
     var together = policy.settings().together();
     var made = together ? made(current) : List.<Volume>of();
-    if (SnapshotTags.isWholeGroup(made.stream().map(Volume::tags).toList())) {
+    if (isWholeGroup(made)) {
       return report; // what the policy selects since then is for its next run
     }
-    var inventory = current;
-    if (!made.isEmpty() && !context.isDry()) {
-      // A partial group would be inconsistent with the rest, so the whole group is taken again.
-      deleteAll(
-          made,
-          current,
-          "its run was interrupted before its group was complete, which is taken anew");
-      inventory = context.system().outline();
+    if (!made.isEmpty()) {
+      var reason = "another run of the policy began in the same second; run it again";
+      report.add("group", context.refuse(intent("snapshot.create", made.getFirst()), reason));
+      return report;
     }
-    var host = HostSnapshots.of(inventory);
+    var host = HostSnapshots.of(current);
     for (var uuid : volumes) {
       host = choose(uuid, host);
     }
@@ -81,6 +91,10 @@ final class SnapshotRun {
       makeBetweenHooks();
     }
     return report;
+  }
+
+  private static boolean isWholeGroup(List<Volume> made) {
+    return SnapshotTags.isWholeGroup(made.stream().map(Volume::tags).toList());
   }
 
   private List<Volume> made(Inventory inventory) {

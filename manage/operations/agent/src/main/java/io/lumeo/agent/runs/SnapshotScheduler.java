@@ -155,10 +155,11 @@ public final class SnapshotScheduler {
     }
     if (RunPlanner.isStillDue(policy.timetable(), run.scheduledAt(), context.now())
         && policy.settings().enabled()) {
-      var volumes =
-          VolumeSelection.uuids(policy.volumes(context.name(), context.system().outline()));
+      var inventory = context.system().outline();
+      var volumes = VolumeSelection.uuids(policy.volumes(context.name(), inventory));
       released.remove(run); // its hooks before are run again
-      make(run, policy, volumes);
+      var report = new SnapshotRun(context, policy, run.scheduledAt()).resume(volumes, inventory);
+      end(run, report.result(), report.detail());
       return;
     }
     end(

@@ -577,6 +577,21 @@ class SnapshotSchedulerTest {
     assertThat(names()).hasSize(2).isEqualTo(group);
   }
 
+  @Test
+  void aNewRunLeavesHalfAGroupToTheRunThatIsMakingIt() throws Exception {
+    var policy = together().getFirst();
+    var now = place.time.instant();
+    run(false, policy, new RunKey("pair", now), Set.of(home, mail));
+    var notYetMade = snapshots().getLast();
+    system.apply(system.plan(new Change.Delete(notYetMade.uuid())), Progress.none());
+    var half = names();
+
+    var late = run(false, policy, new RunKey("pair", now), Set.of(home, mail));
+
+    assertThat(late.result()).isEqualTo(RunRecord.Result.REFUSED);
+    assertThat(names()).hasSize(1).isEqualTo(half);
+  }
+
   /// After the last snapshot, and before its end was noted.
   @Test
   void aWholeGroupIsKeptWhateverThePolicySelectsSince() throws Exception {
