@@ -122,7 +122,6 @@ for (const system of ['local', 'archive']) {
     await visit.confirm(isServed ? 'Delete' : 'Delete for good');
     expect(JSON.stringify(await api('GET', `/systems/${system}/volumes`))).not.toContain('"work"');
     expect(await api('GET', `/systems/${system}/trash`)).toEqual([]);
-    visit.forgive(/404 \(Not Found\) at .*\/work$/); // the live chart may ask once more while it goes
     await visit.end();
   });
 }

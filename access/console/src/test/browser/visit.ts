@@ -84,17 +84,21 @@ export class Visit {
   readonly page: Page;
   private readonly context: BrowserContext;
   private complaints: string[] = [];
+  /** From then on a chart or a list may still be asking for what is gone. */
+  private hasDeleted = false;
 
   private constructor(context: BrowserContext, page: Page) {
     this.context = context;
     this.page = page;
     page.on('console', (message) => {
-      if (message.type() === 'error' || message.type() === 'warning') {
+      const isLate = this.hasDeleted && message.text().includes('404 (Not Found)');
+      if (!isLate && (message.type() === 'error' || message.type() === 'warning')) {
         this.complaints.push(`${message.type()}: ${message.text()} at ${message.location().url}`);
       }
     });
     page.on('pageerror', (mistake) => this.complaints.push(`thrown: ${mistake.message}`));
     page.on('request', (request) => {
+      this.hasDeleted ||= request.method() === 'DELETE' && !request.url().includes('dryRun=true');
       if (!request.url().startsWith(server) && !request.url().startsWith('data:')) {
         this.complaints.push(`asked elsewhere: ${request.url()}`);
       }

@@ -38,6 +38,10 @@ import org.junit.jupiter.api.io.TempDir;
 /// A kind of system that production code has never heard of, [FakeDriver], works with commands,
 /// REST, policies, growth, alerts and reports. It is configured by its `kind` alone.
 class ThirdSystemTest {
+  /// A shelf is filled at once here. For a while that alert would hide the one that is awaited.
+  private static final String NO_BURSTS =
+      "alerts: {rules: {pool-filling-fast: {enabled: false}}}\n";
+
   private static final long MIB = 1 << 20;
   private static final String RACK = "/systems/rack";
 
@@ -295,7 +299,7 @@ class ThirdSystemTest {
 
   @Test
   void anAlertIsReportedAndGoesAwayByItsRemedy() throws Exception {
-    serve("");
+    serve(NO_BURSTS);
     fill(850);
     var alert = awaitAlert();
     assertThat((String) alert.get("summary")).isEqualTo("Data of shelf upper on rack is 83 % full");
@@ -318,7 +322,7 @@ class ThirdSystemTest {
 
   @Test
   void aShelfThatCannotGrowGetsItsDriversAdvice() throws Exception {
-    serve("");
+    serve(NO_BURSTS);
     api.ask("PATCH", RACK + "/pools/upper", "{\"dataSizeBytes\": %d}".formatted(2048 * MIB));
     fill(1900);
 

@@ -13,7 +13,6 @@ import io.lumeo.storage.Outcome;
 import io.lumeo.storage.Plan;
 import io.lumeo.storage.Progress;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.thin.PoolFiles;
 import java.io.Closeable;

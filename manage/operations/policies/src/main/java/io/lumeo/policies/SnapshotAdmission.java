@@ -6,7 +6,6 @@ import io.lumeo.policies.Admission.Refused;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
-import io.lumeo.storage.PoolTraits;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.Words;
