@@ -11,7 +11,7 @@ import java.util.Locale;
 
 /// Renders a report as one self-contained HTML file, without scripts or requests. It suits wide
 /// screens, phones of 360 pixels (rows become cards), light and dark themes, and print.
-public final class HtmlReport implements ReportPage {
+public final class HtmlReport extends ReportPage {
   private static final String CSS =
       """
       :root{--ink:#1c2328;--soft:#5b6770;--paper:#fff;--card:#f5f7f8;--line:#d5dbdf;--blue:#1f6fb2;
@@ -81,17 +81,17 @@ public final class HtmlReport implements ReportPage {
   }
 
   @Override
-  public void heading(int level, String text) {
+  void heading(int level, String text) {
     body.add(element("h" + level, text));
   }
 
   @Override
-  public void paragraph(Text text) {
+  void paragraph(Text text) {
     body.add(styled("p", text));
   }
 
   @Override
-  public void summary(List<Figure> figures) {
+  void summary(List<Figure> figures) {
     var tiles = element("div").with("class", "tiles");
     for (var figure : figures) {
       tiles.add(
@@ -102,7 +102,7 @@ public final class HtmlReport implements ReportPage {
   }
 
   @Override
-  public void problem(ReportedProblem problem, String title, String since) {
+  void problem(ReportedProblem problem, String title, String since) {
     var card =
         element(
                 "div",
@@ -116,7 +116,7 @@ public final class HtmlReport implements ReportPage {
 
   /// Each cell carries its column's title, so that rows can become cards.
   @Override
-  public void table(List<String> titles, List<List<Text>> rows) {
+  void table(List<String> titles, List<List<Text>> rows) {
     var lines = element("tbody");
     for (var row : rows) {
       var cells = element("tr");
@@ -130,7 +130,7 @@ public final class HtmlReport implements ReportPage {
   }
 
   @Override
-  public void charts(List<Chart> charts) {
+  void charts(List<Chart> charts) {
     var figures = new ArrayList<Element>();
     for (var chart : charts) {
       var caption =

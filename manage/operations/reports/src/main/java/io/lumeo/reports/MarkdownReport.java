@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 
 /// Renders a report as GitHub-flavoured Markdown, for tickets and chats. Text is escaped, so it
 /// cannot become a heading, table border, link or tag.
-public final class MarkdownReport implements ReportPage {
+public final class MarkdownReport extends ReportPage {
   private static final Pattern SPECIAL = Pattern.compile("[\\\\`*_\\[\\]<>|~&#@!]");
   private static final Pattern LINK = Pattern.compile("(?i)(://|www\\.)");
   private static final Pattern MARK = Pattern.compile("^(\\s*)([-+=]|\\d+[.)])");
@@ -26,29 +26,29 @@ public final class MarkdownReport implements ReportPage {
   }
 
   @Override
-  public void heading(int level, String text) {
+  void heading(int level, String text) {
     blocks.add("#".repeat(level) + " " + escape(text));
   }
 
   @Override
-  public void paragraph(Text text) {
+  void paragraph(Text text) {
     blocks.add(escape(text.text()));
   }
 
   @Override
-  public void summary(List<Figure> figures) {
+  void summary(List<Figure> figures) {
     list(figures.stream().map(figure -> escape(figure.caption() + ": " + figure.value())).toList());
   }
 
   @Override
-  public void problem(ReportedProblem problem, String title, String since) {
+  void problem(ReportedProblem problem, String title, String since) {
     heading(3, title);
     blocks.add(escape(problem.meaning() + " " + since));
     list(problem.next().stream().map(MarkdownReport::code).toList());
   }
 
   @Override
-  public void table(List<String> titles, List<List<Text>> rows) {
+  void table(List<String> titles, List<List<Text>> rows) {
     var lines = new ArrayList<String>();
     lines.add(row(titles));
     lines.add("| --- ".repeat(titles.size()) + "|");
@@ -57,7 +57,7 @@ public final class MarkdownReport implements ReportPage {
   }
 
   @Override
-  public void charts(List<Chart> charts) {}
+  void charts(List<Chart> charts) {}
 
   private void list(List<String> items) {
     if (!items.isEmpty()) {

@@ -6,21 +6,21 @@ import org.jspecify.annotations.Nullable;
 
 /// An output format of reports. [ReportLayout] writes the parts in reading order; the format
 /// escapes every text.
-interface ReportPage {
+abstract class ReportPage {
   /// A heading; level 1 is the title.
-  void heading(int level, String text);
+  abstract void heading(int level, String text);
 
-  void paragraph(Text text);
+  abstract void paragraph(Text text);
 
   /// The few figures at the top: each a number with its caption.
-  void summary(List<Figure> figures);
+  abstract void summary(List<Figure> figures);
 
-  void problem(ReportedProblem problem, String title, String since);
+  abstract void problem(ReportedProblem problem, String title, String since);
 
-  void table(List<String> titles, List<List<Text>> rows);
+  abstract void table(List<String> titles, List<List<Text>> rows);
 
   /// Formats without pictures leave them out: the tables have the same facts.
-  void charts(List<Chart> charts);
+  abstract void charts(List<Chart> charts);
 
   /// How a text is shown, where the format can. A `NAME` is never translated.
   enum Style {

@@ -16,6 +16,8 @@ public final class RunReport {
   /// @param object what it is about, as people name it
   public record Line(String object, ActionResult result) {}
 
+  RunReport() {}
+
   public List<Line> lines() {
     return Collections.unmodifiableList(lines);
   }
