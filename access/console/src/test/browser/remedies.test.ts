@@ -60,7 +60,8 @@ test('as long as alerts last, no page calls their subjects healthy', async ({ br
 test('an alert is silenced for a while, with a reason, and told of again', async ({ browser }) => {
   const visit = await Visit.signedIn(browser, 'operator');
   const { page } = visit;
-  const silence = page.getByRole('button', { name: /^Silence: .*he pool on local is/ });
+  const alert = (await unresolved()).find(({ system }) => system === 'local');
+  const silence = page.locator(`[data-alert="${alert?.id}"]`).getByRole('button', { name: /^Silence: / });
   await visit.go('/alerts');
   await silence.click();
   await page.getByLabel('Why').fill('a larger disk comes tomorrow');
