@@ -2,6 +2,7 @@ package io.lumeo.server;
 
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
+import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.testing.Tool;
 import java.io.BufferedReader;
@@ -28,7 +29,7 @@ public final class WholeCommand {
             new PrintWriter(err),
             () -> false,
             "lumeo");
-    var entries = Main.entries(ProcessEnvironment.real(), console, new Shutdown());
+    var entries = Main.entries(ProcessEnvironment.real(), console, StopSignal.NEVER);
     int exit = Lumeo.commandLine(console, entries, words).execute(words);
     console.out().flush();
     console.err().flush();
