@@ -14,14 +14,14 @@ import picocli.CommandLine.Option;
 
 /// The options that choose a storage system when an address names none.
 public class SystemOptions extends HostOptions {
+  /// The help of `--state`.
+  public static final String STATE =
+      "Where plans and locks are kept (default: $LUMEO_STATE, else as the configuration says, else"
+          + " in the pool's folder or /var/lib/lumeo).";
+
   @Mixin private TwoFiles twoFiles = new TwoFiles();
 
-  @Option(
-      names = "--state",
-      paramLabel = "DIR",
-      description =
-          "Where plans and locks are kept (default: $LUMEO_STATE, else as the configuration says,"
-              + " else in the pool's folder or /var/lib/lumeo).")
+  @Option(names = "--state", paramLabel = "DIR", description = STATE)
   private @Nullable Path state;
 
   /// Made by picocli, which then fills it.
@@ -33,6 +33,12 @@ public class SystemOptions extends HostOptions {
     configuration = given.configuration;
     host = given.host;
     sudo = given.sudo;
+  }
+
+  /// The same with a state folder, or null for the usual one.
+  public SystemOptions(HostOptions given, @Nullable Path state) {
+    this(given);
+    this.state = state;
   }
 
   /// The catalogue of the pool that `--meta` and `--data` name.

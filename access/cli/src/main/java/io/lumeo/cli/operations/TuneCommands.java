@@ -6,6 +6,7 @@ import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.ProgressBar;
 import io.lumeo.cli.Size;
+import io.lumeo.cli.SystemOptions;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.forecasts.TuningResults;
@@ -90,7 +91,8 @@ record TuneCommands(OperationsSession session) {
   private void study(TuneOptions options, Work work) throws StorageFailure, IOException {
     var place = options.place();
     var effort = options.effort();
-    var located = session.locate(options, options.choosesSystem() ? "" : "local");
+    var chosen = new SystemOptions(options, options.state);
+    var located = session.locate(chosen, chosen.choosesSystem() ? "" : "local");
     var system = located.configured();
     session.stop().arm();
     try (var database = Database.open(baseline(located.state(), system.configuration()));

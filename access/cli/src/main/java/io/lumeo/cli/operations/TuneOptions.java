@@ -1,10 +1,12 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.HostOptions;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.tuning.Effort;
 import io.lumeo.tuning.Place;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -12,7 +14,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /// The options of `lumeo tune`: where and how much to measure.
-final class TuneOptions extends SystemOptions {
+final class TuneOptions extends HostOptions {
+  @Option(names = "--state", paramLabel = "DIR", description = SystemOptions.STATE)
+  @Nullable Path state;
+
   @Option(
       names = "--group",
       paramLabel = "GROUP",
