@@ -65,7 +65,7 @@ const WRITTEN = /'lumeo [^']*'|Everything, once a day|take snapshots of everythi
 /** The texts with three English words in a row. */
 async function englishIn(page: Page | FrameLocator): Promise<string[]> {
   const texts = await page
-    .locator('body *:not(code, [translate=no])')
+    .locator('body *:not(code, noscript, [translate=no])')
     .evaluateAll((all) => all.flatMap((each) => [...each.childNodes].map((node) => node.nodeValue ?? '')));
   return texts.filter((text) => /\b[a-z]+ [a-z]+ [a-z]+\b/i.test(text.replaceAll(WRITTEN, '')));
 }
@@ -78,7 +78,7 @@ test('the console speaks Chinese to those who do', async ({ browser }) => {
   await visit.go('/audit');
   expect(await visit.page.locator('.result.done').first().textContent()).toBe('完成');
   await visit.go('/alerts');
-  await visit.page.getByText(/^local 上的?存储池/).first().waitFor();
+  await visit.page.getByText(/^local 上的.*存储池/).first().waitFor();
   await visit.page.getByRole('button', { name: /^扩容到/ }).first().click();
   await visit.page.getByRole('dialog').getByText(/^存储池的数据空间增加/).waitFor();
   expect(await englishIn(visit.page)).toEqual([]);

@@ -73,7 +73,7 @@ export function translator(catalog: string): Translate {
     }
     // Clauses are at the even places, and what ends them at the odd ones.
     const parts = text.split(BETWEEN_CLAUSES);
-    const isName = (part: string, place: number): boolean => /^[a-z]+$/.test(part) && parts[place + 1] === ': ';
+    const isName = (part: string, place: number): boolean => /^(?!warning$)[a-z]+$/.test(part) && parts[place + 1] === ': ';
     const said = parts.map((part, place) => (place % 2 === 0 && !isName(part, place) ? clause(part) : undefined));
     const end = (part: string, place: number): string | undefined =>
       (said[place - 1] ?? said[place + 1]) === undefined ? undefined : PUNCTUATION[part.trim()];
