@@ -468,7 +468,7 @@ class OperationsApiTest {
                 lines.add("closed"); // as the test does in the end
               }
             });
-    volume("told");
+    WholeCommand.run("volume", "create", "told", "1M", "--dir", directory).expectSuccess();
     one("POST", "/reports", "{}", 201);
     one("PUT", "/configuration", configurationWith("# " + Instant.now() + "\n"), 200);
 
