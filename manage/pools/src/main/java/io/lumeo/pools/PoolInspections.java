@@ -13,12 +13,14 @@ import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.Volume;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Inspects snapshots of a pool through throw-away clones that are served over NBD, and finds the
 /// clones that were left behind. It needs only plans, so it works on a remote pool too.
@@ -30,13 +32,20 @@ public final class PoolInspections {
   private static final String PREFIX = "lumeo-verify-";
 
   private final StorageSystem system;
+  private final @Nullable Connections connections;
   private final FileSystemInspector host;
   private final ChangeLocks locks;
   private final Supplier<PlanId> ids;
 
+  /// @param connections open the pool in this process; null if another process has it
   PoolInspections(
-      StorageSystem system, FileSystemInspector host, ChangeLocks locks, Supplier<PlanId> ids) {
+      StorageSystem system,
+      @Nullable Connections connections,
+      FileSystemInspector host,
+      ChangeLocks locks,
+      Supplier<PlanId> ids) {
     this.system = system;
+    this.connections = connections;
     this.host = host;
     this.locks = locks;
     this.ids = ids;
@@ -74,14 +83,32 @@ public final class PoolInspections {
                     "the clone of inspection %s is gone already".formatted(inspection)));
     try {
       var address = clone.attributes().address();
-      if (address == null) {
-        throw new StorageFailure.Unsupported(
-            "nobody serves the pool, and only what is served can be looked into; run 'lumeo up' with its folder, then try again");
-      }
-      return host.inspect(inspection, address, request, progress);
+      return address == null
+          ? lookIntoUnserved(inspection, clone, request, progress)
+          : host.inspect(inspection, address, request, progress);
     } finally {
       remove(new Change.Purge(clone.uuid()));
     }
+  }
+
+  /// The pool stays open in this process until the host is done.
+  private Inspection lookIntoUnserved(
+      String inspection, Volume clone, InspectionRequest request, Progress progress)
+      throws StorageFailure {
+    if (connections == null) {
+      throw notServed();
+    }
+    try (var use = connections.open();
+        var device = use.pool().volumes().open(clone.name())) {
+      return host.inspectUnserved(inspection, device, request, progress);
+    } catch (IOException e) {
+      throw PoolFailures.of("open a volume of " + system.name(), e);
+    }
+  }
+
+  static StorageFailure notServed() {
+    return new StorageFailure.Unsupported(
+        "nobody serves the pool, and only what is served can be looked into; run 'lumeo up' with its folder, then try again");
   }
 
   private Outcome remove(Change purge) throws StorageFailure {

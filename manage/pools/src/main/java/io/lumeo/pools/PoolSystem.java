@@ -461,6 +461,11 @@ public final class PoolSystem implements StorageSystem {
   /// Inspections by this host and under these locks, whose clones `pool` makes: this system, or the
   /// server of the same pool.
   public PoolInspections inspections(StorageSystem pool) {
-    return new PoolInspections(pool, host, locks, () -> PlanId.at(clock.instant(), random));
+    return new PoolInspections(
+        pool,
+        pool.equals(this) ? connections : null,
+        host,
+        locks,
+        () -> PlanId.at(clock.instant(), random));
   }
 }

@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,6 +39,7 @@ class EverydayTest {
 
   private final SimulatedHost host = HostFixture.example();
   private final List<String> copiedOut = new ArrayList<>();
+  private final CompletableFuture<Path> attached = new CompletableFuture<>();
   private HostFixture lumeo;
   private Path pool;
 
@@ -58,6 +60,20 @@ class EverydayTest {
   /// Each file system has a file `note`, and every folder to copy to is there and empty.
   private CommandResult answer(Command command) throws CommandFailure, InterruptedException {
     var line = String.join(" ", command.arguments());
+    if (line.startsWith("nbdfuse")) {
+      attached.complete(Path.of(line.substring(line.indexOf("socket=") + "socket=".length())));
+      return ScriptedCommands.success("");
+    }
+    if (line.startsWith("losetup --find")) {
+      assertThat(attached.join()).exists();
+      return ScriptedCommands.success("/dev/loop7\n");
+    }
+    if (line.matches("blkid .*/dev/loop7")) {
+      return ScriptedCommands.success("DEVNAME=/dev/loop7\nTYPE=ext4\n\n");
+    }
+    if (line.matches("losetup .*|.*-volume")) {
+      return ScriptedCommands.success("");
+    }
     if (line.contains("find ./note")) {
       return ScriptedCommands.success("./note\0f\0\0");
     }
@@ -126,8 +142,15 @@ class EverydayTest {
   }
 
   @Test
-  void filesOfAPoolThatNobodyServesSayWhatToDo() {
-    lumeo.fails(13, "run 'lumeo up' with its folder", "snapshot restore photos@latest --file note");
+  void oneFileComesBackFromAPoolThatNobodyServes() {
+    assertThat(lumeo.ok("snapshot restore photos@latest --file note"))
+        .contains("copied to /var/admin/restored-monday/note");
+    assertThat(attached.join().getParent()).doesNotExist();
+    assertThat(lumeo.ok("volume list --dir " + pool)).doesNotContain("verify");
+  }
+
+  @Test
+  void pruningWithoutAPolicySaysWhatToDo() {
     lumeo.fails(3, "make one with 'lumeo policy add'", "snapshot prune --yes");
   }
 

@@ -45,7 +45,9 @@ public final class DirectoryPool extends ForwardingSystem {
       Path state,
       InstantSource clock,
       RandomGenerator random) {
-    this(directory, new PoolSystem(name, files(directory), host, state, clock, random));
+    this(
+        directory,
+        new PoolSystem(name, files(directory), new ServingInspector(host), state, clock, random));
   }
 
   private DirectoryPool(Path directory, PoolSystem local) {
