@@ -281,13 +281,17 @@ public final class Lumeo {
       return "there is no command '%s' (%s)".formatted(word, hint.get());
     }
     return commands.isEmpty()
-        ? "'%s' is one word too many%s"
-            .formatted(
-                word,
-                word.endsWith(".yaml") && options(failure).contains("--config")
-                    ? " (did you mean '--config %s'?)".formatted(word)
-                    : "")
+        ? "'%s' is one word too many%s".formatted(word, forgottenOption(failure, word))
         : "there is no command '%s'%s".formatted(word, guess(word, commands));
+  }
+
+  private static String forgottenOption(UnmatchedArgumentException failure, String word) {
+    if (failure.getCommandLine().getCommandSpec().qualifiedName().endsWith("snapshot restore")) {
+      return " (did you mean '--file %s'?)".formatted(word);
+    }
+    return word.endsWith(".yaml") && options(failure).contains("--config")
+        ? " (did you mean '--config %s'?)".formatted(word)
+        : "";
   }
 
   private static Set<String> options(UnmatchedArgumentException failure) {

@@ -117,7 +117,8 @@ class CommandsTest {
     assertThat(ok("volume", "list").out())
         .startsWith("NAME  KIND     SIZE   MAPPED    FREES  COUNTED  ORIGIN  CREATED")
         .contains("v     volume  1 GiB  192 KiB  192 KiB  now      -       20");
-    assertThat(ok("volume", "resize", "v", "+1G").out()).isEqualTo("volume 'v' has 2 GiB now\n");
+    assertThat(ok("volume", "resize", "v", "+1G").out())
+        .startsWith("volume 'v' has 2 GiB now\na file system on it keeps its size");
     assertThat(ok("volume", "show", "v").out())
         .contains("size:            2 GiB (2147483648)")
         .contains("exclusive:       192 KiB (196608)")

@@ -596,6 +596,21 @@ final class PoolPlanner {
     if (tags.equals(volume.tags())) {
       return draft.note("the tags of '%s' are so already", volume.name());
     }
-    return draft.retag(volume, tags).expect("'%s' has %s", volume.name(), OwnTags.inWords(tags));
+    var name = volume.name();
+    if (change.add().size() + change.remove().size() == 1) {
+      var holder = OwnTags.holderIn(change.add());
+      if (holder.isPresent()) {
+        return draft
+            .relabel("hold '%s' for %s".formatted(name, holder.get()), volume, name, tags)
+            .expect("'%s' is held by %s", name, holder.get());
+      }
+      var former = OwnTags.holderIn(change.remove());
+      if (former.isPresent()) {
+        return draft
+            .relabel("release '%s' for %s".formatted(name, former.get()), volume, name, tags)
+            .expect("'%s' is released by %s", name, former.get());
+      }
+    }
+    return draft.retag(volume, tags).expect("'%s' has %s", name, OwnTags.inWords(tags));
   }
 }

@@ -67,11 +67,28 @@ record AdvisedCommand(Inventory inventory, String system) {
     if (template == null) {
       throw notAdvised(change);
     }
-    var name = volume.map(inventory::nameOf).orElseGet(() -> inventory.nameOf(pool));
+    var name = volume.map(this::nameOf).orElseGet(() -> inventory.nameOf(pool));
     return template
         .replace("{noun}", volume.filter(Volume::isSnapshot).isPresent() ? "snapshot" : "volume")
         .replace("{name}", new Address(system, name).quoted())
         .replace("{value}", value);
+  }
+
+  /// What is in the trash goes by its former name, unless something else there answers to it too.
+  private String nameOf(Volume volume) {
+    var name = inventory.nameOf(volume);
+    var former = OwnTags.trashedNameIn(volume.tags());
+    if (former.isEmpty()) {
+      return name;
+    }
+    long namesakes =
+        inventory.volumes().stream()
+            .filter(NameResolver::isTrashed)
+            .filter(other ->
+                other.name().equals(former.get())
+                    || OwnTags.trashedNameIn(other.tags()).equals(former))
+            .count();
+    return namesakes == 1 ? name.substring(0, name.lastIndexOf('/') + 1) + former.get() : name;
   }
 
   private static IllegalArgumentException notAdvised(Change change) {

@@ -124,6 +124,11 @@ public final class OwnTags {
     return valueOf(HOLD, tags).isPresent();
   }
 
+  /// Who holds it; the first, if several do.
+  public static Optional<String> holderIn(Collection<String> tags) {
+    return valueOf(HOLD, tags);
+  }
+
   /// The tag that says which volume a copy is of.
   ///
   /// @param volume as its system names it: `vg0/home`

@@ -92,6 +92,21 @@ class AdvisorTest {
         "lumeo trash purge vg/b");
   }
 
+  @Test
+  void theTrashIsPurgedByTheFormerNameUnlessThatIsAmbiguous() {
+    var junk = new TreeSet<>(Set.of(OwnTags.trash("junk")));
+    var first = thin("trashed-1", null, 1).withTags(junk);
+    var second = thin("trashed-2", null, 2).withTags(junk);
+    assertThat(purgeOfFirst(List.of(first))).isEqualTo("lumeo trash purge vg/junk");
+    assertThat(purgeOfFirst(List.of(first, second))).isEqualTo("lumeo trash purge vg/trashed-1");
+  }
+
+  private static String purgeOfFirst(List<Volume> volumes) {
+    var inventory =
+        new Inventory("here", Instant.EPOCH, List.of(GROUP, THIN), volumes, List.of(), List.of());
+    return new AdvisedCommand(inventory, "").of(new Change.Delete(volumes.getFirst().uuid()));
+  }
+
   private static Volume thin(String name, @Nullable String origin, int second) {
     return new Volume(
         name,

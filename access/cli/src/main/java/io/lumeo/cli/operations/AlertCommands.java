@@ -7,6 +7,8 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer.Column;
+import io.lumeo.configuration.Configuration;
+import io.lumeo.state.StateException;
 import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.time.Duration;
@@ -76,6 +78,14 @@ record AlertCommands(OperationsSession session) {
     try (var database = state.get()) {
       var firing =
           new OnDemandMonitoring(configuration, database, List.of()).standing(session.now());
+      var changed = firing.stream().map(one -> one.alert().changedAt()).max(Instant::compareTo);
+      if (changed.isPresent() && !isAgentRunning(configuration)) {
+        session
+            .console()
+            .warn(
+                "no agent runs, so these alerts are from its last run and last changed at %s; 'lumeo doctor' looks now"
+                    .formatted(changed.get().truncatedTo(ChronoUnit.SECONDS)));
+      }
       var lines = firing.stream().map(Line::of).toList();
       var printer = session.printer(options);
       printer.document(
@@ -84,6 +94,14 @@ record AlertCommands(OperationsSession session) {
             printer.table(lines, COLUMNS);
             lines.forEach(line -> printer.steps(line.title() + ":", line.next()));
           });
+    }
+  }
+
+  private boolean isAgentRunning(Configuration configuration) throws IOException {
+    try {
+      return session.environment().agentOf(configuration).isPresent();
+    } catch (StateException _) {
+      return true; // the state was just read, so this means an agent on another machine has it
     }
   }
 

@@ -4,7 +4,11 @@ import io.lumeo.agent.AdmissionCheck;
 import io.lumeo.agent.ChangeService;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.SpaceCounts;
+import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.agent.watch.OverProvisioningGuard;
+import io.lumeo.alerts.Rules;
+import io.lumeo.alerts.Status;
+import io.lumeo.alerts.StatusBoard;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.pools.MountGuard;
@@ -14,11 +18,15 @@ import io.lumeo.state.StateException;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// A storage system that a command line names. Where a configuration covers it, changes made by
 /// hand obey its limits and go into its audit record.
@@ -27,6 +35,7 @@ import java.util.Optional;
 /// @param name what messages call it: its SYSTEM, else its folder, else its configured name
 /// @param reader only for inventories: for a pool's folder no configuration was read to make it
 /// @param state the state folder of `reader`, which may be another user's
+/// @param known the configuration, if it was read to find the system
 /// @param loader reads the configuration, which takes a YAML parser and a folder that is trusted
 public record LocatedSystem(
     ProcessEnvironment environment,
@@ -34,6 +43,7 @@ public record LocatedSystem(
     String name,
     StorageSystem reader,
     Path state,
+    Optional<Configuration> known,
     Loader loader)
     implements StorageSystems.Target {
   /// Makes the system ready for changes.
@@ -104,6 +114,22 @@ public record LocatedSystem(
       throw new StorageFailure.Refused(
           "what the agent has measured cannot be read: %s".formatted(e.getMessage()));
     }
+  }
+
+  /// Lists must be fast, so no configuration is read for this: without one, the defaults apply.
+  @Override
+  public @Nullable String usageLevel(Pool pool) {
+    if (!pool.isThin()) {
+      return null;
+    }
+    var rules = known.map(OnDemandMonitoring::rules).orElseGet(Rules::defaults);
+    var board = new StatusBoard(rules, List.of());
+    var level = board.poolData().status(pool.data().ratio());
+    var metadata = pool.metadata();
+    if (metadata != null) {
+      level = level.or(board.poolMetadata().status(metadata.ratio()));
+    }
+    return level.compareTo(Status.of(pool.health())) > 0 ? Records.word(level) : null;
   }
 
   @Override

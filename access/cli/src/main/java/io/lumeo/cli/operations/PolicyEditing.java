@@ -177,25 +177,32 @@ record PolicyEditing(OperationsSession session, EditOptions options) {
     var version =
         new ConfigurationActivation(session.environment(), file.written())
             .replace(editor.sources(), sources, options.reason.isEmpty() ? what : options.reason);
-    session.printer(options).done(sentence(id, configuration), new Changed(id, version.number()));
+    session
+        .printer(options)
+        .done(sentence(verb, id, configuration), new Changed(id, version.number()));
     return ExitCode.OK.code();
   }
 
-  private String sentence(String id, Configuration configuration)
+  private String sentence(String verb, String id, Configuration configuration)
       throws StorageFailure, IOException {
     if (!configuration.policyIds().contains(id)) {
       return "policy '%s' is removed; %s".formatted(id, leftBehind(id));
     }
     var terms = ResolvedPolicy.of(configuration.policy(id));
+    var schedule = terms.settings().timetable().schedule().replaceFirst("^@", "");
+    var keeps = String.join(", ", PolicyWords.keeps(terms));
     if (!terms.settings().enabled()) {
-      return "policy '%s' is paused: it takes and deletes no snapshots".formatted(id);
+      return verb.equals("change")
+          ? "policy '%s' is changed and stays paused; once resumed it takes snapshots %s and keeps %s"
+              .formatted(id, schedule, keeps)
+          : "policy '%s' is paused: it takes and deletes no snapshots".formatted(id);
     }
     var next = NextRun.of(id, terms.timetable(), session.now(), 1).getFirst().due();
     return "policy '%s' takes snapshots %s and keeps %s; %s"
         .formatted(
             id,
-            terms.settings().timetable().schedule().replaceFirst("^@", ""),
-            String.join(", ", PolicyWords.keeps(terms)),
+            schedule,
+            keeps,
             session.environment().agentOf(configuration).isPresent()
                 ? "the next at " + next.truncatedTo(ChronoUnit.SECONDS)
                 : "it begins when 'lumeo up', 'lumeo serve' or 'lumeo agent' runs");

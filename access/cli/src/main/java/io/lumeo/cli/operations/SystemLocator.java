@@ -167,7 +167,13 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
     // The name of an ssh host without a configuration is not one that can be typed.
     var name = prefix.isEmpty() ? options.host().orElse(system.setup().name()) : prefix;
     return new LocatedSystem(
-        environment, prefix, name, system.setup().system(), state, () -> system);
+        environment,
+        prefix,
+        name,
+        system.setup().system(),
+        state,
+        system.configuration(),
+        () -> system);
   }
 
   /// Equal for two names of the same storage.
@@ -192,7 +198,13 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
     var reader = systems.setup(ConfiguredHosts.inFolder(LOCAL, folder), state, false).system();
     var name = prefix.isEmpty() ? Address.systemOf(folder) : prefix;
     return new LocatedSystem(
-        environment, prefix, name, reader, state, () -> configured(folder, systems));
+        environment,
+        prefix,
+        name,
+        reader,
+        state,
+        Optional.empty(),
+        () -> configured(folder, systems));
   }
 
   private Configured configured(Path folder, ConfiguredHosts systems)

@@ -4,10 +4,17 @@ import io.lumeo.block.StorageException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /// Runs external programs.
 class Tools {
+  /// The exit codes of a program that SIGINT or SIGTERM has ended.
+  private static final Set<Integer> INTERRUPTED = Set.of(130, 143);
+
   /// How a program ended.
   record Outcome(int exitCode, String output) {}
 
@@ -18,7 +25,11 @@ class Tools {
     var process = start(debianPackage, new ProcessBuilder(command).redirectErrorStream(true));
     process.getOutputStream().close();
     var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    return new Outcome(await(process), output.strip());
+    int exitCode = await(process);
+    if (INTERRUPTED.contains(exitCode)) {
+      throw new InterruptedIOException("interrupted");
+    }
+    return new Outcome(exitCode, output.strip());
   }
 
   /// Runs a program that has to succeed.
@@ -36,10 +47,22 @@ class Tools {
     try {
       return builder.start();
     } catch (IOException e) {
+      var program = builder.command().getFirst();
+      if (isInstalled(program)) {
+        // Ctrl-C also ends the JDK's helper process that starts programs.
+        throw new IOException(
+            "%s was interrupted or could not start (%s); run the command again"
+                .formatted(program, e.getMessage()),
+            e);
+      }
       throw new StorageException.Unsupported(
-          "%s cannot be run; install the package %s"
-              .formatted(builder.command().getFirst(), debianPackage));
+          "%s cannot be run; install the package %s".formatted(program, debianPackage));
     }
+  }
+
+  private static boolean isInstalled(String program) {
+    return Stream.of(System.getenv().getOrDefault("PATH", "").split(":", -1))
+        .anyMatch(folder -> Files.isExecutable(Path.of(folder).resolve(program)));
   }
 
   private static int await(Process process) throws InterruptedIOException {

@@ -2,6 +2,7 @@ package io.lumeo.cli.storage;
 
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
+import io.lumeo.cli.storage.StorageSystems.Target;
 import io.lumeo.storage.Health;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Pool;
@@ -9,12 +10,15 @@ import io.lumeo.storage.Records;
 import io.lumeo.storage.Volume;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// A pool as `list` and `show` print it.
 ///
 /// @param address by which commands find it
 /// @param kind what its system calls it
+/// @param state its health, as its system reports it
+/// @param status the same, or `warning` or `critical` where its usage is worse than that
 /// @param volumeCount like `snapshotCount` without what is in the trash
 /// @param overProvisioning the sizes of all that it holds, over its own
 
@@ -23,6 +27,7 @@ public record PoolRow(
     String address,
     String kind,
     Health.State state,
+    String status,
     long dataSizeBytes,
     long dataUsedBytes,
     long dataFreeBytes,
@@ -36,7 +41,7 @@ public record PoolRow(
   static final List<Column<PoolRow>> COLUMNS =
       List.of(
           Column.text("NAME", PoolRow::address),
-          Column.text("STATE", row -> Records.word(row.state())),
+          Column.text("STATE", PoolRow::status),
           Column.number("SIZE", row -> Size.human(row.dataSizeBytes())),
           Column.number("USED", row -> Size.human(row.dataUsedBytes())),
           Column.number("DATA%", row -> percent(row.dataUsedBytes(), row.dataSizeBytes())),
@@ -49,7 +54,7 @@ public record PoolRow(
           Column.text("KIND", PoolRow::kind).ifWide(),
           Column.text("UUID", PoolRow::uuid).ifWide());
 
-  static PoolRow of(NameResolver names, Pool pool) {
+  static PoolRow of(Target target, NameResolver names, Pool pool) {
     var all =
         names.inventory().volumes().stream().filter(one -> one.pool().equals(pool.uuid())).toList();
     var live = all.stream().filter(one -> !NameResolver.isTrashed(one)).toList();
@@ -61,6 +66,7 @@ public record PoolRow(
         names.address(pool).toString(),
         pool.traits().label(),
         pool.health().state(),
+        Objects.requireNonNullElse(target.usageLevel(pool), Records.word(pool.health().state())),
         data.sizeBytes(),
         data.usedBytes(),
         data.freeBytes(),

@@ -6,11 +6,13 @@ import io.lumeo.agent.SpaceCounts;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// Finds the storage systems that a command line names. The shared commands know systems only
 /// through this.
@@ -39,6 +41,9 @@ public interface StorageSystems {
     StorageSystem reader();
 
     Writable writable() throws StorageFailure, IOException;
+
+    /// `warning` or `critical` if a pool's usage makes it worse than its health says, else null.
+    @Nullable String usageLevel(Pool pool);
 
     /// The last counts of the pool of that uuid.
     SpaceCounts counts(String pool);

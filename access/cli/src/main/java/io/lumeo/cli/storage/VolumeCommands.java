@@ -289,11 +289,18 @@ final class VolumeCommands {
   private static Request resizing(Volume volume, long bytes, boolean volumeOnly, boolean noShrink) {
     var fileSystem = volumeOnly ? Change.WithFileSystem.LEAVE : Change.WithFileSystem.GROW_IF_SEEN;
     var later = volume.open() ? "; who has it open sees that when it is opened anew" : "";
-    return Request.of(
-            bytes < volume.sizeBytes() && !noShrink
-                ? new Change.ShrinkVolume(volume.uuid(), bytes)
-                : new Change.ExtendVolume(volume.uuid(), bytes, fileSystem))
-        .saying("volume '%s' has %s now%s".formatted(volume.name(), Size.human(bytes), later));
+    var request =
+        Request.of(
+                bytes < volume.sizeBytes() && !noShrink
+                    ? new Change.ShrinkVolume(volume.uuid(), bytes)
+                    : new Change.ExtendVolume(volume.uuid(), bytes, fileSystem))
+            .saying("volume '%s' has %s now%s".formatted(volume.name(), Size.human(bytes), later));
+    var data = volume.data();
+    boolean mayHideFileSystem = volume.fileSystem() == null && data != null && data.usedBytes() > 0;
+    return bytes > volume.sizeBytes() && !volumeOnly && mayHideFileSystem
+        ? request.hinting(
+            "a file system on it keeps its size; grow that too, with resize2fs or xfs_growfs")
+        : request;
   }
 
   @Command(
@@ -307,7 +314,22 @@ final class VolumeCommands {
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
       throws StorageFailure, IOException {
     return session.request(
-        options, address, names -> options.request(names, volume(names, address)));
+        options, address, names -> options.request(names, toDelete(names, address, options)));
+  }
+
+  private static Volume toDelete(NameResolver names, Address address, DeleteOptions options)
+      throws StorageFailure, IOException {
+    try {
+      return volume(names, address);
+    } catch (StorageFailure.NotFound failure) {
+      if (!names.isVolumeOrSnapshot(address.path())) {
+        throw failure;
+      }
+      var words = new ArrayList<>(List.of("lumeo", "snapshot", "delete", address.toString()));
+      words.addAll(options.words());
+      throw new StorageFailure.NotFound(
+          "%s; delete it with: %s".formatted(failure.getMessage(), PlanText.command(words)));
+    }
   }
 
   @Command(

@@ -264,7 +264,7 @@ final class VolumeListing {
   }
 
   private List<String> shown(List<String> tags) {
-    return options.output().isDetailed() ? tags : OwnTags.forPeople(tags);
+    return options.output().isForPeople() ? OwnTags.forPeople(tags) : tags;
   }
 
   private static @Nullable String size(@Nullable Long bytes) {

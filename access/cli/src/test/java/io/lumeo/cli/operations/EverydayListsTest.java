@@ -2,7 +2,13 @@ package io.lumeo.cli.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.alerts.AlertSettings;
+import io.lumeo.alerts.Alerting;
+import io.lumeo.alerts.ChannelContext;
+import io.lumeo.alerts.Metric;
+import io.lumeo.alerts.Rules;
 import io.lumeo.cli.lvm.HostFixture;
+import io.lumeo.state.Database;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
@@ -10,6 +16,9 @@ import java.lang.foreign.Arena;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,7 +65,8 @@ class EverydayListsTest {
     var addresses = list.lines().skip(1).map(line -> line.split(" ", 2)[0]).toList();
     assertThat(addresses).contains("photos", "local:vg/home", "images:base");
     assertThat(list).doesNotContain("lumeo.managed");
-    assertThat(lumeo.ok("volume list -o wide")).contains("lumeo.managed");
+    assertThat(lumeo.ok("volume list -o wide")).doesNotContain("lumeo.managed");
+    assertThat(lumeo.ok("volume list -o json")).contains("lumeo.managed");
     for (var address : addresses) {
       assertThat(lumeo.ok("volume list " + address)).hasLineCount(2).contains(address);
     }
@@ -90,5 +100,60 @@ class EverydayListsTest {
     lumeo.fails(15, "run: lumeo up", "volume export photos");
     lumeo.ok("lvm volume deactivate vg/home");
     lumeo.fails(15, "lumeo lvm volume activate local:vg/home", "volume export local:vg/home");
+  }
+
+  @Test
+  void aPoolThatIsNearlyFullIsNotCalledOk() throws IOException {
+    assertThat(lumeo.ok("pool list")).containsPattern("\npool +ok ");
+    write(840);
+    assertThat(lumeo.ok("status")).containsPattern("\npool +warning ");
+    write(940);
+    assertThat(lumeo.ok("df")).containsPattern("\npool +critical ");
+    assertThat(lumeo.fields("pool show"))
+        .containsEntry("state", "ok")
+        .containsEntry("status", "critical");
+  }
+
+  @Test
+  void nearMissesNameWhatWasMeant() {
+    lumeo.fails(3, "not a volume; delete it with: lumeo snapshot delete monday", "rm monday");
+    lumeo.fails(2, "did you mean '--file note'?", "snapshot restore photos@monday note");
+  }
+
+  @Test
+  void growingAWrittenVolumeRemindsOfItsFileSystem() {
+    assertThat(lumeo.ok("volume grow photos +1G")).contains("has 2 GiB now", "grow that too");
+    assertThat(lumeo.ok("volume grow images:base +1G")).doesNotContain("grow that too");
+  }
+
+  @Test
+  void alertsThatNoAgentKeepsCurrentSaySo() throws IOException {
+    var command = "alerts list --config " + folder.resolve("lumeo.yaml");
+    var settings =
+        new AlertSettings(
+            Rules.defaults(),
+            List.of(),
+            new AlertSettings.Routes(List.of(), Map.of()),
+            Duration.ofHours(4),
+            Duration.ZERO);
+    var context =
+        new ChannelContext(
+            _ -> {
+              throw new AssertionError();
+            },
+            (_, _, _) -> {
+              throw new AssertionError();
+            },
+            () -> HostFixture.NOW);
+    var labels = Map.of("host", "images", "vg", "vg", "pool", "", "lv", "full");
+    Files.createDirectories(folder.resolve("state"));
+    try (var database = Database.open(folder.resolve("state/state.db"))) {
+      new Alerting(database, new Alerting.Setup(settings, List.of(), Map.of()), context, _ -> {})
+          .look(List.of(Metric.SNAPSHOT_COW_USED_RATIO.of(labels, 0.95)), _ -> Optional.empty());
+      assertThat(lumeo.ok(command)).contains("95 %");
+    }
+    var stopped = lumeo.run(command.split(" ", -1));
+    assertThat(stopped.out()).contains("95 %");
+    assertThat(stopped.err()).hasLineCount(1).contains("no agent runs", HostFixture.NOW.toString());
   }
 }

@@ -222,13 +222,14 @@ class OwnPoolTest {
   @Test
   void aHeldSnapshotIsDeletedOnlyOnceItIsReleased() throws IOException {
     lumeo.ok("snapshot create web monday --dir " + pool);
-    lumeo.ok("snapshot hold images:monday --by anna");
+    assertThat(lumeo.ok("snapshot hold images:monday --by anna"))
+        .contains("'monday' is held by anna");
     for (var how : List.of("--yes", "--dry-run")) {
       lumeo.fails(4, "monday is held by anna", "snapshot delete monday --dir " + pool + " " + how);
     }
     lumeo.fails(4, "monday is held by anna", "pool message delete 2 --yes --dir " + pool);
     assertThat(lumeo.ok("snapshot release images:monday --by anna"))
-        .contains("'monday' has no tags");
+        .contains("'monday' is released by anna");
     lumeo.ok("snapshot delete monday --yes --dir " + pool);
     lumeo.fails(3, "monday on images is in the trash", "snapshot hold images:monday --by anna");
   }

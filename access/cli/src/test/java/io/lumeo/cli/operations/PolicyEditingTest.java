@@ -39,6 +39,8 @@ class PolicyEditingTest {
     lumeo.ok("policy run photos");
     lumeo.ok("policy pause photos");
     assertThat(lumeo.ok("policy list")).containsPattern("photos .* paused");
+    assertThat(lumeo.ok("policy set photos --keep 9"))
+        .contains("is changed and stays paused", "the last 9");
     lumeo.ok("policy resume photos");
     assertThat(lumeo.ok("policy set photos --daily --keep 7")).contains("daily", "the last 7");
     lumeo.fails(2, "schedule", "policy set photos --schedule often");
