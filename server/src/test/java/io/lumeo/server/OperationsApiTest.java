@@ -468,7 +468,8 @@ class OperationsApiTest {
                 lines.add("closed"); // as the test does in the end
               }
             });
-    WholeCommand.run("volume", "create", "told", "1M", "--dir", directory).expectSuccess();
+    var created = LumeoInProcess.run("volume create told 1M --dir DIR", directory);
+    assertThat(created.exitCode()).as(created.output()).isZero();
     one("POST", "/reports", "{}", 201);
     one("PUT", "/configuration", configurationWith("# " + Instant.now() + "\n"), 200);
 
