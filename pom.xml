@@ -21,6 +21,7 @@
     <module>engine/block</module>
     <module>manage/commands</module>
     <module>manage/storage</module>
+    <module>cluster/protocol</module>
     <module>quality/testing</module>
     <module>engine/persistent-data</module>
     <module>engine/thin</module>
@@ -38,12 +39,21 @@
     <module>manage/operations/agent</module>
     <module>manage/operations/tuning</module>
     <module>access/nbd</module>
+    <module>cluster/metadata</module>
+    <module>cluster/master</module>
+    <module>cluster/store</module>
+    <module>cluster/datanode</module>
+    <module>cluster/gateway</module>
+    <module>cluster/network</module>
+    <module>cluster/consensus</module>
+    <module>cluster/driver</module>
     <module>access/accounts</module>
     <module>access/oidc</module>
     <module>access/rest</module>
     <module>access/cli</module>
     <module>access/console</module>
     <module>server</module>
+    <module>quality/simulation</module>
     <module>quality/compatibility</module>
     <module>quality/analysis</module>
     <module>quality/architecture</module>
@@ -70,6 +80,8 @@
     <angus-mail.version>2.0.5</angus-mail.version>
     <password4j.version>1.8.4</password4j.version>
     <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
+    <ratis.version>3.3.0</ratis.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
 
     <!-- Tests -->
     <junit.version>6.1.3</junit.version>
@@ -375,6 +387,51 @@
       <dependency>
         <groupId>io.lumeo</groupId>
         <artifactId>console</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>protocol</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>metadata</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>master</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>store</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>datanode</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>gateway</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>network</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>consensus</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>driver</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -93,6 +93,7 @@
         <configuration>
           <compileSourceRoots>
             <root>${project.basedir}/../../access</root>
+            <root>${project.basedir}/../../cluster</root>
             <root>${project.basedir}/../../engine</root>
             <root>${project.basedir}/../../manage</root>
             <root>${project.basedir}/../../quality</root>

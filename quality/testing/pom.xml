@@ -28,6 +28,10 @@
       <artifactId>storage</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>protocol</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>compile</scope>

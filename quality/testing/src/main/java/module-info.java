@@ -4,6 +4,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.lumeo.testing {
   requires transitive io.lumeo.block;
+  requires transitive io.lumeo.cluster.protocol;
   requires transitive io.lumeo.commands;
   requires transitive io.lumeo.storage;
   requires static transitive org.jspecify;

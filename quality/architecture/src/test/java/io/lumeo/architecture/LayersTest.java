@@ -69,6 +69,23 @@ class LayersTest {
               entry("tuning", Set.of("storage", "commands", "lvm", "forecasts")),
               entry("nbd", Set.of("block")),
               entry("pools", Set.of("storage", "thin", "block")),
+              entry("cluster.protocol", Set.of("storage", "block")),
+              entry("cluster.metadata", Set.of("cluster.protocol", "storage", "block")),
+              entry(
+                  "cluster.master",
+                  Set.of("cluster.metadata", "cluster.protocol", "storage", "block")),
+              entry("cluster.store", Set.of("thin", "cluster.protocol", "storage", "block")),
+              entry(
+                  "cluster.datanode",
+                  Set.of("cluster.store", "cluster.protocol", "storage", "block")),
+              entry("cluster.gateway", Set.of("nbd", "cluster.protocol", "storage", "block")),
+              entry("cluster.network", Set.of("cluster.protocol", "storage", "block")),
+              entry(
+                  "cluster.consensus",
+                  Set.of("cluster.network", "cluster.protocol", "storage", "block")),
+              entry(
+                  "cluster.driver",
+                  Set.of("cluster.network", "nbd", "cluster.protocol", "storage", "block")),
               entry("accounts", Set.of("state", "block")),
               entry("oidc", Set.of()),
               entry(
@@ -161,7 +178,7 @@ class LayersTest {
                       "nbd",
                       "thin",
                       "block")),
-              entry("testing", Set.of("block", "commands", "storage")),
+              entry("testing", Set.of("block", "cluster.protocol", "commands", "storage")),
               entry(
                   "benchmarks",
                   Set.of(

@@ -62,7 +62,7 @@ class EveryCommandIsDocumentedIT {
   @Test
   void everyCommandInAMessageExists() throws IOException {
     var commands = commands();
-    for (var parent : List.of("engine", "manage", "access", "server")) {
+    for (var parent : List.of("engine", "manage", "cluster", "access", "server")) {
       for (var source : texts(ROOT.resolve(parent), "main.*\\.java")) {
         checkCalls(commands, ADVICE.matcher(source));
       }

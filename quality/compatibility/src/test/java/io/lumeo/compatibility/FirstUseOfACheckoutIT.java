@@ -41,7 +41,7 @@ class FirstUseOfACheckoutIT {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
   private static final Path BUILT = ROOT.resolve("server/target/lumeo");
   private static final List<String> FOLDERS =
-      List.of("engine", "manage", "access", "server", "quality");
+      List.of("engine", "manage", "cluster", "access", "server", "quality");
 
   private static final Pattern ARTIFACT =
       Pattern.compile("</parent>\\s*<artifactId>([a-z-]+)</artifactId>");

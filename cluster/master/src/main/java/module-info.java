@@ -1,0 +1,11 @@
+import org.jspecify.annotations.NullMarked;
+
+/// What the leading master does: leases, generations, failure detection, repair and garbage
+/// collection.
+@NullMarked
+module io.lumeo.cluster.master {
+  requires transitive io.lumeo.cluster.metadata;
+  requires static transitive org.jspecify;
+
+  exports io.lumeo.cluster.master;
+}

@@ -1,0 +1,114 @@
+package io.lumeo.cluster.metadata;
+
+import io.lumeo.cluster.protocol.DatanodeStatus;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.VolumeChange;
+import java.time.Instant;
+import java.util.List;
+
+/// A decision for [ClusterState]. Each that is applied gets the next number of one counter. Leaders
+/// propose on what they saw earlier, so every command names what it relies on, and is refused, with
+/// nothing changed, if that has changed. In a command with a list of extents each stands by itself.
+public sealed interface Command {
+  // Volumes and space
+
+  /// A change that needs the content of a volume is refused with `BUSY` while an extent of it is
+  /// not closed or has a pending generation; one that replaces it, while it has a lease.
+  ///
+  /// @param id a repeat of a recent one succeeds and changes nothing
+  record ChangeVolumes(String id, VolumeChange change, Instant at) implements Command {}
+
+  /// The space scan: flips extents between thin and thick, computes shared and unique sizes, and
+  /// forgets extents that nothing refers to.
+  record Scan() implements Command {}
+
+  // Nodes
+
+  /// Registers a datanode, or takes its report.
+  ///
+  /// @param seenDecision the last decision that was applied before the report was asked for
+  /// @param replicas those that changed
+  record Report(DatanodeStatus status, long seenDecision, List<Usage> replicas)
+      implements Command {}
+
+  /// What a replica holds, and which provisioning it has obeyed.
+  record Usage(long pid, int heldBlocks, boolean thin, long provisioned) {}
+
+  record SetLiveness(String node, boolean up) implements Command {}
+
+  record SetMode(String node, NodeMode mode) implements Command {}
+
+  /// Refused while it holds the only current replica of an extent, or a current one of an open
+  /// extent.
+  record RemoveNode(String node) implements Command {}
+
+  record SetRepair(boolean rebalancing, long bytesPerSecond) implements Command {}
+
+  record AddToken(String secretHash, Peer.Role role, Instant expires) implements Command {}
+
+  /// Spends a token; the same node and key may repeat that.
+  record SpendToken(String secretHash, Peer node, String keyHash, Instant at) implements Command {}
+
+  // Leases
+
+  /// Refused while the volume has a lease, or an extent that is not closed. The epoch is the
+  /// decision.
+  record GrantLease(
+      String volume, String gateway, String address, long incarnation, long attachment)
+      implements Command {}
+
+  /// Ends a lease: its open extents are to be recovered, and its pending generations are void.
+  record EndLease(String volume, long epoch) implements Command {}
+
+  // Generations
+
+  /// Reserves a generation, the decision, for a slot's extent, which is placed if it has no
+  /// replicas yet. For a shared slot it reserves one for a child instead, which it makes on the
+  /// parent's current replicas unless one is being made; the slot is not changed yet. Answers with
+  /// the pid.
+  record BeginOpen(String volume, long epoch, int slot) implements Command {}
+
+  /// Makes the pending generation the extent's own, with these current replicas, and the extent
+  /// open; a child takes its parent's slot.
+  ///
+  /// @param current not empty; of the current replicas, or the located ones if it was never opened
+  record CommitOpen(
+      String volume, long epoch, int slot, long pid, long generation, List<String> current)
+      implements Command {}
+
+  /// Closes the extents that are open under this lease in these generations, with none pending.
+  record CloseExtents(String volume, long epoch, List<Long> pids, List<Long> generations)
+      implements Command {}
+
+  /// Reserves a generation, the decision, for those of these extents that are recovering.
+  record BeginRecovery(List<Long> pids) implements Command {}
+
+  /// Closes recovering extents whose pending generation this is.
+  record CommitRecovery(long generation, List<Recovered> extents) implements Command {}
+
+  /// The outcome of a recovery.
+  ///
+  /// @param current not empty; of the current replicas
+  record Recovered(long pid, List<String> current) {}
+
+  // Repair
+
+  /// Makes a datanode that is not current a place of the extent, if it is not one yet. The decision
+  /// is what its syncs carry.
+  record AddReplica(long pid, String node) implements Command {}
+
+  /// Makes a located replica current. Refused unless the extent is closed, with none pending, and
+  /// still of `version`.
+  record ReplicaSynced(long pid, long version, String node) implements Command {}
+
+  /// Takes a datanode from an extent's replicas. Refused if the extent is not of `version`, or if
+  /// the replica is current and the last such, or current and the extent is not closed or has one
+  /// pending.
+  ///
+  /// @param keepPlace whether it is only struck from the current ones, to be synced again
+  record DropReplica(long pid, long version, String node, boolean keepPlace) implements Command {}
+
+  /// Several commands in one entry, each applied and answered by itself.
+  record Batch(List<Command> commands) implements Command {}
+}

@@ -1,0 +1,10 @@
+import org.jspecify.annotations.NullMarked;
+
+/// The masters' state machine: volumes, extents, leases, placement and space, as a pure function.
+@NullMarked
+module io.lumeo.cluster.metadata {
+  requires transitive io.lumeo.cluster.protocol;
+  requires static transitive org.jspecify;
+
+  exports io.lumeo.cluster.metadata;
+}

@@ -1,0 +1,10 @@
+import org.jspecify.annotations.NullMarked;
+
+/// Requests over TLS, the cluster's certificates, and the event loop of a real process.
+@NullMarked
+module io.lumeo.cluster.network {
+  requires transitive io.lumeo.cluster.protocol;
+  requires static transitive org.jspecify;
+
+  exports io.lumeo.cluster.network;
+}

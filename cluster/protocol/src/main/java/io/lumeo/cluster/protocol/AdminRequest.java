@@ -1,0 +1,70 @@
+package io.lumeo.cluster.protocol;
+
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// What commands, the server and the console ask of the masters. Any master answers a question; one
+/// that cannot confirm that it leads does so only if asked with `stale`, and marks its answer.
+public sealed interface AdminRequest<R extends Record> extends Request<R> {
+  /// Makes a change, and first drains the volumes whose content it needs.
+  ///
+  /// @param id unique, so that a repeat changes nothing and succeeds
+  record Submit(String id, VolumeChange change) implements AdminRequest<Done> {}
+
+  /// A page of volumes and snapshots, ascending by uuid.
+  record ListVolumes(@Nullable String after, int limit, boolean stale)
+      implements AdminRequest<Volumes> {}
+
+  record Volumes(List<VolumeInfo> volumes, boolean stale) {}
+
+  /// A page of the extents of a volume.
+  record ListExtents(String volume, int first, int limit) implements AdminRequest<Extents> {}
+
+  record Extents(List<ExtentInfo> extents) {}
+
+  /// @param located the datanodes that must hold a replica
+  record ExtentInfo(
+      Slot slot,
+      long origin,
+      boolean thin,
+      boolean written,
+      boolean open,
+      int referrers,
+      long costBytes,
+      List<String> located) {}
+
+  /// What a volume costs and why, and what a snapshot, a clone, a deletion or a lost disk would
+  /// change.
+  record Explain(String volume) implements AdminRequest<Explanation> {}
+
+  /// What a change would do to space; fails as its [Submit] would.
+  record Preview(VolumeChange change) implements AdminRequest<Explanation.Effect> {}
+
+  record Status(boolean stale) implements AdminRequest<ClusterStatus> {}
+
+  /// Runs the space scan now, after fetching the datanodes' reports.
+  record Scan() implements AdminRequest<Done> {}
+
+  record SetMode(String node, NodeMode mode) implements AdminRequest<Done> {}
+
+  /// Forgets a datanode or gateway. Refused while it holds the only current replica of anything.
+  record RemoveNode(String node) implements AdminRequest<Done> {}
+
+  /// Starts or stops moving replicas until the datanodes are evenly full.
+  record Rebalance(boolean running) implements AdminRequest<Done> {}
+
+  /// @param bytesPerSecond of repair, per receiving datanode; 0 for no limit
+  record LimitRepair(long bytesPerSecond) implements AdminRequest<Done> {}
+
+  record AddMaster(ReplicatedLog.Member member) implements AdminRequest<Done> {}
+
+  /// Refused if the others would be left without a majority that answers.
+  record RemoveMaster(String node) implements AdminRequest<Done> {}
+
+  /// Makes a one-time token with which one node of this role joins.
+  ///
+  /// @param secretHash the SHA-256 of its secret, in hex
+  record AddToken(String secretHash, Peer.Role role, Duration validFor)
+      implements AdminRequest<Done> {}
+}

@@ -1,0 +1,66 @@
+package io.lumeo.cluster.protocol;
+
+import java.util.List;
+
+/// The state of a cluster for people. Sizes are bytes, over all replicas.
+///
+/// @param stale whether it comes from a master that could not confirm that it leads
+/// @param attention what needs an operator, the most urgent first, each with what to do
+public record ClusterStatus(
+    String uuid,
+    boolean stale,
+    ReplicatedLog.Status masters,
+    List<Datanode> datanodes,
+    List<Gateway> gateways,
+    Space space,
+    Healing healing,
+    List<String> attention) {
+  /// @param safeToStop whether every extent has a current replica on another datanode that is up
+  /// @param remainingExtents of a decommission, those still to be moved
+  public record Datanode(
+      DatanodeStatus status,
+      boolean up,
+      NodeMode mode,
+      Space space,
+      int extents,
+      boolean safeToStop,
+      int remainingExtents) {}
+
+  /// @param uri what clients connect to, with `{name}` in place of a volume's name
+  public record Gateway(
+      String node, String address, String host, String uri, boolean up, int volumes) {}
+
+  /// @param validBytes the capacity of the disks that work
+  /// @param allocatedBytes thick extents, reported thin use, and thin extents not yet reported
+  /// @param promisedBytes admitted for extents that the next scan turns thick
+  /// @param usedBytes what the disks really hold
+  /// @param reserveBytes what placement keeps free for repair and copy-on-write
+  public record Space(
+      long validBytes,
+      long failedBytes,
+      long allocatedBytes,
+      long promisedBytes,
+      long thinUsedBytes,
+      long usedBytes,
+      long reserveBytes) {}
+
+  /// @param degraded extents with fewer current replicas up than wanted
+  /// @param unavailable extents with none
+  /// @param mendedReplicas damaged replicas that this leader has mended
+  /// @param waiting why repair, decommission or rebalance wait, if they do
+  public record Healing(
+      int extents,
+      int degraded,
+      int unavailable,
+      int damaged,
+      long mendedReplicas,
+      boolean rebalancing,
+      long bytesPerSecond,
+      List<Copy> copies,
+      List<Wait> waiting) {}
+
+  public record Copy(
+      long pid, String target, String purpose, long copiedBytes, long remainingBytes) {}
+
+  public record Wait(int extents, String reason) {}
+}

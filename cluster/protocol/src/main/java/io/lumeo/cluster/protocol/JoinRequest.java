@@ -1,0 +1,16 @@
+package io.lumeo.cluster.protocol;
+
+import org.jspecify.annotations.Nullable;
+
+/// How a node gets its certificate from a master. Keys are X.509 `SubjectPublicKeyInfo` in Base64.
+public sealed interface JoinRequest extends Request<JoinRequest.Issued> {
+  /// Spends a token. A repeat with the same node and key succeeds.
+  record Join(String secret, Peer node, String publicKey) implements JoinRequest {}
+
+  /// Asks for a new certificate for the sender.
+  record Reissue(String publicKey) implements JoinRequest {}
+
+  /// @param certificate in PEM
+  /// @param authorityKey for a master, which issues certificates too: the authority's key in PEM
+  record Issued(String certificate, @Nullable String authorityKey) {}
+}

@@ -1,0 +1,65 @@
+package io.lumeo.cluster.protocol;
+
+import java.util.List;
+
+/// What datanodes and gateways ask of the leading master. All are idempotent. Those with a lease
+/// fail with `LEASE_LOST` if it has ended.
+public sealed interface MasterRequest<R extends Record> extends Request<R> {
+  record Heartbeat(DatanodeStatus status) implements MasterRequest<Members> {}
+
+  /// @param masters their addresses
+  record Members(List<String> masters) {}
+
+  /// A gateway's heartbeat, which renews its leases. Answered only by a master that has confirmed,
+  /// after the request arrived, that it leads.
+  record Renew(GatewayStatus status, List<Lease> leases) implements MasterRequest<Renewed> {}
+
+  /// @param incarnation new at each start
+  /// @param uri what clients connect to, with `{name}` in place of a volume's name
+  record GatewayStatus(String node, String address, String host, long incarnation, String uri) {}
+
+  /// @param leases those that are renewed; the others are lost
+  /// @param down the datanodes that are declared down
+  /// @param throttled the datanodes whose performance tier asks writers to slow down
+  record Renewed(
+      List<Attachment> leases, List<String> masters, List<String> down, List<String> throttled) {}
+
+  /// Takes the lease of a volume. Fails with `BUSY` while another gateway's lease lasts, or the
+  /// extents that one left open are being recovered. None is open when a lease is granted.
+  ///
+  /// A snapshot never changes, so any number may read it: its lease has epoch 0 and needs no
+  /// renewal.
+  ///
+  /// @param volume a name or uuid
+  /// @param attachment tells a repeat from a later attachment by the same process: it rises
+  record Acquire(GatewayStatus gateway, String volume, long attachment)
+      implements MasterRequest<Attachment> {}
+
+  record Attachment(Lease lease, String name, long sizeBytes, boolean readOnly, boolean pinned) {}
+
+  /// Gives a lease back. Extents that are still open are recovered.
+  record Release(Lease lease) implements MasterRequest<Done> {}
+
+  /// Rows of a volume's table from `first` on.
+  record ReadTable(Lease lease, int first, int limit) implements MasterRequest<Table> {}
+
+  record Table(List<Slot> slots) {}
+
+  /// Opens the extent of a slot for writing, in a new generation; a shared one is replaced by a
+  /// child first. Each current replica in the reply has a session that awaits sequence 1.
+  ///
+  /// If the extent is open, the gateway has stopped its session because replicas failed or
+  /// restarted. Those in `failed` are struck, unless no other can be prepared, and the gateway
+  /// sends its unflushed changes again.
+  ///
+  /// @param seenGeneration the last generation of this slot that the gateway has written in or read
+  ///   of in its table. If the extent is open in a later one, this is a repeat, and gets that one.
+  record Open(Lease lease, int slot, long seenGeneration, List<String> failed)
+      implements MasterRequest<Slot> {}
+
+  /// Closes extents whose changes every current replica has flushed. One that is in another
+  /// generation by now is left as it is. The gateway writes no more in these generations.
+  record Close(Lease lease, List<OpenExtent> extents) implements MasterRequest<Done> {}
+
+  record OpenExtent(long pid, long generation) {}
+}
