@@ -23,6 +23,8 @@ public sealed interface AdminRequest<R extends Record> extends Request<R> {
 
   record Extents(List<ExtentInfo> extents) {}
 
+  /// An extent of a volume.
+  ///
   /// @param located the datanodes that must hold a replica
   record ExtentInfo(
       Slot slot,
@@ -54,6 +56,8 @@ public sealed interface AdminRequest<R extends Record> extends Request<R> {
   /// Starts or stops moving replicas until the datanodes are evenly full.
   record Rebalance(boolean running) implements AdminRequest<Done> {}
 
+  /// Limits the speed of repair.
+  ///
   /// @param bytesPerSecond of repair, per receiving datanode; 0 for no limit
   record LimitRepair(long bytesPerSecond) implements AdminRequest<Done> {}
 

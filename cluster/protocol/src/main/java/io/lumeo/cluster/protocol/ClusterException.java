@@ -47,6 +47,8 @@ public final class ClusterException extends IOException {
     this(code, message, null);
   }
 
+  /// Creates one with a hint.
+  ///
   /// @param leader with `NOT_LEADER`, the address of the master that is believed to lead
   public ClusterException(Code code, String message, @Nullable String leader) {
     super(message);

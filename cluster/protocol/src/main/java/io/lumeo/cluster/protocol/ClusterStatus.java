@@ -15,6 +15,8 @@ public record ClusterStatus(
     Space space,
     Healing healing,
     List<String> attention) {
+  /// A datanode.
+  ///
   /// @param safeToStop whether every extent has a current replica on another datanode that is up
   /// @param remainingExtents of a decommission, those still to be moved
   public record Datanode(
@@ -26,10 +28,14 @@ public record ClusterStatus(
       boolean safeToStop,
       int remainingExtents) {}
 
+  /// A gateway.
+  ///
   /// @param uri what clients connect to, with `{name}` in place of a volume's name
   public record Gateway(
       String node, String address, String host, String uri, boolean up, int volumes) {}
 
+  /// The space of a datanode or of all.
+  ///
   /// @param validBytes the capacity of the disks that work
   /// @param allocatedBytes thick extents, reported thin use, and thin extents not yet reported
   /// @param promisedBytes admitted for extents that the next scan turns thick
@@ -44,6 +50,8 @@ public record ClusterStatus(
       long usedBytes,
       long reserveBytes) {}
 
+  /// What is being healed.
+  ///
   /// @param degraded extents with fewer current replicas up than wanted
   /// @param unavailable extents with none
   /// @param mendedReplicas damaged replicas that this leader has mended

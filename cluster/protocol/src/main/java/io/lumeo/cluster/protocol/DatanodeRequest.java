@@ -34,6 +34,8 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
     long offset();
   }
 
+  /// Writes bytes.
+  ///
   /// @param flush whether to do what a [Flush] of this sequence does before answering
   record Write(
       long pid, long generation, long sequence, long offset, MemorySegment data, boolean flush)
@@ -65,6 +67,8 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   record Difference(long pid, long generation, long otherPid, long otherGeneration)
       implements DatanodeRequest<Blocks> {}
 
+  /// A set of blocks.
+  ///
   /// @param words as `BitSet.toLongArray` gives them
   record Blocks(List<Long> words) {
     public static Blocks of(BitSet blocks) {
@@ -82,6 +86,8 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   /// durable, and then durably stores a new generation. Idempotent; a repeat leaves the session be.
   record Prepare(List<Preparation> extents) implements DatanodeRequest<Prepared> {}
 
+  /// The new generation of one replica.
+  ///
   /// @param base the replica must be complete and of at least this generation; 0 for an extent that
   ///   was never opened, which is made if it is not here
   /// @param origin with base 0, the extent that it is made a child of, or 0 for an empty one
@@ -106,9 +112,13 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
     REPLAY
   }
 
+  /// The reply to a [Prepare].
+  ///
   /// @param extents in the order of the request
   record Prepared(List<PrepareResult> extents) {}
 
+  /// The outcome for one replica.
+  ///
   /// @param failure null if it is prepared
   /// @param position how far its last session came; null after a restart, a sync that changed it,
   ///   or a `REPLAY` session without a flush. Replicas at equal positions have equal content.
@@ -152,6 +162,8 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
     RECONCILE
   }
 
+  /// How far a sync is.
+  ///
   /// @param copiedBytes in this round
   record SyncProgress(boolean done, long copiedBytes, long remainingBytes) {}
 
@@ -172,9 +184,13 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   /// Reports on these replicas, whether they are here or not.
   record Inspect(List<Long> pids) implements DatanodeRequest<Reports> {}
 
+  /// Reports on replicas.
+  ///
   /// @param status at the moment of these reports
   record Reports(DatanodeStatus status, List<ReplicaReport> replicas) {}
 
+  /// The state of one replica.
+  ///
   /// @param provisioned the decision of the last [Provision] that it obeyed, or 0
   /// @param heldBlocks its blocks that no older extent on its disk shares
   record ReplicaReport(

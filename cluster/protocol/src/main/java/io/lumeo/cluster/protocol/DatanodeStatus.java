@@ -20,6 +20,8 @@ public record DatanodeStatus(
     long thinUsedBytes,
     List<Disk> disks,
     @Nullable Tier performance) {
+  /// A disk of the datanode.
+  ///
   /// @param failure why it was taken out, or null
   public record Disk(
       String name,

@@ -14,6 +14,8 @@ public record Explanation(
     Effect thickClone,
     Effect deletion,
     List<DiskLoss> diskLosses) {
+  /// The extents of one kind.
+  ///
   /// @param heldBlocks over all replicas
   public record Part(
       boolean thin, boolean shared, int extents, int replicas, long heldBlocks, long costBytes) {}

@@ -10,6 +10,8 @@ public sealed interface JoinRequest extends Request<JoinRequest.Issued> {
   /// Asks for a new certificate for the sender.
   record Reissue(String publicKey) implements JoinRequest {}
 
+  /// A new certificate.
+  ///
   /// @param certificate in PEM
   /// @param authorityKey for a master, which issues certificates too: the authority's key in PEM
   record Issued(String certificate, @Nullable String authorityKey) {}

@@ -14,6 +14,8 @@ public final class MasterClient {
   private List<String> addresses;
   private String leader;
 
+  /// Creates a client.
+  ///
   /// @param addresses of one or more masters
   public MasterClient(EventLoop loop, Network network, List<String> addresses) {
     this.loop = loop;

@@ -7,6 +7,8 @@ import java.util.List;
 public sealed interface MasterRequest<R extends Record> extends Request<R> {
   record Heartbeat(DatanodeStatus status) implements MasterRequest<Members> {}
 
+  /// The reply to a heartbeat.
+  ///
   /// @param masters their addresses
   record Members(List<String> masters) {}
 
@@ -14,10 +16,14 @@ public sealed interface MasterRequest<R extends Record> extends Request<R> {
   /// after the request arrived, that it leads.
   record Renew(GatewayStatus status, List<Lease> leases) implements MasterRequest<Renewed> {}
 
+  /// What a gateway tells of itself.
+  ///
   /// @param incarnation new at each start
   /// @param uri what clients connect to, with `{name}` in place of a volume's name
   record GatewayStatus(String node, String address, String host, long incarnation, String uri) {}
 
+  /// The reply to a renewal.
+  ///
   /// @param leases those that are renewed; the others are lost
   /// @param down the datanodes that are declared down
   /// @param throttled the datanodes whose performance tier asks writers to slow down

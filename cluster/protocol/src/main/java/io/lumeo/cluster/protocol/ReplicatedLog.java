@@ -29,10 +29,14 @@ public interface ReplicatedLog {
   /// Changes the members.
   CompletableFuture<Done> reconfigure(List<Member> members);
 
+  /// A master.
+  ///
   /// @param address where it takes requests
   /// @param raftAddress where it talks to other masters
   record Member(String node, String address, String raftAddress) {}
 
+  /// The group as one master sees it.
+  ///
   /// @param leader the node that is believed to lead, or null
   /// @param silent the members that the leader has not heard from lately; empty on a follower
   record Status(

@@ -36,6 +36,8 @@ public interface ExtentStore extends Closeable {
   /// Writing or punching a whole block mends it if it was damaged.
   void write(long pid, long offset, MemorySegment source) throws IOException;
 
+  /// Makes a range read as zeroes.
+  ///
   /// @param punch whether blocks that are wholly inside are given back
   void zero(long pid, long offset, long lengthBytes, boolean punch) throws IOException;
 
