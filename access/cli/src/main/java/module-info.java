@@ -23,12 +23,15 @@ module io.lumeo.cli {
   requires static transitive org.jspecify;
 
   exports io.lumeo.cli;
+  exports io.lumeo.cli.cluster;
   exports io.lumeo.cli.lvm;
   exports io.lumeo.cli.operations;
   exports io.lumeo.cli.pools;
   exports io.lumeo.cli.storage;
 
   opens io.lumeo.cli to
+      info.picocli;
+  opens io.lumeo.cli.cluster to
       info.picocli;
   opens io.lumeo.cli.lvm to
       info.picocli;

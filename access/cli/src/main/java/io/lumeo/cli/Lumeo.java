@@ -174,7 +174,7 @@ public final class Lumeo {
   /// The help lists first steps first, and one-time commands last.
   private static int place(Entry entry) {
     return switch (entry.name()) {
-      case "up" -> 0;
+      case "up", "cluster", "cluster up" -> 0;
       case COMPLETION -> 2;
       default -> 1;
     };

@@ -127,11 +127,22 @@ class LayersTest {
                       "nbd",
                       "block",
                       "storage")),
+              entry(
+                  "cli.cluster",
+                  Set.of(
+                      "cli",
+                      "cli.storage",
+                      "cluster.driver",
+                      "cluster.network",
+                      "cluster.protocol",
+                      "storage",
+                      "block")),
               entry("cli.lvm", Set.of("cli", "cli.storage", "storage")),
               entry(
                   "cli.operations",
                   Set.of(
                       "cli",
+                      "cli.cluster",
                       "cli.lvm",
                       "cli.pools",
                       "cli.storage",

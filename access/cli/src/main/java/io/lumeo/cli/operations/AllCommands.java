@@ -4,6 +4,7 @@ import io.lumeo.agent.Monitoring;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.StopSignal;
+import io.lumeo.cli.cluster.ClusterCommands;
 import io.lumeo.cli.lvm.LvmCommands;
 import io.lumeo.cli.pools.PoolVerbs;
 import io.lumeo.cli.storage.StorageCommands;
@@ -29,6 +30,7 @@ public final class AllCommands {
     return Stream.of(
             StorageCommands.entries(storage),
             PoolVerbs.entries(storage, new LocalPoolAudit(environment, console), console),
+            ClusterCommands.entries(storage),
             List.of(LvmCommands.entry(storage)),
             operations(session, monitoring))
         .flatMap(List::stream)
