@@ -16,7 +16,13 @@ public sealed interface AdminRequest<R extends Record> extends Request<R> {
   record ListVolumes(@Nullable String after, int limit, boolean stale)
       implements AdminRequest<Volumes> {}
 
-  record Volumes(List<VolumeInfo> volumes, boolean stale) {}
+  /// Those of these volumes and snapshots that exist.
+  record GetVolumes(List<String> uuids) implements AdminRequest<Volumes> {}
+
+  /// Volumes and snapshots at one moment.
+  ///
+  /// @param sequence how many [VolumeChange]s have been made so far; nothing else raises it
+  record Volumes(List<VolumeInfo> volumes, long sequence, boolean stale) {}
 
   /// A page of the extents of a volume.
   record ListExtents(String volume, int first, int limit) implements AdminRequest<Extents> {}
@@ -47,6 +53,10 @@ public sealed interface AdminRequest<R extends Record> extends Request<R> {
 
   /// Runs the space scan now, after fetching the datanodes' reports.
   record Scan() implements AdminRequest<Done> {}
+
+  /// Passes a [DatanodeRequest.Scrub] on to a datanode.
+  record ScrubNode(String node, boolean start)
+      implements AdminRequest<DatanodeRequest.ScrubProgress> {}
 
   record SetMode(String node, NodeMode mode) implements AdminRequest<Done> {}
 

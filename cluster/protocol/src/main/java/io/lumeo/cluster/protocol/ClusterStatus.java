@@ -9,6 +9,8 @@ import java.util.List;
 public record ClusterStatus(
     String uuid,
     boolean stale,
+    Geometry geometry,
+    Timings timings,
     ReplicatedLog.Status masters,
     List<Datanode> datanodes,
     List<Gateway> gateways,

@@ -19,7 +19,8 @@ public sealed interface MasterRequest<R extends Record> extends Request<R> {
   /// What a gateway tells of itself.
   ///
   /// @param incarnation new at each start
-  /// @param uri what clients connect to, with `{name}` in place of a volume's name
+  /// @param uri what clients connect to, with `{name}` in place of a volume's name. Empty for the
+  ///   private gateway of a command: it is not listed in the status, and `address` does not answer
   record GatewayStatus(String node, String address, String host, long incarnation, String uri) {}
 
   /// The reply to a renewal.

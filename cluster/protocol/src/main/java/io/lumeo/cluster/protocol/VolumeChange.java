@@ -53,6 +53,10 @@ public sealed interface VolumeChange {
   /// Deletes a volume that is not in use, or a snapshot, for good.
   record Delete(String volume) implements VolumeChange {}
 
+  /// Changes nothing, and fails with `STALE` unless the volume has exactly these tags. First in a
+  /// [Batch], it keeps a deletion from overtaking a hold or a restore from the trash.
+  record RequireTags(String volume, SortedSet<String> tags) implements VolumeChange {}
+
   /// Several changes: all of them, or none.
   record Batch(List<VolumeChange> changes) implements VolumeChange {}
 }
