@@ -37,6 +37,10 @@ public final class SimulatedLoop implements EventLoop {
     return dead;
   }
 
+  public boolean isPaused() {
+    return paused;
+  }
+
   /// As SIGSTOP: what becomes due waits for [#resume].
   public void pause() {
     paused = true;
