@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /// A simulated consensus group: one [ReplicatedLog] for each master, over one shared list of
 /// committed commands. It is not Raft, but takes every liberty that Raft may: a deposed leader
-/// believes for a while that it leads, proposals overtake one another, a failed one may be committed
-/// later, followers lag, and a member may be given a snapshot instead of the log.
+/// believes for a while that it leads, proposals overtake one another, a failed one may be
+/// committed later, followers lag, and a member may be given a snapshot instead of the log.
 ///
 /// A member dies and pauses with its loop, and is cut off where the network cuts its `address`. Not
 /// thread-safe.
@@ -136,7 +136,9 @@ public final class SimulatedLog {
   }
 
   private boolean canCommit(Participant participant) {
-    return participant.equals(leader) && participant.resigned != term && hasMajority(participant, members);
+    return participant.equals(leader)
+        && participant.resigned != term
+        && hasMajority(participant, members);
   }
 
   private boolean hasMajority(Participant participant, List<Member> group) {
@@ -313,7 +315,10 @@ public final class SimulatedLog {
         knownTerm = term;
         known = members;
         var offered = leader.saved;
-        if (offered != null && offered.index() > applied && results.isEmpty() && random.nextBoolean()) {
+        if (offered != null
+            && offered.index() > applied
+            && results.isEmpty()
+            && random.nextBoolean()) {
           load(offered);
         }
         applyUpTo(committed.size());
