@@ -80,6 +80,28 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
     }
   }
 
+  // From other datanodes
+
+  /// What a sync has to look at, under the conditions of a [#CLOSED] read.
+  ///
+  /// @param since from an earlier reply of this datanode, or null
+  record Survey(long pid, long generation, @Nullable Mark since)
+      implements DatanodeRequest<Surveyed> {}
+
+  /// The reply to a [Survey].
+  ///
+  /// @param changed the blocks that changed after `since`; null if that is not known
+  record Surveyed(Mark mark, Blocks mapped, @Nullable Blocks changed) {}
+
+  /// A moment in the life of one replica.
+  record Mark(long log, long tick) {}
+
+  /// Reads one block, under the conditions of a [#CLOSED] read.
+  ///
+  /// @param sha256 in hex, of what the sender has; if the block is the same, no bytes are sent
+  record Fetch(long pid, long generation, int block, @Nullable String sha256)
+      implements DatanodeRequest<Data> {}
+
   // From masters
 
   /// Fences replicas: ends their sessions and syncs, waits for what is under way, makes the content
