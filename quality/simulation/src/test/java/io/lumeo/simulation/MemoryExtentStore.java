@@ -14,7 +14,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /// An [ExtentStore] in memory that does the worst that its contract allows: it loses and tears what
-/// was not flushed, rots, fills up and fails. Only pages that were written take memory. Thread-safe.
+/// was not flushed, rots, fills up and fails. Only pages that were written take memory.
+/// Thread-safe.
 final class MemoryExtentStore implements ExtentStore {
   /// Stands for a page whose checksum does not match.
   private static final byte[] DAMAGED = new byte[0];
@@ -241,7 +242,9 @@ final class MemoryExtentStore implements ExtentStore {
   public synchronized BitSet unsharedBlocks(long pid, long other) throws IOException {
     var unshared = mappedBlocks(other);
     var theirs = find(other).blocks;
-    find(pid).blocks.forEach((index, block) -> unshared.set(index, !block.equals(theirs.get(index))));
+    find(pid)
+        .blocks
+        .forEach((index, block) -> unshared.set(index, !block.equals(theirs.get(index))));
     return unshared;
   }
 
@@ -356,7 +359,8 @@ final class MemoryExtentStore implements ExtentStore {
 
   private byte @Nullable [] readablePage(Extent extent, long offset) throws IOException {
     var block = extent.blocks.get((int) (offset / geometry.blockBytes()));
-    var page = block == null ? null : block.pages[(int) (offset % geometry.blockBytes()) / pageBytes];
+    var page =
+        block == null ? null : block.pages[(int) (offset % geometry.blockBytes()) / pageBytes];
     if (isDamaged(page)) {
       throw new StorageException.Damaged("the checksum at byte " + offset + " does not match");
     }
