@@ -4,6 +4,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.lumeo.cluster.network {
   requires transitive io.lumeo.cluster.protocol;
+  requires org.bouncycastle.pkix;
+  requires org.bouncycastle.provider;
   requires static transitive org.jspecify;
 
   exports io.lumeo.cluster.network;

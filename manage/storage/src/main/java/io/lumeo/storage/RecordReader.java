@@ -118,7 +118,8 @@ record RecordReader(boolean stored, Class<?> typeArgument) {
           case String text -> parse(what, text, raw);
           case Number number -> number(number, raw);
           case Boolean truth when raw == boolean.class || raw == Boolean.class -> truth;
-          default -> null;
+          // What a transport has carried beside the JSON, such as bulk data.
+          default -> raw.isInstance(tree) ? tree : null;
         };
     if (value == null) {
       throw new InvalidJson("%s must be %s, not %s".formatted(what, wanted(type), kind(tree)));

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
+import java.lang.foreign.MemorySegment;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
@@ -41,6 +42,8 @@ public final class RecordSamples {
           Map.entry(Double.class, List.of(0.5)),
           Map.entry(Instant.class, List.of(Instant.parse("2026-03-01T12:00:00.5Z"))),
           Map.entry(Duration.class, List.of(Duration.ofMinutes(90))),
+          Map.entry(
+              MemorySegment.class, List.of(MemorySegment.ofArray(new byte[] {1, 2, 3}).asSlice(1))),
           Map.entry(Path.class, List.of(Path.of("/a/b"))));
 
   /// The records being generated: one that contains itself would have no end.

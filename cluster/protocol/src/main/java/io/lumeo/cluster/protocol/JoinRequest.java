@@ -2,7 +2,7 @@ package io.lumeo.cluster.protocol;
 
 import org.jspecify.annotations.Nullable;
 
-/// How a node gets its certificate from a master. Keys are X.509 `SubjectPublicKeyInfo` in Base64.
+/// How a node gets its certificate from a master. Keys are in PEM.
 public sealed interface JoinRequest extends Request<JoinRequest.Issued> {
   /// Spends a token. A repeat with the same node and key succeeds.
   record Join(String secret, Peer node, String publicKey) implements JoinRequest {}

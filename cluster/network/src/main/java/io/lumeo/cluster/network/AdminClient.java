@@ -1,0 +1,133 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.MasterClient;
+import io.lumeo.cluster.protocol.Request;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Supplier;
+
+/// A blocking client of the masters, for commands and the server. Its folder holds credentials and
+/// the file `masters`, with one address a line.
+///
+/// Thread-safe.
+public final class AdminClient implements AutoCloseable {
+  private static final String MASTERS = "masters";
+  private static final Duration ATTEMPT = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(15);
+
+  private final Credentials credentials;
+  private final List<String> masters;
+  private final CompletableFuture<Record> ended = new CompletableFuture<>();
+  private final Map<Object, CompletableFuture<?>> waiting = new ConcurrentHashMap<>();
+  private final SerialLoop loop = new SerialLoop("cluster-client", this::end);
+  private final TlsNetwork network;
+  private final MasterClient client;
+
+  private AdminClient(Credentials credentials, List<String> masters) {
+    this.credentials = credentials;
+    this.masters = masters;
+    this.network = new TlsNetwork(loop, credentials);
+    this.client = new MasterClient(loop, network, masters);
+  }
+
+  /// Reads the folder; connects at the first call. A certificate that is due is renewed in the
+  /// background.
+  public static AdminClient open(Path dir) throws IOException {
+    var credentials = Credentials.load(dir);
+    var masters =
+        new CredentialsFolder(dir)
+            .read(
+                MASTERS,
+                text -> text.lines().map(String::strip).filter(line -> !line.isEmpty()).toList());
+    if (masters.isEmpty()) {
+      throw new ClusterException(
+          ClusterException.Code.INVALID,
+          "%s names no master; write their addresses into it, one a line"
+              .formatted(dir.resolve(MASTERS)));
+    }
+    var opened = new AdminClient(credentials, masters);
+    CertificateRenewal.start(opened.loop, credentials, opened.client);
+    return opened;
+  }
+
+  /// Replaces the addresses of the masters in a folder.
+  public static void setMasters(Path dir, List<String> masters) throws IOException {
+    new CredentialsFolder(dir).write(MASTERS, String.join("\n", masters) + "\n");
+  }
+
+  public Credentials credentials() {
+    return credentials;
+  }
+
+  /// The addresses that the folder named.
+  public List<String> masters() {
+    return masters;
+  }
+
+  /// Asks until the leader answers, for at most about 15 s.
+  ///
+  /// @throws ClusterException what the leader answered; or `UNREACHABLE` or `NOT_LEADER`, and then
+  ///   a change may or may not have been made
+  /// @throws InterruptedIOException if the thread is interrupted
+  public <R extends Record> R call(AdminRequest<R> request) throws IOException {
+    return call(request, ATTEMPT, TIMEOUT);
+  }
+
+  /// The same with other timeouts.
+  ///
+  /// @param attempt how long to wait for one master
+  public <R extends Record> R call(AdminRequest<R> request, Duration attempt, Duration timeout)
+      throws IOException {
+    return await(() -> client.call(request, attempt, timeout));
+  }
+
+  /// Asks one node once, such as a datanode for its scrub.
+  public <R extends Record> R call(String address, Request<R> request, Duration timeout)
+      throws IOException {
+    return await(() -> network.call(address, request, timeout));
+  }
+
+  /// Ends the connections; calls that wait fail.
+  @Override
+  public void close() {
+    end(
+        new ClusterException(
+            ClusterException.Code.UNREACHABLE, "the client of the cluster was closed"));
+    loop.close();
+    network.close();
+  }
+
+  private <R extends Record> R await(Supplier<CompletableFuture<R>> call) throws IOException {
+    var result = new CompletableFuture<R>();
+    var key = new Object();
+    waiting.put(key, result);
+    try {
+      if (ended.isDone()) {
+        ended.get();
+      }
+      loop.execute(() -> loop.when(call.get(), result::complete, result::completeExceptionally));
+      return result.get();
+    } catch (ExecutionException e) {
+      throw ClusterException.of(e);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while waiting for the cluster");
+    } finally {
+      waiting.remove(key);
+    }
+  }
+
+  private void end(Throwable why) {
+    ended.completeExceptionally(why);
+    waiting.values().forEach(result -> result.completeExceptionally(why));
+  }
+}

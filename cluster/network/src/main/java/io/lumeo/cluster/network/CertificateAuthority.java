@@ -1,0 +1,97 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.JoinRequest;
+import io.lumeo.cluster.protocol.Peer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.UUID;
+import javax.security.auth.x500.X500Principal;
+
+/// The cluster's own certificate authority. Every master has its key, so any can issue.
+///
+/// Immutable.
+public final class CertificateAuthority {
+  /// Long enough for a cluster that was switched off for months to start again.
+  static final Duration NODE_VALIDITY = Duration.ofDays(365);
+
+  private static final Duration OWN_VALIDITY = Duration.ofDays(50 * 365);
+  private static final String NAME = "CN=LumeoFS authority,O=";
+
+  private final X509Certificate certificate;
+  private final PrivateKey key;
+
+  private CertificateAuthority(X509Certificate certificate, PrivateKey key) {
+    this.certificate = certificate;
+    this.key = key;
+  }
+
+  /// Makes the authority of a new cluster, and keeps it in `dir`.
+  ///
+  /// @throws ClusterException `ALREADY_EXISTS` if the folder has one
+  public static CertificateAuthority create(Path dir) throws IOException {
+    var folder = new CredentialsFolder(dir);
+    if (folder.has(CredentialsFolder.AUTHORITY)) {
+      throw new ClusterException(
+          ClusterException.Code.ALREADY_EXISTS,
+          "%s already belongs to a cluster; name an empty folder for a new one".formatted(dir));
+    }
+    try {
+      var keys = Pem.newKeyPair();
+      var signer =
+          new CertificateSigner(new X500Principal(NAME + UUID.randomUUID()), keys.getPrivate());
+      var certificate = signer.authority(keys.getPublic(), Instant.now(), OWN_VALIDITY);
+      folder.write(CredentialsFolder.AUTHORITY_KEY, Pem.of(keys.getPrivate()));
+      folder.write(CredentialsFolder.AUTHORITY, Pem.of(certificate));
+      return new CertificateAuthority(certificate, keys.getPrivate());
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this JDK cannot sign with P-256", e);
+    }
+  }
+
+  /// Reads it from the folder in which it was made, or from that of a master.
+  public static CertificateAuthority load(Path dir) throws IOException {
+    var folder = new CredentialsFolder(dir);
+    var certificate = folder.read(CredentialsFolder.AUTHORITY, Pem::certificate);
+    var key =
+        folder.read(
+            CredentialsFolder.AUTHORITY_KEY,
+            text -> Credentials.matching(Pem.privateKey(text), certificate));
+    return new CertificateAuthority(certificate, key);
+  }
+
+  /// The uuid of its cluster.
+  public String clusterUuid() {
+    return certificate.getSubjectX500Principal().getName().substring(NAME.length());
+  }
+
+  /// Writes new credentials for `node` into `dir`, in place of any that are there.
+  public Credentials enroll(Peer node, Path dir) throws IOException {
+    return enroll(node, dir, Instant.now());
+  }
+
+  Credentials enroll(Peer node, Path dir, Instant now) throws IOException {
+    try {
+      var keys = Pem.newKeyPair();
+      return Credentials.store(
+          dir, certificate, keys.getPrivate(), issue(node, keys.getPublic(), now));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this JDK cannot sign with P-256", e);
+    }
+  }
+
+  JoinRequest.Issued issue(Peer node, PublicKey publicKey, Instant now)
+      throws IOException, GeneralSecurityException {
+    Subject.check(node);
+    var signer = new CertificateSigner(certificate.getSubjectX500Principal(), key);
+    var issued = signer.node(new Subject(node, clusterUuid()), publicKey, now, NODE_VALIDITY);
+    return new JoinRequest.Issued(
+        Pem.of(issued), node.role() == Peer.Role.MASTER ? Pem.of(key) : null);
+  }
+}

@@ -1,0 +1,78 @@
+package io.lumeo.cluster.network;
+
+import java.io.IOException;
+import java.math.BigInteger;
+import java.security.GeneralSecurityException;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
+import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+
+/// Builds and signs X.509 certificates, for which the JDK has no API. The only class that uses
+/// Bouncy Castle, so that it is loaded only when a certificate is issued.
+record CertificateSigner(X500Principal issuer, PrivateKey key) {
+  /// Certificates begin this much earlier, for machines whose clocks are behind.
+  private static final Duration SKEW = Duration.ofDays(1);
+
+  X509Certificate authority(PublicKey publicKey, Instant now, Duration validity)
+      throws GeneralSecurityException, IOException {
+    return sign(
+        builder(issuer, publicKey, now, validity)
+            .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
+            .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign)));
+  }
+
+  X509Certificate node(Subject subject, PublicKey publicKey, Instant now, Duration validity)
+      throws GeneralSecurityException, IOException {
+    // A node is known by its subject, not by its address. The names are for libraries that want
+    // one.
+    GeneralName[] names = {
+      new GeneralName(GeneralName.dNSName, "lumeo"),
+      new GeneralName(GeneralName.dNSName, "localhost")
+    };
+    KeyPurposeId[] purposes = {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
+    return sign(
+        builder(subject.principal(), publicKey, now, validity)
+            .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
+            .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
+            .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes))
+            .addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names)));
+  }
+
+  private X509v3CertificateBuilder builder(
+      X500Principal subject, PublicKey publicKey, Instant now, Duration validity) {
+    var serial = new BigInteger(127, new SecureRandom()).setBit(126);
+    return new JcaX509v3CertificateBuilder(
+        issuer,
+        serial,
+        Date.from(now.minus(SKEW)),
+        Date.from(now.plus(validity)),
+        subject,
+        publicKey);
+  }
+
+  private X509Certificate sign(X509v3CertificateBuilder builder) throws GeneralSecurityException {
+    try {
+      var signer = new JcaContentSignerBuilder("SHA256withECDSA").build(key);
+      return new JcaX509CertificateConverter().getCertificate(builder.build(signer));
+    } catch (OperatorCreationException e) {
+      throw new GeneralSecurityException(e.getMessage(), e);
+    }
+  }
+}

@@ -1,0 +1,101 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.Sha256;
+import java.net.Socket;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertPathValidator;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.PKIXParameters;
+import java.security.cert.TrustAnchor;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Set;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.X509ExtendedTrustManager;
+
+/// The trust manager of a node: accepts what one authority has issued for certain roles. The
+/// authority is known by its fingerprint, which is all that a joining node has. Host names play no
+/// part, so a node may change its address.
+final class ClusterTrust extends X509ExtendedTrustManager {
+  private final String fingerprint;
+  private final List<Peer.Role> roles;
+  private final X509Certificate[] issuers;
+
+  /// @param roles none for all
+  /// @param issuers to name to clients
+  ClusterTrust(String fingerprint, Peer.Role[] roles, X509Certificate... issuers) {
+    this.fingerprint = fingerprint;
+    this.roles = List.of(roles);
+    this.issuers = issuers;
+  }
+
+  static String fingerprint(X509Certificate certificate) {
+    return Sha256.hex(Pem.bytes(certificate));
+  }
+
+  private void check(X509Certificate[] chain) throws CertificateException {
+    if (chain.length != 2 || !fingerprint(chain[1]).equals(fingerprint)) {
+      throw new CertificateException("its certificate is not of this cluster");
+    }
+    try {
+      var parameters = new PKIXParameters(Set.of(new TrustAnchor(chain[1], null)));
+      parameters.setRevocationEnabled(false);
+      var path = CertificateFactory.getInstance("X.509").generateCertPath(List.of(chain[0]));
+      CertPathValidator.getInstance("PKIX").validate(path, parameters);
+    } catch (GeneralSecurityException e) {
+      throw new CertificateException(
+          "its certificate, for %s to %s, is refused: %s; compare the clocks of both machines"
+              .formatted(
+                  chain[0].getNotBefore().toInstant(),
+                  chain[0].getNotAfter().toInstant(),
+                  e.getMessage()),
+          e);
+    }
+    var role = Subject.of(chain[0]).peer().role();
+    if (!roles.isEmpty() && !roles.contains(role)) {
+      throw new CertificateException("its certificate has the role " + Records.word(role));
+    }
+  }
+
+  @Override
+  public X509Certificate[] getAcceptedIssuers() {
+    return issuers.clone();
+  }
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
+    check(chain);
+  }
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
+      throws CertificateException {
+    check(chain);
+  }
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+      throws CertificateException {
+    check(chain);
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
+    check(chain);
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
+      throws CertificateException {
+    check(chain);
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+      throws CertificateException {
+    check(chain);
+  }
+}

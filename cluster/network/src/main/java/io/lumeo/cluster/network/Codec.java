@@ -1,0 +1,210 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Request;
+import io.lumeo.storage.InvalidJson;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.Records;
+import java.lang.foreign.MemorySegment;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Turns requests and replies into frames and back. The five messages of the data path are packed
+/// by hand. All others are JSON by [Records], with a `MemorySegment` as the frame's data.
+final class Codec {
+  private static final byte[] EMPTY = {};
+  private static final String REQUEST = "request";
+  private static final Map<String, Class<?>> REQUESTS =
+      Records.subtypes(Request.class).stream()
+          .collect(Collectors.toUnmodifiableMap(Codec::name, type -> type));
+
+  record Failure(ClusterException.Code code, String message, @Nullable String leader) {}
+
+  private Codec() {}
+
+  static Frame request(long id, Request<?> request) {
+    if (request instanceof DatanodeRequest.Write write) {
+      var body =
+          pack(
+              write.pid(),
+              write.generation(),
+              write.sequence(),
+              write.offset(),
+              write.flush() ? 1 : 0);
+      return new Frame(Frame.Kind.WRITE, id, body, write.data());
+    }
+    if (request instanceof DatanodeRequest.Flush flush) {
+      return new Frame(
+          Frame.Kind.FLUSH,
+          id,
+          pack(flush.pid(), flush.generation(), flush.sequence()),
+          Frame.NO_DATA);
+    }
+    if (request instanceof DatanodeRequest.Read read) {
+      var body =
+          pack(read.pid(), read.generation(), read.sequence(), read.offset(), read.lengthBytes());
+      return new Frame(Frame.Kind.READ, id, body, Frame.NO_DATA);
+    }
+    var fields = Records.fields((Record) request);
+    fields.put(REQUEST, name(request.getClass()));
+    return json(id, request.getClass(), fields);
+  }
+
+  /// Decodes a request.
+  ///
+  /// @throws ClusterException `INVALID`
+  static Request<?> request(Frame frame) throws ClusterException {
+    var body = ByteBuffer.wrap(frame.body());
+    try {
+      return switch (frame.kind()) {
+        case WRITE ->
+            new DatanodeRequest.Write(
+                body.getLong(),
+                body.getLong(),
+                body.getLong(),
+                body.getLong(),
+                frame.data(),
+                body.getLong() != 0);
+        case FLUSH -> new DatanodeRequest.Flush(body.getLong(), body.getLong(), body.getLong());
+        case READ ->
+            new DatanodeRequest.Read(
+                body.getLong(),
+                body.getLong(),
+                body.getLong(),
+                body.getLong(),
+                (int) body.getLong());
+        case JSON -> {
+          var fields = fields(frame);
+          var type = REQUESTS.get(String.valueOf(fields.remove(REQUEST)));
+          if (type == null) {
+            throw unreadable("this version does not know the request");
+          }
+          yield (Request<?>) bind(fields, frame, type);
+        }
+        case FAILURE, DONE, DATA -> throw unreadable("it is a reply");
+      };
+    } catch (BufferUnderflowException _) {
+      throw unreadable("it is too short");
+    }
+  }
+
+  static Frame reply(long id, Record reply) {
+    if (reply instanceof Done) {
+      return new Frame(Frame.Kind.DONE, id, EMPTY, Frame.NO_DATA);
+    }
+    if (reply instanceof DatanodeRequest.Data data) {
+      return new Frame(Frame.Kind.DATA, id, EMPTY, data.bytes());
+    }
+    return json(id, reply.getClass(), Records.fields(reply));
+  }
+
+  /// Decodes the reply to `request`.
+  ///
+  /// @throws ClusterException what the receiver failed with, or `INVALID`
+  static Record reply(Frame frame, Request<?> request) throws ClusterException {
+    var type = REPLIES.get(request.getClass());
+    Object reply =
+        switch (frame.kind()) {
+          case DONE -> Done.DONE;
+          case DATA -> new DatanodeRequest.Data(frame.data());
+          case JSON -> bind(fields(frame), frame, type);
+          case FAILURE -> {
+            var failure = (Failure) bind(fields(frame), frame, Failure.class);
+            throw new ClusterException(failure.code(), failure.message(), failure.leader());
+          }
+          case WRITE, FLUSH, READ -> throw unreadable("it is a request");
+        };
+    if (!type.isInstance(reply)) {
+      throw unreadable("it answers another kind of request");
+    }
+    return (Record) reply;
+  }
+
+  static Frame failure(long id, ClusterException failure) {
+    var body = new Failure(failure.code(), String.valueOf(failure.getMessage()), failure.leader());
+    return new Frame(Frame.Kind.FAILURE, id, Json.write(body), Frame.NO_DATA);
+  }
+
+  /// The `R` of a `Request<R>`.
+  static final ClassValue<Class<?>> REPLIES =
+      new ClassValue<>() {
+        @Override
+        protected Class<?> computeValue(Class<?> type) {
+          var parent = type.getGenericInterfaces()[0];
+          return parent instanceof ParameterizedType request
+              ? (Class<?>) request.getActualTypeArguments()[0]
+              : get((Class<?>) parent);
+        }
+      };
+
+  /// `DatanodeRequest.Prepare`
+  static String name(Class<?> request) {
+    return request.getNestHost().getSimpleName() + "." + request.getSimpleName();
+  }
+
+  private static byte[] pack(long... numbers) {
+    var body = ByteBuffer.allocate(numbers.length * Long.BYTES);
+    for (long number : numbers) {
+      body.putLong(number);
+    }
+    return body.array();
+  }
+
+  private static Frame json(long id, Class<?> type, Map<String, @Nullable Object> fields) {
+    var data =
+        dataComponent(type).map(name -> (MemorySegment) fields.remove(name)).orElse(Frame.NO_DATA);
+    return new Frame(Frame.Kind.JSON, id, Json.write(fields), data);
+  }
+
+  private static Map<Object, @Nullable Object> fields(Frame frame) throws ClusterException {
+    try {
+      if (Json.read(frame.body()) instanceof Map<?, ?> fields) {
+        return new LinkedHashMap<>(fields);
+      }
+      throw unreadable("it is no JSON object");
+    } catch (InvalidJson e) {
+      throw unreadable(e.getMessage());
+    }
+  }
+
+  private static Object bind(Map<Object, @Nullable Object> fields, Frame frame, Class<?> type)
+      throws ClusterException {
+    dataComponent(type).ifPresent(name -> fields.put(name, frame.data()));
+    try {
+      return Records.fromTree(fields, type);
+    } catch (InvalidJson e) {
+      throw unreadable(e.getMessage());
+    }
+  }
+
+  private static Optional<String> dataComponent(Class<?> type) {
+    return DATA_COMPONENTS.get(type);
+  }
+
+  private static final ClassValue<Optional<String>> DATA_COMPONENTS =
+      new ClassValue<>() {
+        @Override
+        protected Optional<String> computeValue(Class<?> type) {
+          return Arrays.stream(type.getRecordComponents())
+              .filter(component -> component.getType() == MemorySegment.class)
+              .map(RecordComponent::getName)
+              .findFirst();
+        }
+      };
+
+  private static ClusterException unreadable(@Nullable String why) {
+    return new ClusterException(
+        ClusterException.Code.INVALID,
+        "a message cannot be read: %s; check that both nodes run the same version".formatted(why));
+  }
+}

@@ -1,0 +1,136 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.Peer;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.ProtocolException;
+import java.security.GeneralSecurityException;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManager;
+
+/// An established TLS 1.3 connection that carries frames. One thread may read while another writes.
+final class Connection {
+  /// The largest frame: twice the largest request of NBD.
+  static final int MAX_FRAME_BYTES = 64 << 20;
+
+  /// The protocol and its version, agreed on by ALPN.
+  private static final String PROTOCOL = "lumeofs/1";
+
+  /// The largest frame from a peer without a certificate.
+  private static final int MAX_ANONYMOUS_BYTES = 4 << 10;
+
+  private static final int CONNECT_MILLIS = 2_000;
+  private static final int TLS_RECORD_BYTES = 16 << 10;
+
+  /// How long a peer may be silent before it has proved who it is.
+  static final int HANDSHAKE_MILLIS = 10_000;
+
+  private final BufferedSocket socket;
+  private final List<Certificate> chain;
+  private final Peer peer;
+  private final DataInputStream input;
+  private final OutputStream output;
+
+  private Connection(BufferedSocket socket, SSLSocket tls) throws IOException {
+    var parameters = tls.getSSLParameters();
+    parameters.setProtocols(new String[] {"TLSv1.3"});
+    parameters.setCipherSuites(new String[] {"TLS_AES_128_GCM_SHA256"});
+    parameters.setApplicationProtocols(new String[] {PROTOCOL});
+    // Not needed: a node that joins has no certificate yet.
+    parameters.setWantClientAuth(true);
+    tls.setSSLParameters(parameters);
+    socket.setTcpNoDelay(true);
+    socket.setSoTimeout(HANDSHAKE_MILLIS);
+    tls.startHandshake();
+    if (!PROTOCOL.equals(tls.getApplicationProtocol())) {
+      throw new ProtocolException("it does not speak " + PROTOCOL);
+    }
+    this.socket = socket;
+    this.chain = chain(tls);
+    this.peer =
+        chain.isEmpty()
+            ? new Peer(Peer.Role.ANONYMOUS, socket.getInetAddress().getHostAddress())
+            : peer(chain);
+    this.input = new DataInputStream(tls.getInputStream());
+    this.output = new BufferedOutputStream(tls.getOutputStream(), TLS_RECORD_BYTES);
+  }
+
+  /// The TLS of a node; without keys that of one that joins.
+  static SSLSocketFactory tls(TrustManager trust, KeyManager... keys) {
+    try {
+      var context = SSLContext.getInstance("TLSv1.3");
+      context.init(keys, new TrustManager[] {trust}, null);
+      return context.getSocketFactory();
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this JDK has no TLS 1.3", e);
+    }
+  }
+
+  /// Connects `socket`, which the caller aborts if this fails.
+  ///
+  /// @param address `host:port`
+  static Connection connect(BufferedSocket socket, String address, SSLSocketFactory tls)
+      throws IOException {
+    var remote = Addresses.resolve(address);
+    socket.connect(remote, CONNECT_MILLIS);
+    // No host name, so no session is resumed: each connection shows its certificate as it is now.
+    var connection = new Connection(socket, (SSLSocket) tls.createSocket(socket, null, -1, true));
+    socket.setSoTimeout(0);
+    return connection;
+  }
+
+  static Connection accept(BufferedSocket socket, SSLSocketFactory tls) throws IOException {
+    return new Connection(socket, (SSLSocket) tls.createSocket(socket, null, true));
+  }
+
+  Peer peer() {
+    return peer;
+  }
+
+  /// The certificate of the authority that vouches for the peer.
+  X509Certificate authority() {
+    return (X509Certificate) chain.getLast();
+  }
+
+  Frame read() throws IOException {
+    return Frame.read(input, chain.isEmpty() ? MAX_ANONYMOUS_BYTES : MAX_FRAME_BYTES);
+  }
+
+  /// Writes a frame, which may stay in a buffer until [#flush].
+  void write(Frame frame) throws IOException {
+    socket.cork();
+    frame.write(output);
+  }
+
+  void flush() throws IOException {
+    output.flush();
+    socket.uncork();
+  }
+
+  private static List<Certificate> chain(SSLSocket tls) {
+    try {
+      return List.of(tls.getSession().getPeerCertificates());
+    } catch (SSLPeerUnverifiedException _) {
+      return List.of();
+    }
+  }
+
+  private static Peer peer(List<Certificate> chain) throws SSLException {
+    try {
+      return Subject.of((X509Certificate) chain.getFirst()).peer();
+    } catch (CertificateException e) {
+      throw new SSLException(e);
+    }
+  }
+}

@@ -1,0 +1,133 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.JoinRequest;
+import io.lumeo.cluster.protocol.Peer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyException;
+import java.security.PrivateKey;
+import java.security.Signature;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import javax.net.ssl.X509ExtendedKeyManager;
+import javax.net.ssl.X509ExtendedTrustManager;
+
+/// A node's key and certificate, and the authority that it trusts.
+///
+/// Thread-safe. What it hands out follows renewals.
+public final class Credentials {
+  /// A certificate is renewed when this much of it is left: after a month.
+  private static final Duration RENEW_BEFORE = CertificateAuthority.NODE_VALIDITY.minusDays(30);
+
+  private final CredentialsFolder folder;
+  private final X509Certificate authority;
+  private final Subject subject;
+  private final NodeKeys keys;
+
+  private Credentials(CredentialsFolder folder, X509Certificate authority, String node)
+      throws GeneralSecurityException {
+    var certificate = Pem.certificate(node);
+    certificate.verify(authority.getPublicKey());
+    this.folder = folder;
+    this.authority = authority;
+    this.subject = Subject.of(certificate);
+    this.keys = new NodeKeys(matching(Pem.privateKey(node), certificate), certificate, authority);
+  }
+
+  /// Whether `dir` holds credentials.
+  public static boolean exist(Path dir) {
+    return new CredentialsFolder(dir).has(CredentialsFolder.NODE);
+  }
+
+  /// Reads them, and checks that key, certificate and authority belong together.
+  ///
+  /// @throws ClusterException `NOT_FOUND` or `DAMAGED`
+  public static Credentials load(Path dir) throws IOException {
+    var folder = new CredentialsFolder(dir);
+    var authority =
+        folder.read(
+            CredentialsFolder.AUTHORITY,
+            text -> {
+              var certificate = Pem.certificate(text);
+              certificate.verify(certificate.getPublicKey());
+              return certificate;
+            });
+    return folder.read(CredentialsFolder.NODE, text -> new Credentials(folder, authority, text));
+  }
+
+  /// The node's file comes last: with it the folder is complete.
+  static Credentials store(
+      Path dir, X509Certificate authority, PrivateKey key, JoinRequest.Issued issued)
+      throws IOException {
+    var folder = new CredentialsFolder(dir);
+    var node = Pem.of(key) + issued.certificate();
+    Credentials credentials;
+    try {
+      credentials = new Credentials(folder, authority, node);
+    } catch (GeneralSecurityException e) {
+      throw new ClusterException(
+          ClusterException.Code.INVALID,
+          "the certificate that a master has issued cannot be used: " + e.getMessage());
+    }
+    if (issued.authorityKey() != null) {
+      folder.write(CredentialsFolder.AUTHORITY_KEY, issued.authorityKey());
+    }
+    folder.write(CredentialsFolder.AUTHORITY, Pem.of(authority));
+    folder.write(CredentialsFolder.NODE, node);
+    return credentials;
+  }
+
+  /// Who this node is.
+  public Peer peer() {
+    return subject.peer();
+  }
+
+  public String clusterUuid() {
+    return subject.cluster();
+  }
+
+  /// When its certificate ends, unless it is renewed.
+  public Instant expires() {
+    return keys.certificate().getNotAfter().toInstant();
+  }
+
+  /// Presents the node's certificate, as client and as server.
+  public X509ExtendedKeyManager keyManager() {
+    return keys;
+  }
+
+  /// Accepts certificates of this cluster with one of these roles, or with any if none is named.
+  public X509ExtendedTrustManager trustManager(Peer.Role... roles) {
+    return new ClusterTrust(fingerprint(), roles, authority);
+  }
+
+  /// The SHA-256 of the authority's certificate, in hex.
+  String fingerprint() {
+    return ClusterTrust.fingerprint(authority);
+  }
+
+  boolean isDue(Instant now) {
+    return now.plus(RENEW_BEFORE).isAfter(expires());
+  }
+
+  /// Stores a new key and certificate, and uses them for new connections.
+  synchronized void renew(PrivateKey key, JoinRequest.Issued issued) throws IOException {
+    keys.replace(key, store(folder.path(), authority, key, issued).keys.certificate());
+  }
+
+  /// Returns `key` if it is that of `certificate`. A flipped bit in a key shows in no other way.
+  static PrivateKey matching(PrivateKey key, X509Certificate certificate)
+      throws GeneralSecurityException {
+    var signature = Signature.getInstance("SHA256withECDSA");
+    signature.initSign(key);
+    var signed = signature.sign();
+    signature.initVerify(certificate.getPublicKey());
+    if (!signature.verify(signed)) {
+      throw new KeyException("the key is not that of the certificate");
+    }
+    return key;
+  }
+}

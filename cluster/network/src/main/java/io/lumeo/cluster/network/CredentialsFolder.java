@@ -1,0 +1,65 @@
+package io.lumeo.cluster.network;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.lumeo.block.TrustedFolder;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.storage.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+
+/// The files in which a node keeps its certificate and keys. Each is replaced atomically.
+record CredentialsFolder(Path path) {
+  /// The authority's certificate.
+  static final String AUTHORITY = "authority.pem";
+
+  /// The authority's key, on masters.
+  static final String AUTHORITY_KEY = "authority.key";
+
+  /// The node's key and certificate: one file, so that a renewal is one rename.
+  static final String NODE = "node.pem";
+
+  /// The key pair of a join that has not ended.
+  static final String JOINING = "joining.pem";
+
+  private static final int MAX_BYTES = 64 << 10;
+
+  /// Parses a file.
+  interface Parser<T> {
+    T parse(String text) throws GeneralSecurityException;
+  }
+
+  boolean has(String name) {
+    return Files.exists(path.resolve(name));
+  }
+
+  <T> T read(String name, Parser<T> parser) throws IOException {
+    try (var folder = TrustedFolder.open(path)) {
+      return parser.parse(new String(folder.read(name, MAX_BYTES), US_ASCII));
+    } catch (NoSuchFileException _) {
+      throw new ClusterException(
+          ClusterException.Code.NOT_FOUND,
+          "%s is missing; join the cluster with a token from 'lumeo cluster token'"
+              .formatted(path.resolve(name)));
+    } catch (GeneralSecurityException e) {
+      throw new ClusterException(
+          ClusterException.Code.DAMAGED,
+          "%s cannot be used: %s; move the folder away and join the cluster again with a token from 'lumeo cluster token'"
+              .formatted(path.resolve(name), e.getMessage()));
+    }
+  }
+
+  void write(String name, String text) throws IOException {
+    try (var folder = TrustedFolder.make(path)) {
+      folder.requireOwn();
+      folder.write(
+          name,
+          text.getBytes(US_ASCII),
+          name.equals(AUTHORITY) ? TrustedFolder.READABLE : TrustedFolder.PRIVATE);
+    }
+    DurableFiles.forceName(path.resolve(name));
+  }
+}

@@ -1,0 +1,101 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.JoinRequest;
+import io.lumeo.cluster.protocol.Peer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.PrivateKey;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import javax.net.ssl.SSLSocketFactory;
+
+/// How a new node gets its credentials for a [JoinToken].
+public final class Enrollment {
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration PAUSE = Duration.ofMillis(200);
+
+  private Enrollment() {}
+
+  /// Asks the masters in turn for half a minute, and stores the credentials in `dir`. If it is
+  /// interrupted or fails, it can be repeated with the same token.
+  ///
+  /// @param masters their addresses, at least one
+  /// @throws ClusterException if the token is refused or no leader is reached
+  public static Credentials join(JoinToken token, Peer node, List<String> masters, Path dir)
+      throws IOException {
+    return join(token, node, masters, dir, PATIENCE);
+  }
+
+  static Credentials join(
+      JoinToken token, Peer node, List<String> masters, Path dir, Duration patience)
+      throws IOException {
+    Subject.check(node);
+    var tls =
+        Connection.tls(new ClusterTrust(token.fingerprint(), new Peer.Role[] {Peer.Role.MASTER}));
+    long deadline = System.nanoTime() + patience.toNanos();
+    var keys = keys(new CredentialsFolder(dir));
+    var request = new JoinRequest.Join(token.secret(), node, Pem.of(keys.getPublic()));
+    var untried = new ArrayDeque<>(masters);
+    while (true) {
+      var address = untried.remove();
+      untried.add(address);
+      try {
+        var credentials = ask(address, tls, request, keys.getPrivate(), dir);
+        Files.delete(dir.resolve(CredentialsFolder.JOINING));
+        return credentials;
+      } catch (ClusterException failure) {
+        boolean passes =
+            failure.code() == ClusterException.Code.UNREACHABLE
+                || failure.code() == ClusterException.Code.NOT_LEADER
+                || failure.code() == ClusterException.Code.BUSY;
+        if (!passes
+            || System.nanoTime() - deadline >= 0
+            || Thread.currentThread().isInterrupted()) {
+          throw failure;
+        }
+        if (failure.leader() != null && !untried.contains(failure.leader())) {
+          untried.addFirst(failure.leader());
+        }
+        LockSupport.parkNanos(PAUSE.toNanos());
+      }
+    }
+  }
+
+  /// The key is kept before it is sent: a spent token is good again only for the same key.
+  private static KeyPair keys(CredentialsFolder folder) throws IOException {
+    if (folder.has(CredentialsFolder.JOINING)) {
+      return folder.read(
+          CredentialsFolder.JOINING,
+          text -> new KeyPair(Pem.publicKey(text), Pem.privateKey(text)));
+    }
+    var keys = Pem.newKeyPair();
+    folder.write(CredentialsFolder.JOINING, Pem.of(keys.getPrivate()) + Pem.of(keys.getPublic()));
+    return keys;
+  }
+
+  private static Credentials ask(
+      String address, SSLSocketFactory tls, JoinRequest request, PrivateKey key, Path dir)
+      throws IOException {
+    Connection connection;
+    Frame reply;
+    try (var socket = new BufferedSocket()) {
+      connection = Connection.connect(socket, address, tls);
+      socket.setSoTimeout(Connection.HANDSHAKE_MILLIS);
+      connection.write(Codec.request(1, request));
+      connection.flush();
+      reply = connection.read();
+    } catch (IOException e) {
+      throw new ClusterException(
+          ClusterException.Code.UNREACHABLE,
+          "cannot join through %s: %s; check that it is a master of the cluster that the token is from"
+              .formatted(address, Client.reason(e)));
+    }
+    return Credentials.store(
+        dir, connection.authority(), key, (JoinRequest.Issued) Codec.reply(reply, request));
+  }
+}

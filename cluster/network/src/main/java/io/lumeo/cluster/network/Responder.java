@@ -1,0 +1,121 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.Service;
+import io.lumeo.storage.Records;
+import java.io.IOException;
+import java.net.SocketException;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/// The answering end of one connection. It stops reading while too much is unanswered or unsent, so
+/// a peer that reads nothing holds a bounded amount of memory and delays nobody else.
+final class Responder {
+  /// The bytes of requests and replies that a connection may have under way.
+  private static final int WINDOW_BYTES = Connection.MAX_FRAME_BYTES;
+
+  /// What a request counts as at least.
+  private static final int REQUEST_BYTES = 16 << 10;
+
+  private record Reply(Supplier<Frame> frame, int weight) {}
+
+  private final EventLoop loop;
+  private final Service service;
+  private final BufferedSocket socket;
+  private final Connection connection;
+  private final Semaphore window = new Semaphore(WINDOW_BYTES);
+  private final BlockingQueue<Reply> replies = new LinkedBlockingQueue<>();
+
+  Responder(EventLoop loop, Service service, BufferedSocket socket, Connection connection) {
+    this.loop = loop;
+    this.service = service;
+    this.socket = socket;
+    this.connection = connection;
+  }
+
+  /// Serves until the connection ends.
+  void run() throws IOException, InterruptedException {
+    var writer =
+        Thread.ofPlatform()
+            .daemon()
+            .name("to-" + socket.getRemoteSocketAddress())
+            .start(this::write);
+    try {
+      while (true) {
+        dispatch(connection.read());
+      }
+    } finally {
+      socket.abort();
+      writer.interrupt();
+    }
+  }
+
+  private void dispatch(Frame frame) throws IOException, InterruptedException {
+    long id = frame.id();
+    Request<?> request;
+    try {
+      request = authorized(Codec.request(frame));
+    } catch (ClusterException refusal) {
+      replies.add(new Reply(() -> Codec.failure(id, refusal), admit(0)));
+      return;
+    }
+    int weight =
+        admit(request instanceof DatanodeRequest.Read read ? read.lengthBytes() : frame.size());
+    loop.execute(() ->
+        loop.when(
+            service.handle(connection.peer(), request),
+            reply -> replies.add(new Reply(() -> Codec.reply(id, reply), weight)),
+            failure -> replies.add(new Reply(() -> Codec.failure(id, failure), weight))));
+  }
+
+  private Request<?> authorized(Request<?> request) throws ClusterException {
+    var peer = connection.peer();
+    if (!Roles.maySend(peer, request)) {
+      throw new ClusterException(
+          ClusterException.Code.DENIED,
+          "the certificate of %s '%s' does not allow %s; check that the node's id and role are those it joined with"
+              .formatted(Records.word(peer.role()), peer.id(), Codec.name(request.getClass())));
+    }
+    return request;
+  }
+
+  /// Waits for room in the window, and returns how much was taken. A stranger gets one request at a
+  /// time.
+  private int admit(long bytes) throws IOException, InterruptedException {
+    int weight =
+        connection.peer().role() == Peer.Role.ANONYMOUS
+            ? WINDOW_BYTES
+            : Math.clamp(bytes, REQUEST_BYTES, WINDOW_BYTES);
+    while (!window.tryAcquire(weight, 1, TimeUnit.SECONDS)) {
+      if (socket.isClosed()) {
+        throw new SocketException("the connection was closed");
+      }
+    }
+    return weight;
+  }
+
+  private void write() {
+    try {
+      while (true) {
+        var reply = replies.take();
+        connection.write(reply.frame().get());
+        window.release(reply.weight());
+        if (replies.isEmpty()) {
+          connection.flush();
+        }
+      }
+    } catch (IOException | InterruptedException _) {
+      // The reader then fails too, and reports it.
+      socket.abort();
+    } catch (RuntimeException | Error bug) {
+      loop.fatal(bug);
+    }
+  }
+}

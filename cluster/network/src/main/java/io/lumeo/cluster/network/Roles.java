@@ -1,0 +1,54 @@
+package io.lumeo.cluster.network;
+
+import static io.lumeo.cluster.protocol.Peer.Role.ADMIN;
+import static io.lumeo.cluster.protocol.Peer.Role.ANONYMOUS;
+import static io.lumeo.cluster.protocol.Peer.Role.DATANODE;
+import static io.lumeo.cluster.protocol.Peer.Role.GATEWAY;
+import static io.lumeo.cluster.protocol.Peer.Role.MASTER;
+
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.GatewayRequest;
+import io.lumeo.cluster.protocol.JoinRequest;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Request;
+
+/// Who may send which request, and who may answer it. An administrator may act as a gateway, to
+/// read snapshots and write copies.
+final class Roles {
+  private Roles() {}
+
+  static boolean maySend(Peer from, Request<?> request) {
+    var role = from.role();
+    boolean gateway = role == GATEWAY || role == ADMIN;
+    return switch (request) {
+      case DatanodeRequest.Mutation _, DatanodeRequest.Flush _ -> gateway;
+      case DatanodeRequest.Prepare _,
+          DatanodeRequest.Sync _,
+          DatanodeRequest.Delete _,
+          DatanodeRequest.Provision _,
+          GatewayRequest<?> _ ->
+          role == MASTER;
+      case DatanodeRequest<?> _, JoinRequest.Reissue _ -> role != ANONYMOUS;
+      case MasterRequest.Heartbeat beat -> from.equals(new Peer(DATANODE, beat.status().node()));
+      case MasterRequest.Renew renew -> isGateway(from, renew.status());
+      case MasterRequest.Acquire acquire -> isGateway(from, acquire.gateway());
+      case MasterRequest<?> _, AdminRequest.ListVolumes _ -> gateway;
+      case AdminRequest<?> _ -> role == ADMIN || role == MASTER;
+      case JoinRequest.Join _ -> true;
+    };
+  }
+
+  static boolean mayAnswer(Peer.Role role, Request<?> request) {
+    return switch (request) {
+      case DatanodeRequest<?> _ -> role == DATANODE;
+      case GatewayRequest<?> _ -> role == GATEWAY || role == ADMIN;
+      case MasterRequest<?> _, AdminRequest<?> _, JoinRequest _ -> role == MASTER;
+    };
+  }
+
+  private static boolean isGateway(Peer from, MasterRequest.GatewayStatus status) {
+    return from.role() == ADMIN || from.equals(new Peer(GATEWAY, status.node()));
+  }
+}

@@ -1,0 +1,166 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.EventLoop;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Queue;
+import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+
+/// The event loop of a real process: a serial executor with timers.
+///
+/// It has no thread of its own. Whoever submits a task while none runs, runs it and those that
+/// queue up meanwhile. That saves two thread switches on each message, which is most of what a
+/// small write costs. So a caller must hold no lock that a task may want.
+///
+/// Thread-safe.
+public final class SerialLoop implements EventLoop, AutoCloseable {
+  /// After so many tasks a caller gets back to its own work, and a pooled thread goes on.
+  private static final int TURN = 64;
+
+  private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+  private final AtomicBoolean running = new AtomicBoolean();
+  private final RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
+  private final ExecutorService workers;
+  private final ScheduledThreadPoolExecutor timers;
+  private final Consumer<Throwable> onFatal;
+  private volatile boolean stopped;
+
+  /// Creates a loop.
+  ///
+  /// @param name for its threads
+  /// @param onFatal is told of a bug, after which no task runs any more
+  public SerialLoop(String name, Consumer<Throwable> onFatal) {
+    this.onFatal = onFatal;
+    // What is submitted after the loop was closed is dropped, as if the process had ended.
+    var drop = new ThreadPoolExecutor.DiscardPolicy();
+    workers =
+        new ThreadPoolExecutor(
+            0,
+            Integer.MAX_VALUE,
+            1,
+            TimeUnit.MINUTES,
+            new SynchronousQueue<>(),
+            Thread.ofPlatform().daemon().name(name + "-worker-", 1).factory(),
+            drop);
+    timers =
+        new ScheduledThreadPoolExecutor(
+            1, Thread.ofPlatform().daemon().name(name + "-timer").factory(), drop);
+    timers.setRemoveOnCancelPolicy(true);
+    timers.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+  }
+
+  @Override
+  public long nanos() {
+    return System.nanoTime();
+  }
+
+  @Override
+  public Instant now() {
+    return Instant.now();
+  }
+
+  @Override
+  public RandomGenerator random() {
+    return random;
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    if (stopped) {
+      return;
+    }
+    tasks.add(task);
+    if (running.compareAndSet(false, true)) {
+      runTasks();
+    }
+  }
+
+  @Override
+  public Timer schedule(Duration delay, Runnable task) {
+    // It may be cancelled while it already waits among the tasks.
+    var cancelled = new AtomicBoolean();
+    Runnable unlessCancelled =
+        () -> {
+          if (!cancelled.get()) {
+            task.run();
+          }
+        };
+    var scheduled =
+        timers.schedule(() -> execute(unlessCancelled), delay.toNanos(), TimeUnit.NANOSECONDS);
+    return () -> {
+      cancelled.set(true);
+      scheduled.cancel(false);
+    };
+  }
+
+  @Override
+  public <T> CompletableFuture<T> blocking(Callable<T> task) {
+    var result = new CompletableFuture<T>();
+    workers.execute(() -> {
+      try {
+        var value = task.call();
+        execute(() -> result.complete(value));
+      } catch (Exception | Error failure) {
+        execute(() -> result.completeExceptionally(failure));
+      }
+    });
+    return result;
+  }
+
+  @Override
+  public void fatal(Throwable bug) {
+    stopped = true;
+    onFatal.accept(bug);
+  }
+
+  /// Runs no more tasks, and waits for the blocking ones that are under way. Must not be called on
+  /// the loop.
+  @Override
+  public void close() {
+    stopped = true;
+    timers.shutdown();
+    // Not ExecutorService.close: it may interrupt, and an interrupt closes the file that is
+    // written.
+    workers.shutdown();
+    try {
+      if (!workers.awaitTermination(1, TimeUnit.MINUTES)) {
+        System.getLogger(SerialLoop.class.getName())
+            .log(
+                System.Logger.Level.WARNING, "stopping while a disk has not answered for a minute");
+      }
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /// Called by the thread that has set [#running].
+  private void runTasks() {
+    int turn = TURN;
+    do {
+      for (var task = tasks.poll(); task != null && !stopped; task = tasks.poll()) {
+        try {
+          task.run();
+        } catch (RuntimeException | Error bug) {
+          fatal(bug);
+        }
+        if (--turn == 0) {
+          workers.execute(this::runTasks);
+          return;
+        }
+      }
+      running.set(false);
+    } while (!tasks.isEmpty() && running.compareAndSet(false, true));
+  }
+}

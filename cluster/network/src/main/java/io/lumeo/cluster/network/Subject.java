@@ -1,0 +1,38 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Peer;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.regex.Pattern;
+import javax.security.auth.x500.X500Principal;
+
+/// Whom a certificate names: `CN=` the node, `OU=` its role, `O=` the cluster's uuid.
+record Subject(Peer peer, String cluster) {
+  /// What needs no escaping in a distinguished name, a log line or a file name.
+  private static final String ID = "[A-Za-z0-9][A-Za-z0-9._@-]{0,62}";
+
+  private static final Pattern NAME =
+      Pattern.compile("CN=(" + ID + "),OU=(MASTER|DATANODE|GATEWAY|ADMIN),O=([0-9a-f-]{36})");
+
+  static Subject of(X509Certificate certificate) throws CertificateException {
+    var name = NAME.matcher(certificate.getSubjectX500Principal().getName());
+    if (!name.matches()) {
+      throw new CertificateException("the certificate names no node of a cluster");
+    }
+    return new Subject(new Peer(Peer.Role.valueOf(name.group(2)), name.group(1)), name.group(3));
+  }
+
+  /// Refuses a peer that no certificate can name.
+  static void check(Peer peer) throws ClusterException {
+    if (!peer.id().matches(ID) || peer.role() == Peer.Role.ANONYMOUS) {
+      throw new ClusterException(
+          ClusterException.Code.INVALID,
+          "a node needs a role, and an id of 1 to 63 letters, digits, '.', '_', '@' and '-' that begins with a letter or digit");
+    }
+  }
+
+  X500Principal principal() {
+    return new X500Principal("CN=%s,OU=%s,O=%s".formatted(peer.id(), peer.role(), cluster));
+  }
+}

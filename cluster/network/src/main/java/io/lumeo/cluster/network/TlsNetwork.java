@@ -1,0 +1,59 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.Network;
+import io.lumeo.cluster.protocol.Request;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.SSLSocketFactory;
+
+/// The real [Network]: one TLS connection to each address, made at the first call and again after
+/// it breaks. Requests are pipelined, and replies come in any order.
+///
+/// Thread-safe.
+public final class TlsNetwork implements Network, AutoCloseable {
+  private final EventLoop loop;
+  private final SSLSocketFactory tls;
+  private final Map<String, Client> clients = new HashMap<>();
+  private boolean closed;
+
+  public TlsNetwork(EventLoop loop, Credentials credentials) {
+    this.loop = loop;
+    this.tls = Connection.tls(credentials.trustManager(), credentials.keyManager());
+  }
+
+  @Override
+  @SuppressWarnings("unchecked") // the codec checks the type of a reply
+  public <R extends Record> CompletableFuture<R> call(
+      String address, Request<R> request, Duration timeout) {
+    return (CompletableFuture<R>) client(address).call(request, timeout);
+  }
+
+  /// Closes all connections. Calls that wait, and later ones, fail with `UNREACHABLE`.
+  @Override
+  public void close() {
+    List<Client> open;
+    synchronized (this) {
+      closed = true;
+      open = List.copyOf(clients.values());
+    }
+    open.forEach(client -> client.fail(Client.STOPPING));
+  }
+
+  private synchronized Client client(String address) {
+    var client = clients.get(address);
+    if (client == null || client.hasFailed()) {
+      client = new Client(loop, address);
+      clients.put(address, client);
+      if (closed) {
+        client.fail(Client.STOPPING);
+      } else {
+        client.start(tls);
+      }
+    }
+    return client;
+  }
+}

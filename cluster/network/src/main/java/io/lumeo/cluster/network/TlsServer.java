@@ -1,0 +1,167 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Service;
+import java.io.IOException;
+import java.net.BindException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.Deque;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLHandshakeException;
+import javax.net.ssl.SSLSocketFactory;
+
+/// The listening end of the cluster's protocol: authenticates peers by their certificates, and
+/// hands what their role may send to a [Service].
+///
+/// Thread-safe.
+public final class TlsServer implements AutoCloseable {
+  private static final System.Logger LOG = System.getLogger(TlsServer.class.getName());
+
+  /// The first byte of a TLS handshake.
+  private static final int HANDSHAKE = 22;
+
+  /// Connections without a certificate at once. One more ends the oldest, so strangers who connect
+  /// and say nothing cannot keep a node out.
+  static final int MAX_STRANGERS = 64;
+
+  private static final int BACKLOG = 256;
+
+  /// A peer that has vanished is noticed in no other way. One that is there connects again.
+  private static final int IDLE_MILLIS = 10 * 60_000;
+
+  private static final Duration AFTER_FAILED_ACCEPT = Duration.ofMillis(100);
+
+  private final BufferedSocket.Acceptor listener;
+  private final EventLoop loop;
+  private final SSLSocketFactory tls;
+  private final Service service;
+  private final Consumer<Socket> plainHttp;
+  private final Set<BufferedSocket> sockets = ConcurrentHashMap.newKeySet();
+  private final Deque<BufferedSocket> strangers = new ConcurrentLinkedDeque<>();
+  private final Thread acceptor;
+
+  private TlsServer(
+      BufferedSocket.Acceptor listener,
+      EventLoop loop,
+      Credentials credentials,
+      Service service,
+      Consumer<Socket> plainHttp) {
+    this.listener = listener;
+    this.loop = loop;
+    this.tls = Connection.tls(credentials.trustManager(), credentials.keyManager());
+    this.service = service;
+    this.plainHttp = plainHttp;
+    this.acceptor =
+        Thread.ofPlatform()
+            .daemon()
+            .name("accept-" + listener.getLocalPort())
+            .unstarted(this::accept);
+  }
+
+  /// Starts to listen.
+  ///
+  /// @param plainHttp serves a connection that does not begin with TLS, on that connection's
+  ///   thread; nobody is authenticated there. What it has written is sent when it returns.
+  /// @throws BindException if the address is taken or not this machine's
+  public static TlsServer listen(
+      InetSocketAddress address,
+      EventLoop loop,
+      Credentials credentials,
+      Service service,
+      Consumer<Socket> plainHttp)
+      throws IOException {
+    var listener = new BufferedSocket.Acceptor();
+    try {
+      listener.setReuseAddress(true);
+      listener.bind(address, BACKLOG);
+    } catch (IOException e) {
+      listener.close();
+      throw new BindException(
+          "cannot listen on %s:%d: %s; choose another address or port, or stop what uses it"
+              .formatted(address.getHostString(), address.getPort(), e.getMessage()));
+    }
+    var server = new TlsServer(listener, loop, credentials, service, plainHttp);
+    server.acceptor.start();
+    return server;
+  }
+
+  /// The port that it listens on.
+  public int port() {
+    return listener.getLocalPort();
+  }
+
+  /// Stops listening and ends all connections. Afterwards the port is free.
+  @Override
+  public void close() throws IOException {
+    listener.close();
+    try {
+      acceptor.join();
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+    sockets.forEach(BufferedSocket::abort);
+  }
+
+  private void accept() {
+    while (!listener.isClosed()) {
+      try {
+        var socket = listener.accept();
+        sockets.add(socket);
+        strangers.add(socket);
+        if (strangers.size() > MAX_STRANGERS) {
+          Optional.ofNullable(strangers.poll()).ifPresent(BufferedSocket::abort);
+        }
+        Thread.ofPlatform()
+            .daemon()
+            .name("from-" + socket.getRemoteSocketAddress())
+            .start(() -> serve(socket));
+      } catch (IOException e) {
+        if (!listener.isClosed()) {
+          LOG.log(System.Logger.Level.WARNING, "cannot accept a connection: " + e.getMessage());
+          LockSupport.parkNanos(AFTER_FAILED_ACCEPT.toNanos());
+        }
+      }
+    }
+  }
+
+  private void serve(BufferedSocket socket) {
+    try {
+      socket.setSoTimeout(Connection.HANDSHAKE_MILLIS);
+      int first = socket.peek();
+      if (first == HANDSHAKE) {
+        serveTls(socket);
+      } else if (first >= 0) {
+        plainHttp.accept(socket);
+        socket.uncork();
+      }
+    } catch (SSLHandshakeException e) {
+      LOG.log(
+          System.Logger.Level.INFO,
+          "no TLS with %s: %s".formatted(socket.getRemoteSocketAddress(), e.getMessage()));
+    } catch (IOException | InterruptedException e) {
+      // How every connection ends. The peer's calls fail, and say why.
+      LOG.log(System.Logger.Level.DEBUG, "a connection has ended", e);
+    } finally {
+      socket.abort();
+      sockets.remove(socket);
+      strangers.remove(socket);
+    }
+  }
+
+  private void serveTls(BufferedSocket socket) throws IOException, InterruptedException {
+    var connection = Connection.accept(socket, tls);
+    if (connection.peer().role() != Peer.Role.ANONYMOUS) {
+      strangers.remove(socket);
+      socket.setSoTimeout(IDLE_MILLIS);
+    }
+    new Responder(loop, service, socket, connection).run();
+  }
+}
