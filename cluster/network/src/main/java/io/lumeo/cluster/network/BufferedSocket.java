@@ -73,7 +73,7 @@ final class BufferedSocket extends Socket {
       output =
           new BufferedOutputStream(super.getOutputStream(), BUFFER_BYTES) {
             @Override
-            public void flush() throws IOException {
+            public synchronized void flush() throws IOException {
               if (!corked) {
                 super.flush();
               }

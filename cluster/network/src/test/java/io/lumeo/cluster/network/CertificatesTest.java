@@ -1,0 +1,231 @@
+package io.lumeo.cluster.network;
+
+import static io.lumeo.cluster.network.Nodes.HANG;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.JoinRequest;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Peer.Role;
+import io.lumeo.cluster.protocol.Service;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class CertificatesTest {
+  private static final Peer DATANODE = new Peer(Role.DATANODE, "d1");
+
+  @TempDir Path dir;
+  private Nodes nodes;
+  private JoinToken token;
+  private String master;
+  private final Map<String, String> spent = new ConcurrentHashMap<>();
+  private final AtomicBoolean losesTheAnswer = new AtomicBoolean();
+  private final CompletableFuture<Done> statusAsked = new CompletableFuture<>();
+
+  @BeforeEach
+  void start() throws IOException {
+    nodes = new Nodes(dir);
+    token = JoinToken.parse(JoinToken.create(nodes.enroll(Role.ADMIN, "admin")) + "\n");
+    Service others =
+        (_, request) -> {
+          if (request instanceof AdminRequest.Status) {
+            statusAsked.complete(Done.DONE);
+            return new CompletableFuture<Done>();
+          }
+          return request instanceof AdminRequest.Scan
+              ? completedFuture(Done.DONE)
+              : ClusterException.<Done>failure(Code.REFUSED, "not that");
+        };
+    master =
+        nodes.serve(
+            Role.MASTER,
+            "m1",
+            new CertificateService(nodes.loop, nodes.authority, this::spend, others));
+  }
+
+  private CompletableFuture<Done> spend(String secretHash, Peer node, String keyHash) {
+    if (!secretHash.equals(token.secretHash())
+        || !spent.computeIfAbsent(secretHash, _ -> keyHash).equals(keyHash)) {
+      return ClusterException.failure(Code.DENIED, "the token is unknown or spent");
+    }
+    return losesTheAnswer.getAndSet(false)
+        ? ClusterException.failure(Code.NOT_LEADER, "deposed")
+        : completedFuture(Done.DONE);
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    nodes.close();
+  }
+
+  @Test
+  void aTokenGivesCredentialsOnce() throws IOException {
+    var folder = dir.resolve("joined");
+    Enrollment.join(token, DATANODE, List.of(master), folder);
+
+    var credentials = Credentials.load(folder);
+    assertThat(credentials.peer()).isEqualTo(DATANODE);
+    assertThat(credentials.clusterUuid()).isEqualTo(nodes.authority.clusterUuid());
+    assertThat(folder.toFile().list()).containsExactlyInAnyOrder("authority.pem", "node.pem");
+    assertThat(
+            PosixFilePermissions.toString(
+                Files.getPosixFilePermissions(folder.resolve("node.pem"))))
+        .isEqualTo("rw-------");
+    assertThatThrownBy(
+            () -> Enrollment.join(token, DATANODE, List.of(master), dir.resolve("again")))
+        .hasMessageContaining("spent");
+    assertThat(Credentials.exist(dir.resolve("again"))).isFalse();
+  }
+
+  @Test
+  void aMasterThatJoinsCanIssueToo() throws IOException {
+    Enrollment.join(token, new Peer(Role.MASTER, "m2"), List.of(master), dir.resolve("m2"));
+    assertThat(CertificateAuthority.load(dir.resolve("m2")).clusterUuid())
+        .isEqualTo(nodes.authority.clusterUuid());
+  }
+
+  @Test
+  void aJoinThatWasCutOffCanBeRepeatedWithTheSameToken() throws IOException {
+    var folder = dir.resolve("joined");
+    losesTheAnswer.set(true);
+    assertThatThrownBy(
+            () -> Enrollment.join(token, DATANODE, List.of(master), folder, Duration.ZERO))
+        .hasMessage("deposed");
+    assertThat(Enrollment.join(token, DATANODE, List.of(master), folder).peer())
+        .isEqualTo(DATANODE);
+  }
+
+  @Test
+  void aJoinFollowsAFollowersHint() throws IOException {
+    var follower =
+        nodes.serve(
+            Role.MASTER,
+            "m2",
+            (_, _) ->
+                CompletableFuture.<Done>failedFuture(
+                    new ClusterException(Code.NOT_LEADER, "follower", master)));
+    assertThat(
+            Enrollment.join(token, DATANODE, List.of(follower), dir.resolve("joined"), HANG).peer())
+        .isEqualTo(DATANODE);
+  }
+
+  @Test
+  void theSecretIsShownOnlyToAMasterOfTheTokensCluster() throws IOException {
+    var overheard = new AtomicBoolean();
+    Service spy =
+        (_, _) -> {
+          overheard.set(true);
+          return completedFuture(Done.DONE);
+        };
+    try (var others = new Nodes(dir.resolve("others"))) {
+      for (var address :
+          List.of(others.serve(Role.MASTER, "m1", spy), nodes.serve(Role.DATANODE, "d9", spy))) {
+        assertThatThrownBy(() ->
+                Enrollment.join(
+                    token, DATANODE, List.of(address), dir.resolve("joined"), Duration.ZERO))
+            .hasMessageContaining("cannot join through");
+      }
+    }
+    assertThat(overheard).isFalse();
+  }
+
+  @Test
+  void aMistakeDoesNotCostTheToken() throws IOException {
+    var network = nodes.network(nodes.enroll(Role.GATEWAY, "g1"));
+    var key = Pem.of(Pem.newKeyPair().getPublic());
+    for (var join :
+        List.of(
+            new JoinRequest.Join(token.secret(), new Peer(Role.DATANODE, "x,OU=MASTER"), key),
+            new JoinRequest.Join(token.secret(), DATANODE, "no key"))) {
+      assertThat(Nodes.failureOf(network.call(master, join, HANG)).code()).isEqualTo(Code.INVALID);
+    }
+    assertThat(spent).isEmpty();
+    assertThatThrownBy(() -> JoinToken.parse("lumeofs1-12")).hasMessageContaining("no join token");
+  }
+
+  @Test
+  void aCertificateOfAMonthIsRenewedAndThenPresented() throws IOException {
+    var folder = dir.resolve("d1");
+    var credentials =
+        nodes.authority.enroll(DATANODE, folder, Instant.now().minus(Duration.ofDays(31)));
+    var before = credentials.expires();
+
+    CertificateRenewal.start(nodes.loop, nodes.network(credentials), credentials, List.of(master));
+    await().atMost(HANG).until(() -> credentials.expires().isAfter(before));
+
+    assertThat(credentials.isDue(Instant.now())).isFalse();
+    assertThat(Credentials.load(folder).expires()).isEqualTo(credentials.expires());
+    var keys = credentials.keyManager();
+    assertThat(
+            keys.getCertificateChain(keys.getServerAliases("EC", null)[0])[0]
+                .getNotAfter()
+                .toInstant())
+        .isEqualTo(credentials.expires());
+    var address = Nodes.address(nodes.listen(credentials, 0, (_, _) -> completedFuture(Done.DONE)));
+    nodes
+        .network(nodes.enroll(Role.GATEWAY, "g1"))
+        .call(address, new DatanodeRequest.Ping(null), HANG)
+        .join();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"authority.pem", "node.pem"})
+  void aFlippedBitOrAMissingFileIsNamed(String name) throws IOException {
+    var file = dir.resolve("admin").resolve(name);
+    var bytes = Files.readAllBytes(file);
+    bytes[name.equals("node.pem") ? 100 : 300] ^= 1;
+    Files.write(file, bytes);
+    assertThatThrownBy(() -> Credentials.load(dir.resolve("admin")))
+        .hasMessageContaining(name + " cannot be used");
+    Files.delete(file);
+    assertThatThrownBy(() -> Credentials.load(dir.resolve("admin")))
+        .hasMessageContaining(name + " is missing");
+  }
+
+  @Test
+  void anAuthorityIsNeverOverwritten() {
+    assertThatThrownBy(() -> CertificateAuthority.create(dir.resolve("authority")))
+        .hasMessageContaining("already belongs");
+  }
+
+  @Test
+  void anAdminClientWaitsForAnswersUntilItIsClosed() throws IOException {
+    var folder = dir.resolve("admin");
+    AdminClient.setMasters(folder, List.of());
+    assertThatThrownBy(() -> AdminClient.open(folder)).hasMessageContaining("names no master");
+    AdminClient.setMasters(folder, List.of(master));
+
+    var client = AdminClient.open(folder);
+    assertThat(client.call(new AdminRequest.Scan(), HANG, HANG)).isEqualTo(Done.DONE);
+    assertThatThrownBy(() -> client.call(master, new AdminRequest.Rebalance(true), HANG))
+        .hasMessage("not that");
+    var closed = statusAsked.thenRunAsync(client::close);
+    assertThatThrownBy(() -> client.call(new AdminRequest.Status(false), HANG, HANG))
+        .hasMessageContaining("was closed");
+    closed.join();
+    assertThatThrownBy(() -> client.call(new AdminRequest.Scan()))
+        .hasMessageContaining("was closed");
+  }
+}

@@ -1,0 +1,91 @@
+package io.lumeo.cluster.network;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Service;
+import io.lumeo.testing.Timeouts;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/// The loops, networks and servers of a test, under one authority.
+final class Nodes implements AutoCloseable {
+  static final Duration HANG = Timeouts.HANG;
+
+  final CertificateAuthority authority;
+  final SerialLoop loop;
+  private final Path dir;
+  private final List<Throwable> bugs = new CopyOnWriteArrayList<>();
+  private final Deque<AutoCloseable> open = new ArrayDeque<>();
+
+  Nodes(Path dir) throws IOException {
+    this.dir = dir;
+    this.authority = CertificateAuthority.create(dir.resolve("authority"));
+    this.loop = new SerialLoop("test", bugs::add);
+  }
+
+  Credentials enroll(Peer.Role role, String id) throws IOException {
+    return authority.enroll(new Peer(role, id), dir.resolve(id));
+  }
+
+  TlsNetwork network(Credentials credentials) {
+    var network = new TlsNetwork(loop, credentials);
+    open.push(network);
+    return network;
+  }
+
+  TlsServer listen(Credentials credentials, int port, Service service) throws IOException {
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
+    var server = TlsServer.listen(address, loop, credentials, service, Nodes::echoLine);
+    open.push(server);
+    return server;
+  }
+
+  /// Starts a node, and returns its address.
+  String serve(Peer.Role role, String id, Service service) throws IOException {
+    return address(listen(enroll(role, id), 0, service));
+  }
+
+  static String address(TlsServer server) {
+    return "127.0.0.1:" + server.port();
+  }
+
+  static ClusterException failureOf(CompletableFuture<?> call) {
+    return ClusterException.of(catchThrowable(call::join));
+  }
+
+  private static void echoLine(Socket socket) {
+    try {
+      var line =
+          new BufferedReader(new InputStreamReader(socket.getInputStream(), US_ASCII)).readLine();
+      socket.getOutputStream().write(line.getBytes(US_ASCII));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    for (var each : open) {
+      assertThatCode(each::close).doesNotThrowAnyException();
+    }
+    loop.close();
+    assertThat(bugs).isEmpty();
+  }
+}

@@ -1,0 +1,283 @@
+package io.lumeo.cluster.network;
+
+import static io.lumeo.cluster.network.Nodes.HANG;
+import static io.lumeo.cluster.network.Nodes.failureOf;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.JoinRequest;
+import io.lumeo.cluster.protocol.Lease;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Peer.Role;
+import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.Service;
+import io.lumeo.testing.RecordSamples;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.net.BindException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class TlsNetworkTest {
+  private static final DatanodeRequest.Ping PING = new DatanodeRequest.Ping(null);
+  private static final Service AGREES = (_, _) -> completedFuture(Done.DONE);
+
+  @TempDir Path dir;
+  private Nodes nodes;
+  private TlsNetwork gateway;
+
+  @BeforeEach
+  void start() throws IOException {
+    nodes = new Nodes(dir);
+    gateway = nodes.network(nodes.enroll(Role.GATEWAY, "g1"));
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    nodes.close();
+  }
+
+  @Test
+  void requestsArriveInOrderWithTheirBytesAndTheirSender() throws IOException {
+    var written = new CopyOnWriteArrayList<DatanodeRequest.Write>();
+    var senders = ConcurrentHashMap.<Peer>newKeySet();
+    var address =
+        nodes.serve(
+            Role.DATANODE,
+            "d1",
+            (from, request) -> {
+              senders.add(from);
+              written.add((DatanodeRequest.Write) request);
+              return completedFuture(Done.DONE);
+            });
+    var bytes = new byte[300_000];
+    new Random(1).nextBytes(bytes);
+    var data = MemorySegment.ofArray(bytes);
+
+    IntStream.range(0, 30)
+        .mapToObj(n ->
+            gateway.call(
+                address,
+                new DatanodeRequest.Write(1, 1, n, 0, data.asSlice(n * 10_000L), false),
+                HANG))
+        .toList()
+        .forEach(CompletableFuture::join);
+
+    assertThat(senders).containsExactly(new Peer(Role.GATEWAY, "g1"));
+    for (int n = 0; n < 30; n++) {
+      assertThat(written.get(n).data().mismatch(data.asSlice(n * 10_000L))).isEqualTo(-1);
+    }
+  }
+
+  @Test
+  void aRequestThatIsNotAnsweredTimesOutAndHoldsUpNoOther() throws IOException {
+    var address =
+        nodes.serve(
+            Role.DATANODE,
+            "d1",
+            (_, request) ->
+                request.equals(PING) ? completedFuture(Done.DONE) : new CompletableFuture<Done>());
+    var held = gateway.call(address, new DatanodeRequest.Flush(1, 1, 1), HANG);
+    gateway.call(address, PING, HANG).join();
+    assertThat(held).isNotDone();
+
+    var failure =
+        failureOf(gateway.call(address, new DatanodeRequest.Flush(1, 1, 1), Duration.ofMillis(1)));
+    assertThat(failure.code()).isEqualTo(Code.UNREACHABLE);
+    assertThat(failure).hasMessageContaining("no answer in 1 ms");
+  }
+
+  @Test
+  void callsFailWhenTheServerStopsAndWorkWhenItIsBack() throws IOException {
+    var credentials = nodes.enroll(Role.DATANODE, "d1");
+    var arrived = new CompletableFuture<Done>();
+    var server =
+        nodes.listen(
+            credentials,
+            0,
+            (_, _) -> {
+              arrived.complete(Done.DONE);
+              return new CompletableFuture<Done>();
+            });
+    var address = Nodes.address(server);
+    assertThatThrownBy(() -> nodes.listen(credentials, server.port(), AGREES))
+        .hasMessageContaining("cannot listen on");
+    var held = gateway.call(address, PING, HANG);
+    arrived.join();
+
+    server.close();
+    assertThat(failureOf(held).code()).isEqualTo(Code.UNREACHABLE);
+
+    await()
+        .atMost(HANG)
+        .ignoreException(BindException.class)
+        .until(() -> nodes.listen(credentials, server.port(), AGREES) != null);
+    assertThat(gateway.call(address, PING, HANG).join()).isEqualTo(Done.DONE);
+  }
+
+  @Test
+  void aRoleSendsOnlyWhatItMay() throws IOException {
+    var address = nodes.serve(Role.DATANODE, "d1", AGREES);
+    var delete = new DatanodeRequest.Delete(1, List.of(1L));
+
+    assertThat(failureOf(gateway.call(address, delete, HANG)).code()).isEqualTo(Code.DENIED);
+    assertThat(nodes.network(nodes.enroll(Role.MASTER, "m1")).call(address, delete, HANG).join())
+        .isEqualTo(Done.DONE);
+  }
+
+  @Test
+  void aStrangerMayOnlyJoinAndANodeSpeaksOnlyForItself() {
+    for (Request<?> request : RecordSamples.of(Request.class)) {
+      assertThat(Roles.maySend(new Peer(Role.ANONYMOUS, "x"), request))
+          .as("%s", request)
+          .isEqualTo(request instanceof JoinRequest.Join);
+      assertThat(Arrays.stream(Role.values())).anyMatch(role -> Roles.mayAnswer(role, request));
+    }
+    var beat = RecordSamples.of(MasterRequest.Heartbeat.class).getFirst();
+    assertThat(Roles.maySend(new Peer(Role.DATANODE, beat.status().node()), beat)).isTrue();
+    assertThat(Roles.maySend(new Peer(Role.DATANODE, "another"), beat)).isFalse();
+    var renew = RecordSamples.of(MasterRequest.Renew.class).getFirst();
+    assertThat(Roles.maySend(new Peer(Role.GATEWAY, renew.status().node()), renew)).isTrue();
+    assertThat(Roles.maySend(new Peer(Role.GATEWAY, "another"), renew)).isFalse();
+  }
+
+  @Test
+  void aDatanodeCannotPassForAMaster() throws IOException {
+    var address = nodes.serve(Role.DATANODE, "d1", AGREES);
+    var failure =
+        failureOf(gateway.call(address, new MasterRequest.Release(new Lease("v", 1)), HANG));
+    assertThat(failure).hasMessageContaining("a datanode listens there");
+  }
+
+  @Test
+  void neitherEndAcceptsAnotherCluster() throws IOException {
+    try (var others = new Nodes(dir.resolve("others"))) {
+      var foreign = others.serve(Role.DATANODE, "d1", AGREES);
+      assertThat(failureOf(gateway.call(foreign, PING, HANG)))
+          .hasMessageContaining("not of this cluster");
+
+      // One that trusts us, and shows a certificate of its own making.
+      var own = nodes.enroll(Role.DATANODE, "d1");
+      var tls = Connection.tls(own.trustManager(), others.enroll(Role.MASTER, "m1").keyManager());
+      var address = Nodes.address(nodes.listen(own, 0, AGREES));
+      assertThatThrownBy(
+              () -> {
+                try (var socket = new BufferedSocket()) {
+                  var connection = Connection.connect(socket, address, tls);
+                  connection.write(Codec.request(1, PING));
+                  connection.flush();
+                  connection.read();
+                }
+              })
+          .isInstanceOf(IOException.class);
+    }
+  }
+
+  @Test
+  void anExpiredCertificateIsRefusedWithItsDates() throws IOException {
+    var old =
+        nodes.authority.enroll(
+            new Peer(Role.DATANODE, "d1"),
+            dir.resolve("d1"),
+            Instant.now().minus(Duration.ofDays(400)));
+    var address = Nodes.address(nodes.listen(old, 0, AGREES));
+    assertThat(failureOf(gateway.call(address, PING, HANG)))
+        .hasMessageContaining("compare the clocks");
+  }
+
+  @Test
+  void whatIsNoAddressIsUnreachable() {
+    assertThat(failureOf(gateway.call("nowhere", PING, HANG))).hasMessageContaining("host:port");
+  }
+
+  @Test
+  void aClosedNetworkFailsItsCalls() throws IOException {
+    var address = nodes.serve(Role.DATANODE, "d1", (_, _) -> new CompletableFuture<Done>());
+    var held = gateway.call(address, PING, HANG);
+    gateway.close();
+    assertThat(failureOf(held)).hasMessageContaining("stopping");
+    assertThat(failureOf(gateway.call(address, PING, HANG))).hasMessageContaining("stopping");
+  }
+
+  @Test
+  void whatIsNotTlsGoesToThePlainHandlerWhole() throws IOException {
+    var server = nodes.listen(nodes.enroll(Role.DATANODE, "d1"), 0, AGREES);
+    try (var socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+      socket.getOutputStream().write("GET /metrics\n".getBytes(US_ASCII));
+      assertThat(socket.getInputStream()).hasContent("GET /metrics");
+    }
+  }
+
+  @Test
+  void silentStrangersKeepNoNodeOut() throws IOException {
+    var server = nodes.listen(nodes.enroll(Role.DATANODE, "d1"), 0, AGREES);
+    var strangers = new ArrayList<Socket>();
+    try {
+      while (strangers.size() <= TlsServer.MAX_STRANGERS) {
+        strangers.add(new Socket(InetAddress.getLoopbackAddress(), server.port()));
+      }
+      assertThat(gateway.call(Nodes.address(server), PING, HANG).join()).isEqualTo(Done.DONE);
+      assertThat(strangers.getFirst().getInputStream().read()).isEqualTo(-1);
+    } finally {
+      for (var stranger : strangers) {
+        stranger.close();
+      }
+    }
+  }
+
+  @Test
+  void aPeerThatReadsNothingIsServedOnlyAWindowAndDelaysNoOther() throws IOException {
+    int length = 16 << 20;
+    var data = new DatanodeRequest.Data(MemorySegment.ofArray(new byte[length]));
+    var reads = new AtomicInteger();
+    var address =
+        nodes.serve(
+            Role.DATANODE,
+            "d1",
+            (_, request) -> {
+              if (request instanceof DatanodeRequest.Read) {
+                reads.incrementAndGet();
+                return completedFuture(data);
+              }
+              return completedFuture(Done.DONE);
+            });
+    var deaf = nodes.enroll(Role.GATEWAY, "g2");
+    try (var socket = new BufferedSocket()) {
+      socket.setReceiveBufferSize(4096);
+      var connection =
+          Connection.connect(
+              socket, address, Connection.tls(deaf.trustManager(), deaf.keyManager()));
+      for (int id = 0; id < 100; id++) {
+        connection.write(Codec.request(id, new DatanodeRequest.Read(1, 1, 1, 0, length)));
+      }
+      connection.flush();
+      await().atMost(HANG).until(() -> reads.get() >= 4);
+
+      assertThat(gateway.call(address, PING, HANG).join()).isEqualTo(Done.DONE);
+      assertThat(reads.get()).isLessThan(8);
+    }
+  }
+}
