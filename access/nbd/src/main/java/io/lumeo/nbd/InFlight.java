@@ -25,6 +25,10 @@ final class InFlight {
     this.payloads = payloads;
   }
 
+  synchronized boolean isEmpty() {
+    return requests == 0;
+  }
+
   /// Counts one request that holds `lengthBytes`, if the limits allow it now.
   synchronized boolean tryEnter(long lengthBytes) {
     if (!fits(lengthBytes) || !budget.tryTake(lengthBytes)) {

@@ -88,6 +88,11 @@ final class Transmission {
     @Nullable Payload run() throws IOException;
   }
 
+  /// An [Operation] that writes these bytes.
+  private interface Writing {
+    @Nullable Payload run(MemorySegment bytes) throws IOException;
+  }
+
   /// What is answered beside that it was done.
   sealed interface Payload {}
 
@@ -411,7 +416,10 @@ final class Transmission {
     }
     var payload = requests.buffer().slice(requests.position(), lengthBytes);
     if ((flags & Protocol.CMD_FLAG_FUA) != 0) {
-      return writeThrough(cookie, offset, payload);
+      return writeAside(cookie, payload, bytes -> writeThrough(offset, bytes));
+    }
+    if (device.isRemote() && (requests.available() > lengthBytes || !inFlight.isEmpty())) {
+      return writeAside(cookie, payload, bytes -> write(offset, bytes));
     }
     requests.consume(lengthBytes);
     return inPlace(Command.WRITE, cookie, lengthBytes, () -> write(offset, payload));
@@ -495,12 +503,13 @@ final class Transmission {
     inFlight.leaveWithPayload(buffer.sizeBytes());
   }
 
-  private boolean writeThrough(long cookie, long offset, MemorySegment payload)
+  /// Has a worker write a copy, so that the next requests need not wait.
+  private boolean writeAside(long cookie, MemorySegment payload, Writing writing)
       throws InterruptedException {
     int lengthBytes = (int) payload.byteSize();
     if (!enterWithPayload(BufferPool.sizeBytes(lengthBytes))) {
       requests.consume(lengthBytes);
-      return inPlace(Command.WRITE, cookie, lengthBytes, () -> writeThrough(offset, payload));
+      return inPlace(Command.WRITE, cookie, lengthBytes, () -> writing.run(payload));
     }
     Buffer copy;
     try {
@@ -517,7 +526,7 @@ final class Transmission {
         cookie,
         lengthBytes,
         () -> giveBack(copy),
-        () -> writeThrough(offset, copy.slice(0, lengthBytes)));
+        () -> writing.run(copy.slice(0, lengthBytes)));
     return true;
   }
 

@@ -27,6 +27,11 @@ public interface BlockDevice extends Closeable {
     return false;
   }
 
+  /// Whether each write waits for another machine, so that several should be under way at once.
+  default boolean isRemote() {
+    return false;
+  }
+
   /// The size and alignment of I/O that suits the device best, in bytes; a power of two is not
   /// promised.
   default long preferredBlockBytes() {

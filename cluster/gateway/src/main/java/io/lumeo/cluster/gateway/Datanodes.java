@@ -1,0 +1,64 @@
+package io.lumeo.cluster.gateway;
+
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.Replica;
+import io.lumeo.cluster.protocol.Slot;
+import io.lumeo.cluster.protocol.Timings;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/// What a gateway knows of the datanodes: which to read from, and which want fewer writes.
+final class Datanodes {
+  private final EventLoop loop;
+  private final String host;
+  private final long avoidNanos;
+  private final Map<String, Long> avoidedUntil = new HashMap<>();
+  private List<String> down = List.of();
+  private List<String> throttled = List.of();
+
+  Datanodes(EventLoop loop, String host, Timings timings) {
+    this.loop = loop;
+    this.host = host;
+    this.avoidNanos = timings.down().toNanos();
+  }
+
+  void update(MasterRequest.Renewed news) {
+    down = news.down();
+    throttled = news.throttled();
+  }
+
+  /// Puts a datanode that was slow or silent behind the others for a while.
+  void avoid(Replica replica) {
+    avoidedUntil.put(replica.node(), loop.nanos() + avoidNanos);
+  }
+
+  /// The replicas in the order to read from: those that answer, and of those the near one.
+  /// Otherwise the order turns with the pid, so that a volume is read from all datanodes.
+  List<Replica> forReading(Slot slot) {
+    var replicas = new ArrayList<>(slot.current());
+    Collections.rotate(replicas, Long.hashCode(slot.pid()));
+    replicas.sort(Comparator.comparingInt(this::distance));
+    return replicas;
+  }
+
+  boolean throttles(Slot slot) {
+    return !throttled.isEmpty()
+        && slot.current().stream().anyMatch(replica -> throttled.contains(replica.node()));
+  }
+
+  private int distance(Replica replica) {
+    if (down.contains(replica.node())) {
+      return 3;
+    }
+    var until = avoidedUntil.get(replica.node());
+    if (until != null && until - loop.nanos() > 0) {
+      return 2;
+    }
+    return replica.host().equals(host) ? 0 : 1;
+  }
+}

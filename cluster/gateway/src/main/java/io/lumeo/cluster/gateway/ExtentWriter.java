@@ -1,0 +1,262 @@
+package io.lumeo.cluster.gateway;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.Slot;
+import java.lang.System.Logger.Level;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Writes one slot of a volume: has its extent opened, opened again when a session stops, and
+/// closed.
+///
+/// ```text
+/// CLOSED ─write─► OPENING ─► OPEN ─drained─► CLOSING ─► CLOSED
+///                    ▲─────────┘ a replica failed, restarted or lags
+/// ```
+final class ExtentWriter implements WriteSession.Listener {
+  private static final System.Logger LOG = System.getLogger(ExtentWriter.class.getName());
+
+  /// The heartbeats after which changes are flushed unasked, and after which it counts as idle.
+  private static final int FLUSH_BEATS = 4;
+
+  private static final int IDLE_BEATS = 10;
+
+  /// How many sessions in a row may refuse a change that cannot be taken back.
+  private static final int REFUSALS = 30;
+
+  private enum Phase {
+    CLOSED,
+    OPENING,
+    OPEN,
+    CLOSING
+  }
+
+  private final Surroundings around;
+  private final HeldLease lease;
+  private final VolumeTable table;
+  private final int index;
+
+  /// Changes that no replica has been sent yet.
+  private final ArrayDeque<Change> held = new ArrayDeque<>();
+
+  private Phase phase = Phase.CLOSED;
+  private @Nullable WriteSession session;
+  private @Nullable CompletableFuture<Done> drained;
+  private CompletableFuture<Done> readable = Surroundings.done();
+  private int fruitlessSessions;
+  private int refusals;
+  private int dirtyBeats;
+  private int idleBeats;
+
+  ExtentWriter(Surroundings around, HeldLease lease, VolumeTable table, int index) {
+    this.around = around;
+    this.lease = lease;
+    this.table = table;
+    this.index = index;
+  }
+
+  void submit(Change change) {
+    idleBeats = 0;
+    held.add(change);
+    proceed();
+  }
+
+  CompletableFuture<Done> flush() {
+    dirtyBeats = 0;
+    return session == null ? Surroundings.done() : session.flush();
+  }
+
+  /// Flushes and closes the extent. One that is not known to be open counts as closed: the master
+  /// may be delaying its `Open`, and asks again if it is not.
+  CompletableFuture<Done> drain() {
+    if (session == null && phase != Phase.CLOSING) {
+      return Surroundings.done();
+    }
+    var result = drained == null ? new CompletableFuture<Done>() : drained;
+    drained = result;
+    proceed();
+    return result;
+  }
+
+  /// Completes when the changes that replicas may have applied to `piece` are settled.
+  CompletableFuture<Done> settled(Piece piece) {
+    var change = session == null ? null : session.overlapping(piece);
+    return change == null ? Surroundings.done() : change.settled;
+  }
+
+  /// Completes when no replay is under way, which takes replicas back to older bytes.
+  CompletableFuture<Done> readable() {
+    return readable;
+  }
+
+  /// The row that it writes in, which may be older than that of the table.
+  Slot slot() {
+    return session == null ? table.slot(index) : session.slot();
+  }
+
+  /// What a read must name, so that a replica that has forgotten changes refuses it.
+  long readSequence() {
+    return session == null || session.isClean() ? DatanodeRequest.CLOSED : session.applied();
+  }
+
+  /// The session, if the extent is open and the gateway has not asked to close it.
+  @Nullable WriteSession liveSession() {
+    return phase == Phase.OPEN ? session : null;
+  }
+
+  boolean staysOpen() {
+    return phase == Phase.OPEN && drained == null;
+  }
+
+  boolean isClosed() {
+    return phase == Phase.CLOSED;
+  }
+
+  boolean isIdle() {
+    return idleBeats >= IDLE_BEATS;
+  }
+
+  void beat() {
+    idleBeats++;
+    if (session != null) {
+      session.beat();
+      dirtyBeats = session.isClean() ? 0 : dirtyBeats + 1;
+      if (dirtyBeats >= FLUSH_BEATS) {
+        var _ = flush();
+      }
+    }
+  }
+
+  /// Fails all that waits, because the lease has ended.
+  void abort(ClusterException why) {
+    var changes = new ArrayList<>(session == null ? List.of() : session.handOver(List.of()));
+    changes.addAll(held);
+    held.clear();
+    session = null;
+    phase = Phase.CLOSED;
+    changes.forEach(change -> change.fail(why));
+    readable.completeExceptionally(why);
+    if (drained != null) {
+      drained.completeExceptionally(why);
+    }
+  }
+
+  @Override
+  public void progressed() {
+    if (session != null && !session.isReplaying()) {
+      fruitlessSessions = session.applied() > 0 ? 0 : fruitlessSessions;
+      refusals = 0;
+      readable.complete(Done.DONE);
+    }
+    proceed();
+  }
+
+  @Override
+  public void broke(List<String> failed) {
+    if (!failed.isEmpty()) {
+      LOG.log(Level.WARNING, "{0}: extent {1} goes on without {2}", lease, pid(), failed);
+    }
+    reopen(failed, fruitlessSessions++);
+  }
+
+  /// A change can fail only if that leaves the replicas equal, and the client was not told
+  /// otherwise. If not, it is tried again, and in the end the masters get the extent to recover.
+  @Override
+  public void refused(Change change, ClusterException why) {
+    boolean alone = slot().current().size() == 1;
+    if (!change.settled.isDone() && (alone || !change.mayBeApplied)) {
+      reopen(List.of(), 0);
+      change.fail(why);
+    } else if (++refusals < REFUSALS) {
+      reopen(List.of(), refusals);
+    } else {
+      lease.giveUp(why);
+    }
+  }
+
+  private void proceed() {
+    if (phase == Phase.CLOSED && !held.isEmpty()) {
+      reopen(List.of(), 0);
+    } else if (phase == Phase.OPEN && session != null) {
+      while (drained == null && !held.isEmpty()) {
+        session.send(held.remove());
+      }
+      if (drained != null && session.isClean()) {
+        close();
+      } else if (drained != null) {
+        var _ = session.flush();
+      }
+    }
+  }
+
+  private void reopen(List<String> failed, int attempts) {
+    phase = Phase.OPENING;
+    var request = new MasterRequest.Open(lease.id(), index, slot().generation(), failed);
+    if (attempts == 0) {
+      open(request, 0);
+    } else {
+      around.later(attempts, () -> open(request, attempts));
+    }
+  }
+
+  /// Never given up: an attempt that seemed to fail may yet open the extent.
+  private void open(MasterRequest.Open request, int attempts) {
+    if (lease.hasEnded()) {
+      return;
+    }
+    around
+        .loop()
+        .when(
+            lease.ask(request),
+            this::opened,
+            failure -> {
+              if (failure.code() == Code.NO_SPACE && session == null) {
+                var refused = List.copyOf(held);
+                held.clear();
+                refused.forEach(change -> change.fail(failure));
+              }
+              around.later(attempts + 1, () -> open(request, attempts + 1));
+            });
+  }
+
+  private void opened(Slot slot) {
+    if (lease.hasEnded()) {
+      return;
+    }
+    var replay = session == null ? List.<Change>of() : session.handOver(slot.current());
+    if (!replay.isEmpty() && readable.isDone()) {
+      readable = new CompletableFuture<>();
+    }
+    table.opened(slot);
+    phase = Phase.OPEN;
+    session = new WriteSession(around, slot, replay, this);
+    progressed();
+  }
+
+  private void close() {
+    var slot = Objects.requireNonNull(session).slot();
+    session = null;
+    phase = Phase.CLOSING;
+    around.loop().when(lease.close(slot), _ -> closed(), this::abort);
+  }
+
+  private void closed() {
+    var waiting = Objects.requireNonNull(drained);
+    drained = null;
+    phase = Phase.CLOSED;
+    proceed();
+    waiting.complete(Done.DONE);
+  }
+
+  private String pid() {
+    return Long.toString(slot().pid());
+  }
+}

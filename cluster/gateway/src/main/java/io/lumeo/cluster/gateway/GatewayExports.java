@@ -1,0 +1,60 @@
+package io.lumeo.cluster.gateway;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.protocol.VolumeInfo;
+import io.lumeo.nbd.Export;
+import io.lumeo.nbd.ExportInfo;
+import io.lumeo.nbd.Exports;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+
+/// The volumes and snapshots of a cluster as NBD exports, each by its name or uuid.
+///
+/// All connections to a volume share one attachment, so a flush on any covers them all. A client of
+/// a volume that another gateway serves waits for the takeover, and is refused with that gateway's
+/// name if there is none. Thread-safe.
+public final class GatewayExports implements Exports {
+  private final Gateway gateway;
+
+  public GatewayExports(Gateway gateway) {
+    this.gateway = gateway;
+  }
+
+  @Override
+  public List<ExportInfo> list() throws IOException {
+    return Blocking.await(gateway.list()).stream()
+        .sorted(Comparator.comparing(VolumeInfo::name))
+        .map(volume -> new ExportInfo(volume.name(), describe(volume.snapshot())))
+        .toList();
+  }
+
+  @Override
+  public Export open(String name) throws IOException {
+    if (name.isEmpty()) {
+      throw new StorageException.NotFound("a cluster has no default export; name a volume");
+    }
+    return new VolumeExport(gateway.attach(name));
+  }
+
+  private static String describe(boolean snapshot) {
+    return snapshot ? "snapshot" : "volume";
+  }
+
+  private record VolumeExport(ReplicatedVolume device) implements Export {
+    @Override
+    public String name() {
+      return device.name();
+    }
+
+    @Override
+    public String description() {
+      return describe(device.isReadOnly());
+    }
+
+    @Override
+    public void close() throws IOException {
+      device.close();
+    }
+  }
+}

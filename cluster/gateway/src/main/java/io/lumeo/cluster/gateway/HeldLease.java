@@ -1,0 +1,212 @@
+package io.lumeo.cluster.gateway;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Lease;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.Slot;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// A lease as its holder sees it: whether it may answer reads, and what it asks of the masters
+/// under it. That of a snapshot is always valid.
+final class HeldLease {
+  private static final int MOST_CLOSED_AT_ONCE = 1000;
+
+  private record Closing(MasterRequest.OpenExtent extent, CompletableFuture<Done> closed) {}
+
+  private final Surroundings around;
+  private final Lease id;
+  private final CompletableFuture<ClusterException> ended = new CompletableFuture<>();
+  private final CompletableFuture<Done> released = new CompletableFuture<>();
+  private final ArrayDeque<Closing> closing = new ArrayDeque<>();
+  private List<CompletableFuture<Done>> unconfirmed = new ArrayList<>();
+  private Supplier<@Nullable WriteSession> witness = () -> null;
+  private String name;
+  private long validUntil;
+  private boolean asksWitness;
+
+  HeldLease(Surroundings around, MasterRequest.Attachment granted) {
+    this.around = around;
+    this.id = granted.lease();
+    this.name = granted.name();
+    this.validUntil = around.loop().nanos();
+  }
+
+  Lease id() {
+    return id;
+  }
+
+  String name() {
+    return name;
+  }
+
+  /// Names where to find a session whose replicas can stand in for the masters.
+  void setWitness(Supplier<@Nullable WriteSession> witness) {
+    this.witness = witness;
+  }
+
+  boolean isValid() {
+    return !hasEnded() && (id.epoch() == 0 || validUntil - around.loop().nanos() > 0);
+  }
+
+  boolean hasEnded() {
+    return ended.isDone();
+  }
+
+  /// Completes with what requests fail with from then on.
+  CompletableFuture<ClusterException> ended() {
+    return ended;
+  }
+
+  /// Completes when it has ended, and the masters have been told if they had to be.
+  CompletableFuture<Done> released() {
+    return released;
+  }
+
+  /// Takes a renewal that was sent at `sentNanos`.
+  void renewed(long sentNanos, String currentName) {
+    name = currentName;
+    long until = sentNanos + around.timings().lease().toNanos();
+    validUntil = until - validUntil > 0 ? until : validUntil;
+    if (isValid()) {
+      takeUnconfirmed().forEach(read -> read.complete(Done.DONE));
+    }
+  }
+
+  /// Completes when it is certain that no successor had the volume at the time of this call.
+  CompletableFuture<Done> confirm() {
+    if (hasEnded()) {
+      return CompletableFuture.failedFuture(ended.resultNow());
+    }
+    if (isValid()) {
+      return Surroundings.done();
+    }
+    var confirmed = new CompletableFuture<Done>();
+    unconfirmed.add(confirmed);
+    askWitness();
+    return confirmed;
+  }
+
+  /// A successor is granted its lease only after every open extent has been fenced. So if all
+  /// replicas of one still have its session, there is none.
+  void askWitness() {
+    var session = asksWitness || unconfirmed.isEmpty() ? null : witness.get();
+    if (session == null) {
+      return;
+    }
+    asksWitness = true;
+    var reads = List.copyOf(unconfirmed);
+    around
+        .loop()
+        .when(
+            session.confirm(),
+            _ -> {
+              asksWitness = false;
+              reads.forEach(read -> read.complete(Done.DONE));
+              unconfirmed.removeIf(CompletableFuture::isDone);
+              askWitness();
+            },
+            _ -> asksWitness = false); // the next heartbeat asks again
+  }
+
+  /// Asks the masters, and ends the lease if they say that it is over.
+  <R extends Record> CompletableFuture<R> ask(MasterRequest<R> request) {
+    var result = new CompletableFuture<R>();
+    around
+        .loop()
+        .when(
+            around.askMaster(request),
+            result::complete,
+            failure -> {
+              if (failure.code() == Code.LEASE_LOST) {
+                lost();
+              }
+              result.completeExceptionally(failure);
+            });
+    return result;
+  }
+
+  /// Closes an extent, in one request with others that wait. Fails only if the lease ends.
+  CompletableFuture<Done> close(Slot slot) {
+    var closed = new CompletableFuture<Done>();
+    closing.add(new Closing(new MasterRequest.OpenExtent(slot.pid(), slot.generation()), closed));
+    if (closing.size() == 1) {
+      around.loop().execute(() -> sendClose(0));
+    }
+    return closed;
+  }
+
+  void lost() {
+    var why =
+        new ClusterException(
+            Code.LEASE_LOST,
+            ("this gateway has lost the lease of volume %s, and writes that were not flushed may be"
+                    + " gone; connect again")
+                .formatted(name));
+    if (end(why)) {
+      released.complete(Done.DONE);
+    }
+  }
+
+  /// Ends the lease and tells the masters. If they do not hear it, it runs out.
+  void giveUp(ClusterException why) {
+    if (!end(why)) {
+      return;
+    }
+    if (id.epoch() == 0) {
+      released.complete(Done.DONE);
+    } else {
+      around
+          .loop()
+          .when(
+              around.askMaster(new MasterRequest.Release(id)),
+              released::complete,
+              _ -> released.complete(Done.DONE));
+    }
+  }
+
+  @Override
+  public String toString() {
+    return "volume " + name;
+  }
+
+  private boolean end(ClusterException why) {
+    if (!ended.complete(why)) {
+      return false;
+    }
+    takeUnconfirmed().forEach(read -> read.completeExceptionally(why));
+    closing.forEach(each -> each.closed().completeExceptionally(why));
+    return true;
+  }
+
+  private void sendClose(int attempts) {
+    if (hasEnded()) {
+      return;
+    }
+    var extents = closing.stream().limit(MOST_CLOSED_AT_ONCE).map(Closing::extent).toList();
+    around
+        .loop()
+        .when(
+            ask(new MasterRequest.Close(id, extents)),
+            _ -> {
+              var closed = extents.stream().map(_ -> closing.remove()).toList();
+              if (!closing.isEmpty()) {
+                sendClose(0);
+              }
+              closed.forEach(each -> each.closed().complete(Done.DONE));
+            },
+            _ -> around.later(attempts + 1, () -> sendClose(attempts + 1)));
+  }
+
+  private List<CompletableFuture<Done>> takeUnconfirmed() {
+    var taken = unconfirmed;
+    unconfirmed = new ArrayList<>();
+    return taken;
+  }
+}

@@ -1,0 +1,31 @@
+package io.lumeo.cluster.gateway;
+
+import io.lumeo.cluster.protocol.Geometry;
+import java.util.ArrayList;
+import java.util.List;
+
+/// The part of a range of a volume that lies in one extent.
+///
+/// @param offset bytes within the extent
+/// @param skippedBytes how much of the range lies before it
+record Piece(int slot, long offset, long lengthBytes, long skippedBytes) {
+  /// Cuts a range at the borders of extents, and into pieces of at most `mostBlocks`.
+  static List<Piece> cut(Geometry geometry, long offset, long lengthBytes, int mostBlocks) {
+    var pieces = new ArrayList<Piece>(1);
+    long mostBytes = (long) mostBlocks * geometry.blockBytes();
+    for (long done = 0; done < lengthBytes; ) {
+      long within = (offset + done) % geometry.extentBytes();
+      long length = Math.min(lengthBytes - done, geometry.extentBytes() - within);
+      if (length > mostBytes) {
+        length = mostBytes - within % geometry.blockBytes();
+      }
+      pieces.add(new Piece((int) ((offset + done) / geometry.extentBytes()), within, length, done));
+      done += length;
+    }
+    return pieces;
+  }
+
+  boolean overlaps(Piece other) {
+    return offset < other.offset + other.lengthBytes && other.offset < offset + lengthBytes;
+  }
+}

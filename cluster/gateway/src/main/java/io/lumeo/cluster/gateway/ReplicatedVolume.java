@@ -1,0 +1,186 @@
+package io.lumeo.cluster.gateway;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.ExtentState;
+import io.lumeo.block.ExtentVisitor;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.ZeroMode;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.Timings;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/// A volume or snapshot of a cluster as a block device; [Gateway#attach] gives one.
+///
+/// A write returns when every current replica has it, a flush when every one has made it durable.
+/// Changes wait while the cluster cannot take them. Once the lease is lost, every call fails with
+/// [StorageException.Failed]. A discard zeroes the whole blocks in its range and leaves the rest.
+///
+/// Thread-safe; must not be called on the gateway's loop.
+
+public final class ReplicatedVolume implements BlockDevice {
+  private final AttachedVolume volume;
+  private final Geometry geometry;
+  private final Duration closePatience;
+  private final AtomicBoolean closed = new AtomicBoolean();
+
+  ReplicatedVolume(AttachedVolume volume, Timings timings) {
+    this.volume = volume;
+    this.geometry = volume.geometry();
+    this.closePatience = timings.down();
+  }
+
+  public String name() {
+    return volume.name();
+  }
+
+  @Override
+  public long sizeBytes() {
+    return volume.sizeBytes();
+  }
+
+  @Override
+  public boolean isReadOnly() {
+    return volume.isReadOnly();
+  }
+
+  @Override
+  public boolean isRemote() {
+    return true;
+  }
+
+  @Override
+  public void read(long offset, MemorySegment target) throws IOException {
+    check(offset, target.byteSize());
+    target.copyFrom(Blocking.await(volume.read(offset, Math.toIntExact(target.byteSize()))));
+  }
+
+  @Override
+  public void write(long offset, MemorySegment source) throws IOException {
+    checkChange(offset, source.byteSize());
+    Blocking.await(volume.write(offset, copy(source), false));
+  }
+
+  @Override
+  public void writeThrough(long offset, MemorySegment source) throws IOException {
+    checkChange(offset, source.byteSize());
+    Blocking.await(volume.write(offset, copy(source), true));
+  }
+
+  @Override
+  public void flush() throws IOException {
+    check(0, 0);
+    Blocking.await(volume.flush());
+  }
+
+  @Override
+  public void discard(long offset, long lengthBytes) throws IOException {
+    checkChange(offset, lengthBytes);
+    Blocking.await(volume.trim(offset, lengthBytes));
+  }
+
+  @Override
+  public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
+    checkChange(offset, lengthBytes);
+    Blocking.await(volume.zero(offset, lengthBytes, mode == ZeroMode.MAY_PUNCH));
+  }
+
+  /// Tells data from holes; whether data is shared is not known here.
+  @Override
+  public void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException {
+    check(offset, lengthBytes);
+    for (var piece : Piece.cut(geometry, offset, lengthBytes, geometry.extentBlocks())) {
+      var mapped = Blocking.await(volume.mappedBlocks(piece.slot()));
+      if (!visit(piece, block -> state(mapped, block), visitor)) {
+        return;
+      }
+    }
+  }
+
+  /// Tells the parts of a range in which this snapshot may differ from `base`, ascending, as
+  /// `DATA`, or as `HOLE` where it reads as zeroes. What is not told is equal.
+  ///
+  /// @param base a snapshot that the same gateway has attached
+  /// @throws StorageException.InvalidArgument if either is not a snapshot
+  public void changesSince(
+      ReplicatedVolume base, long offset, long lengthBytes, ExtentVisitor visitor)
+      throws IOException {
+    check(offset, lengthBytes);
+    for (var piece : Piece.cut(geometry, offset, lengthBytes, geometry.extentBlocks())) {
+      var changed = Blocking.await(volume.changedBlocks(piece.slot(), base.volume));
+      if (!changed.isEmpty()) {
+        var mapped = Blocking.await(volume.mappedBlocks(piece.slot()));
+        if (!visit(piece, block -> changed.get(block) ? state(mapped, block) : null, visitor)) {
+          return;
+        }
+      }
+    }
+  }
+
+  /// After its last user the gateway flushes the volume and gives its lease back. This waits some
+  /// seconds for that, and does not tell how it ended: who needs to know flushes first.
+  @Override
+  public void close() throws IOException {
+    if (closed.compareAndSet(false, true)) {
+      Blocking.await(
+          volume
+              .detach()
+              .exceptionally(_ -> Done.DONE)
+              .completeOnTimeout(Done.DONE, closePatience.toNanos(), TimeUnit.NANOSECONDS));
+    }
+  }
+
+  /// Tells the runs of blocks of equal state, except those without one.
+  private boolean visit(
+      Piece piece, IntFunction<@Nullable ExtentState> states, ExtentVisitor visitor)
+      throws IOException {
+    long blockBytes = geometry.blockBytes();
+    long end = piece.offset() + piece.lengthBytes();
+    for (long at = piece.offset(); at < end; ) {
+      int block = (int) (at / blockBytes);
+      var state = states.apply(block);
+      do {
+        block++;
+      } while (block * blockBytes < end && states.apply(block) == state);
+      long next = Math.min(end, block * blockBytes);
+      if (state != null
+          && !visitor.extent(piece.slot() * geometry.extentBytes() + at, next - at, state)) {
+        return false;
+      }
+      at = next;
+    }
+    return true;
+  }
+
+  private static ExtentState state(BitSet mapped, int block) {
+    return mapped.get(block) ? ExtentState.DATA : ExtentState.HOLE;
+  }
+
+  /// The one copy of a write: the gateway keeps it until it is flushed.
+  private static MemorySegment copy(MemorySegment source) {
+    return MemorySegment.ofArray(source.toArray(ValueLayout.JAVA_BYTE));
+  }
+
+  private void checkChange(long offset, long lengthBytes) throws StorageException {
+    check(offset, lengthBytes);
+    if (isReadOnly()) {
+      throw new StorageException.ReadOnly(
+          "%s is a snapshot and never changes; clone it".formatted(name()));
+    }
+  }
+
+  private void check(long offset, long lengthBytes) throws StorageException {
+    if (closed.get()) {
+      throw new StorageException.Failed("volume %s is closed; attach it again".formatted(name()));
+    }
+    checkRange(offset, lengthBytes);
+  }
+}

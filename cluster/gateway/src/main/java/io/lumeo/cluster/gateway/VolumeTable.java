@@ -1,0 +1,81 @@
+package io.lumeo.cluster.gateway;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.Slot;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/// The gateway's copy of a volume's table. Only its own `Open` changes the content behind a slot;
+/// repair changes where the replicas are, which is found out when a read misses one.
+final class VolumeTable {
+  private static final int PAGE_SLOTS = 1024;
+
+  private final Surroundings around;
+  private final HeldLease lease;
+  private final List<Slot> slots = new ArrayList<>();
+  private final Map<Integer, CompletableFuture<Done>> refreshing = new HashMap<>();
+
+  VolumeTable(Surroundings around, HeldLease lease) {
+    this.around = around;
+    this.lease = lease;
+  }
+
+  Slot slot(int index) {
+    return slots.get(index);
+  }
+
+  /// Fetches the rows that it lacks for a volume of this size.
+  CompletableFuture<Done> load(long sizeBytes) {
+    int missing = around.geometry().slots(sizeBytes) - slots.size();
+    if (missing <= 0) {
+      return Surroundings.done();
+    }
+    return around.then(
+        lease.ask(
+            new MasterRequest.ReadTable(lease.id(), slots.size(), Math.min(missing, PAGE_SLOTS))),
+        page -> {
+          if (page.slots().isEmpty()) {
+            return ClusterException.failure(
+                Code.BUSY, "the size of %s has changed; connect again".formatted(lease));
+          }
+          for (var slot : page.slots()) {
+            if (slot.index() == slots.size()) {
+              slots.add(slot);
+            }
+          }
+          return load(sizeBytes);
+        });
+  }
+
+  void opened(Slot slot) {
+    slots.set(slot.index(), slot);
+  }
+
+  /// Asks where the replicas of a slot are now. An answer that the reply to an `Open` has overtaken
+  /// is left out.
+  CompletableFuture<Done> refresh(int index) {
+    var running = refreshing.get(index);
+    if (running != null && !running.isDone()) {
+      return running;
+    }
+    var refreshed =
+        around.then(
+            lease.ask(new MasterRequest.ReadTable(lease.id(), index, 1)),
+            page -> {
+              for (var slot : page.slots()) {
+                if (slot.generation() >= slot(index).generation()) {
+                  slots.set(index, slot);
+                }
+              }
+              return Surroundings.done();
+            });
+    refreshing.put(index, refreshed);
+    return refreshed;
+  }
+}
