@@ -36,6 +36,12 @@ final class BlockContent {
     long base = newBlock * blockBytes;
     long before = offset % blockBytes;
     long after = before + source.byteSize();
+    if (data instanceof ProvisioningDevice device && !originCovers(offset - before)) {
+      long origin =
+          mapping == Mapping.HOLE ? ProvisioningDevice.ZEROES : Mapping.dataBlock(mapping);
+      device.provision(newBlock, origin, before, source);
+      return;
+    }
     if (source.byteSize() == blockBytes) {
       data.write(base, source);
       return;

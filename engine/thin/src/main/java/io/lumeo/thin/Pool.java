@@ -678,6 +678,11 @@ public final class Pool implements Closeable {
     return metadata().needsCheck();
   }
 
+  /// About how much metadata the next commit has to write, without waiting for what is being done.
+  public long uncommittedMetadataBytes() {
+    return (long) metadata().dirtyBlockCount() * Superblock.BLOCK_BYTES;
+  }
+
   /// The kernel's status line, after a commit as the kernel does it.
   public String statusLine() throws IOException {
     if (state.mode() == PoolMode.WRITE || state.mode() == PoolMode.OUT_OF_DATA_SPACE) {

@@ -7,6 +7,7 @@ import io.lumeo.block.ZeroMode;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.StampedLock;
@@ -608,6 +609,30 @@ public final class ThinDevice implements BlockDevice {
     if (lengthBytes > 0) {
       new ThinExtents(pool, state, offset, offset + lengthBytes, visitor).tell();
     }
+  }
+
+  /// The virtual blocks that this device or `other`, of the same pool, maps, and that the two do
+  /// not map to the same data block. I/O to both is held off meanwhile.
+  ///
+  /// @throws ArithmeticException if the device has more blocks than an `int` counts
+  public BitSet unsharedBlocks(ThinDevice other) throws IOException {
+    int end = Math.toIntExact(Math.ceilDiv(sizeBytes(), blockBytes));
+    var found = new BitSet();
+    try (var _ = pool.stripes.hold(List.of(state.id, other.state.id))) {
+      requireOpen();
+      other.requireOpen();
+      pool.metadata()
+          .forEachDifference(
+              other.state,
+              state,
+              0,
+              end,
+              (block, theirs, ours) -> {
+                found.set((int) block, Mapping.dataBlock(theirs) != Mapping.dataBlock(ours));
+                return true;
+              });
+    }
+    return found;
   }
 
   /// As [Volumes#changes], of two devices that nobody writes to.

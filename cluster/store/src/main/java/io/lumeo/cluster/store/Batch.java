@@ -1,0 +1,148 @@
+package io.lumeo.cluster.store;
+
+import static io.lumeo.cluster.store.Bytes.PAGE;
+
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/// The changes between two flushes, held in memory until they are one entry of the log. Many
+/// threads may read and write, as long as not the same bytes.
+final class Batch {
+  /// A new data block that was filled in its place, from another or with zeroes.
+  record Copy(long block, long origin) {}
+
+  /// Reads what a page held before this batch.
+  @FunctionalInterface
+  interface Before {
+    void read(Part part, long offset, MemorySegment target) throws IOException;
+  }
+
+  /// All bytes of a page, and which of them were written.
+  private static final class Page {
+    final Part part;
+    final long offset;
+    final MemorySegment bytes = Bytes.onHeap(PAGE);
+    private long from = PAGE;
+    private long to;
+
+    Page(Part part, long offset) {
+      this.part = part;
+      this.offset = offset;
+    }
+
+    synchronized void write(long at, MemorySegment source) {
+      MemorySegment.copy(source, 0, bytes, at, source.byteSize());
+      from = Math.min(from, at);
+      to = Math.max(to, at + source.byteSize());
+    }
+
+    synchronized void addTo(Records records) {
+      records.addWrite(part, offset + from, bytes.asSlice(from, to - from));
+    }
+  }
+
+  private static final Comparator<Page> BY_PLACE =
+      Comparator.<Page>comparingInt(page -> page.part.code).thenComparingLong(page -> page.offset);
+
+  /// Counts from 1 since the store was opened.
+  final long number;
+
+  private final ConcurrentHashMap<Long, Page> pages = new ConcurrentHashMap<>();
+  private final Queue<Copy> copies = new ConcurrentLinkedQueue<>();
+  private volatile boolean bypassed;
+
+  Batch(long number) {
+    this.number = number;
+  }
+
+  void write(Part part, long offset, MemorySegment source, Before before) throws IOException {
+    for (long done = 0; done < source.byteSize(); ) {
+      long inPage = (offset + done) % PAGE;
+      long start = offset + done - inPage;
+      var piece = source.asSlice(done, Math.min(PAGE - inPage, source.byteSize() - done));
+      var page = pages.get(key(part, start));
+      if (page == null) {
+        var made = new Page(part, start);
+        if (piece.byteSize() < PAGE) {
+          before.read(part, start, made.bytes);
+        }
+        made.write(inPage, piece);
+        page = pages.putIfAbsent(key(part, start), made);
+      }
+      if (page != null) {
+        page.write(inPage, piece);
+      }
+      done += piece.byteSize();
+    }
+  }
+
+  /// Lays what this batch has of a range over `target`.
+  void overlay(Part part, long offset, MemorySegment target) {
+    if (pages.isEmpty()) {
+      return;
+    }
+    for (long done = 0; done < target.byteSize(); ) {
+      long inPage = (offset + done) % PAGE;
+      long length = Math.min(PAGE - inPage, target.byteSize() - done);
+      var page = pages.get(key(part, offset + done));
+      if (page != null) {
+        MemorySegment.copy(page.bytes, inPage, target, done, length);
+      }
+      done += length;
+    }
+  }
+
+  private static long key(Part part, long offset) {
+    return offset / PAGE * 5 + part.code;
+  }
+
+  void noteCopy(Copy copy) {
+    copies.add(copy);
+  }
+
+  /// Notes that data was written past the log, and has to be durable before this batch is.
+  void noteBypass() {
+    bypassed = true;
+  }
+
+  long heldBytes() {
+    return (long) pages.size() * PAGE;
+  }
+
+  // Once nobody writes any more
+
+  boolean isEmpty() {
+    return pages.isEmpty();
+  }
+
+  boolean hasBypassed() {
+    return bypassed;
+  }
+
+  List<Copy> copies() {
+    return List.copyOf(copies);
+  }
+
+  /// The data blocks that its records change.
+  Set<Long> changedBlocks(int blockBytes) {
+    var blocks = new HashSet<Long>();
+    copies.forEach(copy -> blocks.add(copy.block()));
+    for (var page : pages.values()) {
+      if (page.part == Part.DATA) {
+        blocks.add(page.offset / blockBytes);
+      }
+    }
+    return blocks;
+  }
+
+  void addWritesTo(Records records) {
+    pages.values().stream().sorted(BY_PLACE).forEachOrdered(page -> page.addTo(records));
+  }
+}

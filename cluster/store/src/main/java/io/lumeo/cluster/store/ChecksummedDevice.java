@@ -1,0 +1,196 @@
+package io.lumeo.cluster.store;
+
+import static io.lumeo.cluster.store.Bytes.PAGE;
+import static io.lumeo.cluster.store.Bytes.U32;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.thin.ProvisioningDevice;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.locks.StampedLock;
+import java.util.zip.CRC32C;
+
+/// The pool's data device: a CRC32C for each 4 KiB, proved on every read. Checksums are addressed
+/// by data block, so extents that share a block share them. Thread-safe.
+///
+/// A checksum is only ever computed from bytes that a caller gave or that were just proved. A copy
+/// takes the checksums of its origin along, and so stays damaged where that is.
+///
+/// No read or write crosses the border of a data block: a pool makes none that does.
+final class ChecksummedDevice extends JournaledDevice implements ProvisioningDevice {
+  /// So many bytes of data have one byte of checksum.
+  private static final int RATIO = PAGE / Integer.BYTES;
+
+  /// The file of checksums gets its space in steps of this size.
+  private static final int ALLOCATION_BYTES = 64 << 10;
+
+  private final int blockBytes;
+  private final MemorySegment checksumsOfZeroes;
+
+  /// Keep a read from seeing new bytes beside an old checksum.
+  private final StampedLock[] stripes = new StampedLock[256];
+
+  private final BitSet allocatedSteps = new BitSet();
+  private final ArrayBlockingQueue<MemorySegment> idleBuffers = new ArrayBlockingQueue<>(8);
+
+  ChecksummedDevice(Journal journal, int blockBytes) throws StorageException.Damaged {
+    super(journal, Part.DATA);
+    this.blockBytes = blockBytes;
+    this.checksumsOfZeroes = checksums(Bytes.ZEROES.asSlice(0, blockBytes));
+    Arrays.setAll(stripes, _ -> new StampedLock());
+    journal.file(Part.CHECKSUMS).requireSize(checksumBytes(journal.file(Part.DATA).sizeBytes()));
+  }
+
+  /// The size of the file of checksums for so much data.
+  static long checksumBytes(long dataBytes) {
+    return Math.ceilDiv(dataBytes / RATIO, ALLOCATION_BYTES) * ALLOCATION_BYTES;
+  }
+
+  @Override
+  public void read(long offset, MemorySegment target) throws IOException {
+    var stripe = stripe(offset);
+    long stamp = stripe.readLock();
+    try {
+      if (isAligned(offset, target)) {
+        readPages(offset, target);
+      } else {
+        var pages = pagesAround(offset, target);
+        readPages(offset - offset % PAGE, pages);
+        target.copyFrom(pages.asSlice(offset % PAGE, target.byteSize()));
+      }
+    } finally {
+      stripe.unlockRead(stamp);
+    }
+  }
+
+  private void readPages(long offset, MemorySegment target) throws IOException {
+    var stored = Bytes.onHeap(target.byteSize() / RATIO);
+    journal.read(Part.DATA, offset, target);
+    journal.read(Part.CHECKSUMS, offset / RATIO, stored);
+    long wrong = stored.mismatch(checksums(target));
+    if (wrong >= 0) {
+      target.fill((byte) 0);
+      throw new StorageException.Damaged(
+          "the 4 KiB at %d of %s do not match their checksum; write them anew from another replica"
+              .formatted(
+                  Part.DATA.contentOffset + offset + wrong / Integer.BYTES * PAGE,
+                  journal.file(Part.DATA).name()));
+    }
+  }
+
+  /// @throws StorageException.Damaged if it covers a part of a damaged page; nothing is changed
+  @Override
+  public void write(long offset, MemorySegment source) throws IOException {
+    long start = offset - offset % PAGE;
+    var stripe = stripe(offset);
+    long stamp = stripe.writeLock();
+    try {
+      var pages = isAligned(offset, source) ? source : merged(offset, source);
+      journal.write(Part.CHECKSUMS, start / RATIO, checksums(pages));
+      journal.write(Part.DATA, start, pages);
+    } finally {
+      stripe.unlockWrite(stamp);
+    }
+  }
+
+  /// The whole pages that `source` lies in, as they are to be.
+  private MemorySegment merged(long offset, MemorySegment source) throws IOException {
+    var pages = pagesAround(offset, source);
+    long head = offset % PAGE;
+    long last = pages.byteSize() - PAGE;
+    if (head != 0) {
+      readPages(offset - head, pages.asSlice(0, PAGE));
+    }
+    if ((head + source.byteSize()) % PAGE != 0 && (head == 0 || last > 0)) {
+      readPages(offset - head + last, pages.asSlice(last, PAGE));
+    }
+    MemorySegment.copy(source, 0, pages, head, source.byteSize());
+    return pages;
+  }
+
+  @Override
+  public void provision(long block, long origin, long offset, MemorySegment source)
+      throws IOException {
+    allocateChecksums(block);
+    if (source.byteSize() < blockBytes) {
+      if (origin == ZEROES) {
+        zero(block);
+      } else {
+        copy(block, origin);
+      }
+      write(block * blockBytes + offset, source);
+    } else if (Bytes.isZero(source)) {
+      zero(block);
+    } else {
+      journal.fillBlock(block, source);
+      journal.write(Part.CHECKSUMS, checksumOffset(block), checksums(source));
+    }
+  }
+
+  private void zero(long block) throws IOException {
+    journal.zeroBlock(block);
+    journal.write(Part.CHECKSUMS, checksumOffset(block), checksumsOfZeroes);
+  }
+
+  /// Takes no stripe: nobody writes to a shared block.
+  private void copy(long block, long origin) throws IOException {
+    var idle = idleBuffers.poll();
+    var content = idle == null ? Bytes.offHeap(blockBytes) : idle;
+    var stored = Bytes.onHeap(blockBytes / RATIO);
+    try {
+      journal.read(Part.DATA, origin * blockBytes, content);
+      journal.read(Part.CHECKSUMS, checksumOffset(origin), stored);
+      journal.copyBlock(block, origin, content);
+      journal.write(Part.CHECKSUMS, checksumOffset(block), stored);
+    } finally {
+      var _ = idleBuffers.offer(content); // beyond what is kept, the garbage collector has it
+    }
+  }
+
+  private synchronized void allocateChecksums(long block) throws IOException {
+    long last = (checksumOffset(block + 1) - 1) / ALLOCATION_BYTES;
+    for (long step = checksumOffset(block) / ALLOCATION_BYTES; step <= last; step++) {
+      if (!allocatedSteps.get((int) step)) {
+        journal.file(Part.CHECKSUMS).allocate(step * ALLOCATION_BYTES, ALLOCATION_BYTES);
+        allocatedSteps.set((int) step);
+      }
+    }
+  }
+
+  /// The pool has freed these blocks.
+  @Override
+  public void discard(long offset, long lengthBytes) {
+    journal.freeBlocks(offset / blockBytes, (offset + lengthBytes) / blockBytes);
+  }
+
+  private static MemorySegment checksums(MemorySegment pages) {
+    var sums = Bytes.onHeap(pages.byteSize() / RATIO);
+    var buffer = pages.asByteBuffer();
+    var crc = new CRC32C();
+    for (int at = 0; at < pages.byteSize(); at += PAGE) {
+      crc.reset();
+      crc.update(buffer.limit(at + PAGE));
+      sums.set(U32, at / RATIO, (int) crc.getValue());
+    }
+    return sums;
+  }
+
+  private long checksumOffset(long block) {
+    return block * blockBytes / RATIO;
+  }
+
+  private static boolean isAligned(long offset, MemorySegment bytes) {
+    return offset % PAGE == 0 && bytes.byteSize() % PAGE == 0;
+  }
+
+  private static MemorySegment pagesAround(long offset, MemorySegment bytes) {
+    return Bytes.onHeap(Math.ceilDiv(offset % PAGE + bytes.byteSize(), PAGE) * PAGE);
+  }
+
+  private StampedLock stripe(long offset) {
+    return stripes[(int) (offset / blockBytes % stripes.length)];
+  }
+}

@@ -1,0 +1,200 @@
+package io.lumeo.cluster.store;
+
+import static io.lumeo.cluster.store.Bytes.U32;
+import static io.lumeo.cluster.store.Bytes.U64;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.thin.Pool;
+import io.lumeo.thin.ThinDevice;
+import io.lumeo.thin.ThinId;
+import java.io.IOException;
+import java.lang.foreign.MemoryLayout;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.StructLayout;
+import java.lang.foreign.ValueLayout;
+import java.util.BitSet;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/// Which extent is which thin device, and its header. Row *n* of the file belongs to thin device
+/// *n*; a row that is not in use is all zeroes. Thread-safe.
+final class ExtentTable {
+  private static final StructLayout ROW =
+      MemoryLayout.structLayout(
+          U32.withName("checksum"),
+          U32.withName("header_length"),
+          U64.withName("pid"),
+          MemoryLayout.sequenceLayout(ExtentStore.MAX_HEADER_BYTES, ValueLayout.JAVA_BYTE)
+              .withName("header"),
+          MemoryLayout.paddingLayout(16));
+
+  private static final long HEADER_LENGTH = Bytes.offset(ROW, "header_length");
+  private static final long PID = Bytes.offset(ROW, "pid");
+  private static final long HEADER = Bytes.offset(ROW, "header");
+  private static final long ROW_BYTES = ROW.byteSize();
+
+  /// The file grows in steps of this size.
+  private static final int STEP_BYTES = 64 << 10;
+
+  private static final class Row {
+    final ThinId id;
+    byte[] header;
+
+    /// Opened when it is first needed.
+    volatile @Nullable ThinDevice device;
+
+    Row(ThinId id, byte[] header) {
+      this.id = id;
+      this.header = header;
+    }
+  }
+
+  private final Journal journal;
+  private final StoreFile file;
+  private final Pool pool;
+  private final long extentBytes;
+  private final Map<Long, Row> rows = new ConcurrentHashMap<>();
+  private final BitSet usedRows = new BitSet();
+  private long allocatedBytes;
+
+  /// Reads the table.
+  ///
+  /// @throws StorageException.Damaged if a row is, or the pool has other devices than the table
+  ExtentTable(Journal journal, Pool pool, long extentBytes) throws IOException {
+    this.journal = journal;
+    this.file = journal.file(Part.EXTENTS);
+    this.pool = pool;
+    this.extentBytes = extentBytes;
+    if (file.sizeBytes() % STEP_BYTES != 0) {
+      throw file.damaged("its size is no multiple of " + STEP_BYTES);
+    }
+    var step = Bytes.onHeap(STEP_BYTES);
+    for (long at = 0; at < file.sizeBytes(); at += ROW_BYTES) {
+      if (at % STEP_BYTES == 0) {
+        file.read(at, step);
+      }
+      load((int) (at / ROW_BYTES), step.asSlice(at % STEP_BYTES, ROW_BYTES));
+    }
+    var devices = new BitSet();
+    pool.devices().forEach(device -> devices.set(device.id().value()));
+    if (!devices.equals(usedRows)) {
+      throw file.damaged("its rows are not those of the pool's devices");
+    }
+  }
+
+  private void load(int number, MemorySegment row) throws StorageException.Damaged {
+    if (Bytes.isZero(row)) {
+      return;
+    }
+    if (!Bytes.isSealed(row, number)) {
+      throw file.damaged("row %d has a wrong checksum".formatted(number));
+    }
+    var header = row.asSlice(HEADER, row.get(U32, HEADER_LENGTH)).toArray(ValueLayout.JAVA_BYTE);
+    rows.put(row.get(U64, PID), new Row(new ThinId(number), header));
+    usedRows.set(number);
+  }
+
+  synchronized Map<Long, byte[]> headers() {
+    var headers = new TreeMap<Long, byte[]>();
+    rows.forEach((pid, row) -> headers.put(pid, row.header.clone()));
+    return headers;
+  }
+
+  synchronized void create(long pid, long parent, byte[] header) throws IOException {
+    requireFits(header);
+    if (rows.containsKey(pid)) {
+      throw new StorageException.AlreadyExists(
+          "extent %d is in %s already; delete it first".formatted(pid, file.name()));
+    }
+    var row = new Row(ThinId.of(usedRows.nextClearBit(0)), header.clone());
+    allocate(row);
+    if (parent == 0) {
+      pool.createThin(row.id);
+    } else {
+      pool.createSnapshot(row.id, row(parent).id);
+    }
+    write(pid, row);
+    usedRows.set(row.id.value());
+    rows.put(pid, row);
+  }
+
+  private void allocate(Row row) throws IOException {
+    long end = (offset(row) / STEP_BYTES + 1) * STEP_BYTES;
+    if (end > allocatedBytes) {
+      file.growTo(end);
+      file.allocate(allocatedBytes, end - allocatedBytes);
+      allocatedBytes = end;
+    }
+  }
+
+  synchronized void setHeader(long pid, byte[] header) throws IOException {
+    requireFits(header);
+    var row = row(pid);
+    row.header = header.clone();
+    write(pid, row);
+  }
+
+  private void write(long pid, Row row) throws IOException {
+    var bytes = Bytes.onHeap(ROW_BYTES);
+    bytes.set(U32, HEADER_LENGTH, row.header.length);
+    bytes.set(U64, PID, pid);
+    bytes.asSlice(HEADER).copyFrom(MemorySegment.ofArray(row.header));
+    Bytes.seal(bytes, row.id.value());
+    journal.write(Part.EXTENTS, offset(row), bytes);
+  }
+
+  synchronized void delete(long pid) throws IOException {
+    var row = row(pid);
+    rows.remove(pid);
+    var device = row.device;
+    if (device != null) {
+      device.close();
+    }
+    pool.delete(row.id);
+    journal.write(Part.EXTENTS, offset(row), Bytes.ZEROES.asSlice(0, ROW_BYTES));
+    usedRows.clear(row.id.value());
+  }
+
+  /// The extent's thin device, which is closed when the extent is deleted.
+  ThinDevice device(long pid) throws IOException {
+    var device = row(pid).device;
+    return device == null ? open(pid) : device;
+  }
+
+  private synchronized ThinDevice open(long pid) throws IOException {
+    var row = row(pid);
+    var device = row.device;
+    if (device == null) {
+      device = pool.openDevice(row.id, extentBytes, false, null);
+      row.device = device;
+    }
+    return device;
+  }
+
+  private Row row(long pid) throws StorageException.NotFound {
+    var row = rows.get(pid);
+    if (row == null) {
+      throw notFound(pid);
+    }
+    return row;
+  }
+
+  StorageException.NotFound notFound(long pid) {
+    return new StorageException.NotFound(
+        "extent %d is not in %s; ask the masters where it is".formatted(pid, file.name()));
+  }
+
+  private static long offset(Row row) {
+    return row.id.value() * ROW_BYTES;
+  }
+
+  private static void requireFits(byte[] header) throws StorageException.InvalidArgument {
+    if (header.length > ExtentStore.MAX_HEADER_BYTES) {
+      throw new StorageException.InvalidArgument(
+          "a header of %d bytes is too long; give at most %d"
+              .formatted(header.length, ExtentStore.MAX_HEADER_BYTES));
+    }
+  }
+}

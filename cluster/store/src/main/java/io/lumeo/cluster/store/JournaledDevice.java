@@ -1,0 +1,63 @@
+package io.lumeo.cluster.store;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.ExtentState;
+import io.lumeo.block.ExtentVisitor;
+import io.lumeo.block.ZeroMode;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+
+/// One file of a store as the pool sees it: through the [Journal].
+///
+/// Its flush does nothing. The pool flushes to put its writes in order, and a batch, which is
+/// atomic, needs none; the store alone says what is durable, and commits the batch for that.
+class JournaledDevice implements BlockDevice {
+  final Journal journal;
+  private final Part part;
+
+  JournaledDevice(Journal journal, Part part) {
+    this.journal = journal;
+    this.part = part;
+  }
+
+  @Override
+  public long sizeBytes() {
+    return journal.file(part).sizeBytes();
+  }
+
+  @Override
+  public void read(long offset, MemorySegment target) throws IOException {
+    checkRange(offset, target.byteSize());
+    journal.read(part, offset, target);
+  }
+
+  @Override
+  public void write(long offset, MemorySegment source) throws IOException {
+    checkRange(offset, source.byteSize());
+    journal.write(part, offset, source);
+  }
+
+  @Override
+  public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
+    for (long done = 0; done < lengthBytes; done += Bytes.PAGE) {
+      write(offset + done, Bytes.ZEROES.asSlice(0, Math.min(Bytes.PAGE, lengthBytes - done)));
+    }
+  }
+
+  /// Leaves the old bytes.
+  @Override
+  public void discard(long offset, long lengthBytes) {}
+
+  @Override
+  public void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException {
+    if (lengthBytes > 0) {
+      visitor.extent(offset, lengthBytes, ExtentState.DATA);
+    }
+  }
+
+  @Override
+  public void flush() {}
+
+  @Override
+  public void close() {}
+}

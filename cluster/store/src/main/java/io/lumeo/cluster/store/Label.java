@@ -1,0 +1,84 @@
+package io.lumeo.cluster.store;
+
+import static io.lumeo.cluster.store.Bytes.U32;
+import static io.lumeo.cluster.store.Bytes.U64;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.protocol.Geometry;
+import java.lang.foreign.MemoryLayout;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.StructLayout;
+
+/// The first sector of each file: which store it belongs to, and how new it is.
+///
+/// @param store a random number that the files of one store have in common
+/// @param logSectors the size of the log
+/// @param generation how often the store was opened
+/// @param position a sector of the log, counted over all laps. In the log's own label: where replay
+///   begins. In the others: up to where the log was durable and applied when the label was written
+record Label(long store, Geometry geometry, int logSectors, int generation, long position) {
+  /// "LumeoExt" in ASCII.
+  private static final long MAGIC_VALUE = 0x7478456f656d754cL;
+
+  private static final int FORMAT_VERSION = 1;
+
+  private static final StructLayout LAYOUT =
+      MemoryLayout.structLayout(
+          U32.withName("checksum"),
+          U32.withName("version"),
+          U64.withName("magic"),
+          U64.withName("store"),
+          U32.withName("block_bytes"),
+          U32.withName("extent_blocks"),
+          U32.withName("log_sectors"),
+          U32.withName("generation"),
+          U64.withName("position"));
+
+  private static final long VERSION = Bytes.offset(LAYOUT, "version");
+  private static final long MAGIC = Bytes.offset(LAYOUT, "magic");
+  private static final long STORE = Bytes.offset(LAYOUT, "store");
+  private static final long BLOCK_BYTES = Bytes.offset(LAYOUT, "block_bytes");
+  private static final long EXTENT_BLOCKS = Bytes.offset(LAYOUT, "extent_blocks");
+  private static final long LOG_SECTORS = Bytes.offset(LAYOUT, "log_sectors");
+  private static final long GENERATION = Bytes.offset(LAYOUT, "generation");
+  private static final long POSITION = Bytes.offset(LAYOUT, "position");
+
+  Label at(long newPosition) {
+    return new Label(store, geometry, logSectors, generation, newPosition);
+  }
+
+  Label nextGeneration() {
+    return new Label(store, geometry, logSectors, generation + 1, position);
+  }
+
+  MemorySegment encode(Part part) {
+    var sector = Bytes.onHeap(Bytes.SECTOR);
+    sector.set(U32, VERSION, FORMAT_VERSION);
+    sector.set(U64, MAGIC, MAGIC_VALUE);
+    sector.set(U64, STORE, store);
+    sector.set(U32, BLOCK_BYTES, geometry.blockBytes());
+    sector.set(U32, EXTENT_BLOCKS, geometry.extentBlocks());
+    sector.set(U32, LOG_SECTORS, logSectors);
+    sector.set(U32, GENERATION, generation);
+    sector.set(U64, POSITION, position);
+    Bytes.seal(sector, part.code);
+    return sector;
+  }
+
+  static Label decode(MemorySegment sector, StoreFile file) throws StorageException {
+    if (!Bytes.isSealed(sector, file.part().code) || sector.get(U64, MAGIC) != MAGIC_VALUE) {
+      throw file.damaged("its label has a wrong checksum");
+    }
+    if (sector.get(U32, VERSION) != FORMAT_VERSION) {
+      throw new StorageException.Unsupported(
+          "%s has format version %d, and this program knows %d; run the release that wrote it"
+              .formatted(file.name(), sector.get(U32, VERSION), FORMAT_VERSION));
+    }
+    return new Label(
+        sector.get(U64, STORE),
+        new Geometry(sector.get(U32, BLOCK_BYTES), sector.get(U32, EXTENT_BLOCKS)),
+        sector.get(U32, LOG_SECTORS),
+        sector.get(U32, GENERATION),
+        sector.get(U64, POSITION));
+  }
+}

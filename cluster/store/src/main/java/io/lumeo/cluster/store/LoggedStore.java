@@ -1,0 +1,350 @@
+package io.lumeo.cluster.store;
+
+import io.lumeo.block.ExtentState;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.ZeroMode;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.thin.Pool;
+import io.lumeo.thin.PoolOptions;
+import io.lumeo.thin.ThinDevice;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.file.Path;
+import java.util.BitSet;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+
+/// The replicas on one disk: thin devices of a pool, with a write-ahead log that makes a flush one
+/// write, and a checksum for each 4 KiB. `docs/design/cluster-store.md` has the design and the
+/// formats.
+///
+/// Thread-safe. After [StorageException.Failed] it serves no more; opened again, it has all that
+/// was flushed.
+public final class LoggedStore implements ExtentStore {
+  private static final System.Logger LOG = System.getLogger(LoggedStore.class.getName());
+
+  private final StoreFiles files;
+  private final long blockBytes;
+  private final Health health;
+  private final Journal journal;
+  private final ExtentTable table;
+  private final Space space;
+  private final Transactions transactions;
+  private final AtomicBoolean closed = new AtomicBoolean();
+
+  /// Opens the store in `dir`, or makes one if the folder holds none. A store grows to a larger
+  /// capacity, and keeps its own if that is the larger.
+  ///
+  /// @param capacityBytes how much data it takes; the files are sparse
+  /// @throws StorageException.NotFound if there is no such folder
+  /// @throws StorageException.Busy if it is open already, in any process
+  /// @throws StorageException.Damaged if a file is missing, damaged or out of date, so that flushed
+  ///   data might be missed
+  public static LoggedStore open(Path dir, long capacityBytes, Geometry geometry)
+      throws IOException {
+    return inFolder(dir, StoreFormat.of(capacityBytes, geometry), LoggedStore::openFiles);
+  }
+
+  /// As [#open]; but the files of a damaged store are moved to `dir/damaged-N`, and an empty one is
+  /// begun, to be filled from other replicas. Nothing is deleted. A folder that is missing, locked
+  /// or unreadable is not damaged, and fails as in [#open].
+  public static LoggedStore openOrSetAside(Path dir, long capacityBytes, Geometry geometry)
+      throws IOException {
+    return inFolder(dir, StoreFormat.of(capacityBytes, geometry), LoggedStore::openFilesOrSetAside);
+  }
+
+  /// Whether `dir` holds a store, whole or damaged. Who knows that there was one asks this first:
+  /// the mount point of a disk that is not mounted is an empty folder, where [#open] makes a store.
+  public static boolean exists(Path dir) {
+    return StoreFolder.holdsStore(dir);
+  }
+
+  @FunctionalInterface
+  private interface Opening {
+    LoggedStore open(StoreFolder folder, StoreFormat format) throws IOException;
+  }
+
+  private static LoggedStore inFolder(Path dir, StoreFormat format, Opening opening)
+      throws IOException {
+    var folder = StoreFolder.lock(dir);
+    try {
+      return opening.open(folder, format);
+    } catch (IOException | RuntimeException e) {
+      try (folder) {
+        throw e;
+      }
+    }
+  }
+
+  private static LoggedStore openFiles(StoreFolder folder, StoreFormat format) throws IOException {
+    folder.openFiles(format);
+    return new LoggedStore(folder, format, Thread.ofPlatform().name("checkpoint").daemon()::start);
+  }
+
+  private static LoggedStore openFilesOrSetAside(StoreFolder folder, StoreFormat format)
+      throws IOException {
+    try {
+      return openFiles(folder, format);
+    } catch (StorageException.Damaged damage) {
+      var aside = folder.setAside();
+      LOG.log(
+          System.Logger.Level.ERROR,
+          "a damaged store was moved to {0} and begins empty; delete that folder when the cluster"
+              + " is whole again. The reason: {1}",
+          aside,
+          damage.getMessage());
+      return openFiles(folder, format);
+    }
+  }
+
+  /// @param background runs checkpoints
+  LoggedStore(StoreFiles files, StoreFormat format, Executor background) throws IOException {
+    var geometry = format.geometry();
+    this.files = files;
+    this.blockBytes = geometry.blockBytes();
+    this.health = new Health(files.get(Part.DATA).name());
+    this.journal = new Journal(files, Replay.run(files, geometry), background, health);
+    var pool =
+        Pool.open(
+            new JournaledDevice(journal, Part.METADATA),
+            new ChecksummedDevice(journal, geometry.blockBytes()),
+            PoolOptions.DEFAULT.withErrorIfNoSpace(true),
+            new StoppedClock());
+    this.table = new ExtentTable(journal, pool, geometry.extentBytes());
+    if (format.capacityBytes() > pool.status().dataTotalBytes()) {
+      files.get(Part.CHECKSUMS).growTo(ChecksummedDevice.checksumBytes(format.capacityBytes()));
+      files.get(Part.DATA).growTo(format.capacityBytes());
+      pool.extendData(format.capacityBytes());
+    }
+    this.space = new Space(pool, files);
+    this.transactions = new Transactions(pool, journal, space, health);
+  }
+
+  // Extents
+
+  @Override
+  public Map<Long, byte[]> headers() throws IOException {
+    health.require();
+    return table.headers();
+  }
+
+  @Override
+  public void create(long pid, long parent, byte[] header) throws IOException {
+    withRoom(() -> transactions.change(() -> createIfMetadataIsFree(pid, parent, header)));
+    space.count();
+  }
+
+  private void createIfMetadataIsFree(long pid, long parent, byte[] header) throws IOException {
+    try {
+      table.create(pid, parent, header);
+    } catch (StorageException.Unsupported refusal) {
+      // The pool says so when it is out of metadata space, or of snapshot times.
+      throw new StorageException.OutOfSpace(
+          "extent %d cannot be made in %s: %s"
+              .formatted(pid, files.get(Part.METADATA).name(), refusal.getMessage()));
+    }
+  }
+
+  @Override
+  public void setHeader(long pid, byte[] header) throws IOException {
+    transactions.change(() -> table.setHeader(pid, header));
+  }
+
+  @Override
+  public void delete(long pid) throws IOException {
+    transactions.change(() -> deleteOrStop(pid));
+    space.count();
+  }
+
+  private void deleteOrStop(long pid) throws IOException {
+    try {
+      table.delete(pid);
+    } catch (StorageException.OutOfSpace | StorageException.Damaged e) {
+      throw health.fail(e); // it may be half done
+    }
+  }
+
+  // Reading
+
+  @Override
+  public void read(long pid, long offset, MemorySegment target) throws IOException {
+    look(
+        pid,
+        device -> {
+          device.read(offset, target);
+          return target;
+        });
+  }
+
+  @Override
+  public BitSet mappedBlocks(long pid) throws IOException {
+    return look(pid, device -> blocks(device, 0, device.sizeBytes(), s -> s != ExtentState.HOLE));
+  }
+
+  @Override
+  public BitSet unsharedBlocks(long pid, long other) throws IOException {
+    return look(pid, device -> look(other, device::unsharedBlocks));
+  }
+
+  @FunctionalInterface
+  private interface Question<T> {
+    T ask(ThinDevice device) throws IOException;
+  }
+
+  private <T> T look(long pid, Question<T> question) throws IOException {
+    health.require();
+    var device = table.device(pid);
+    try {
+      var answer = question.ask(device);
+      transactions.requireServing(); // afterwards: a pool that fails forgets unflushed writes
+      return answer;
+    } catch (StorageException.Failed e) {
+      if (table.device(pid) != device) {
+        throw table.notFound(pid); // it was deleted meanwhile
+      }
+      throw e;
+    }
+  }
+
+  /// The blocks of a range that are in one of the `wanted` states.
+  private BitSet blocks(
+      ThinDevice device, long offset, long lengthBytes, Predicate<ExtentState> wanted)
+      throws IOException {
+    var found = new BitSet();
+    device.extents(
+        offset,
+        lengthBytes,
+        (at, length, state) -> {
+          if (wanted.test(state)) {
+            found.set((int) (at / blockBytes), (int) Math.ceilDiv(at + length, blockBytes));
+          }
+          return true;
+        });
+    return found;
+  }
+
+  // Writing
+
+  @Override
+  public void write(long pid, long offset, MemorySegment source) throws IOException {
+    var device = deviceToChange(pid, offset, source.byteSize());
+    changeBlocks(
+        offset,
+        source.byteSize(),
+        () -> blocksToWrite(device, offset, source.byteSize()),
+        (at, length) -> device.write(at, source.asSlice(at - offset, length)));
+  }
+
+  @Override
+  public void zero(long pid, long offset, long lengthBytes, boolean punch) throws IOException {
+    var device = deviceToChange(pid, offset, lengthBytes);
+    var mode = punch ? ZeroMode.MAY_PUNCH : ZeroMode.KEEP_ALLOCATED;
+    changeBlocks(
+        offset,
+        lengthBytes,
+        () ->
+            punch
+                ? blocksToPunch(device, offset, lengthBytes)
+                : blocksToWrite(device, offset, lengthBytes),
+        (at, length) -> device.writeZeroes(at, length, mode));
+  }
+
+  private ThinDevice deviceToChange(long pid, long offset, long lengthBytes) throws IOException {
+    health.require();
+    var device = table.device(pid);
+    device.checkRange(offset, lengthBytes);
+    return device;
+  }
+
+  private long blocksToWrite(ThinDevice device, long offset, long lengthBytes) throws IOException {
+    return blocks(device, offset, lengthBytes, ExtentState::needsSpaceToWrite).cardinality();
+  }
+
+  /// Only an edge in a shared block needs a new one.
+  private long blocksToPunch(ThinDevice device, long offset, long lengthBytes) throws IOException {
+    var shared = blocks(device, offset, lengthBytes, state -> state == ExtentState.SHARED);
+    int firstWhole = (int) Math.ceilDiv(offset, blockBytes);
+    shared.clear(firstWhole, Math.max(firstWhole, (int) ((offset + lengthBytes) / blockBytes)));
+    return shared.cardinality();
+  }
+
+  /// A change of a range that lies in one block.
+  @FunctionalInterface
+  private interface Piece {
+    void change(long offset, long lengthBytes) throws IOException;
+  }
+
+  private void changeBlocks(long offset, long lengthBytes, Space.Need need, Piece piece)
+      throws IOException {
+    long end = offset + lengthBytes;
+    withRoom(() -> {
+      long claimed = space.claim(Math.ceilDiv(end, blockBytes) - offset / blockBytes, need);
+      try {
+        changeEachBlock(offset, end, piece);
+      } finally {
+        space.release(claimed);
+      }
+    });
+  }
+
+  private void changeEachBlock(long offset, long end, Piece piece) throws IOException {
+    for (long at = offset; at < end; at += blockBytes - at % blockBytes) {
+      long from = at;
+      long length = Math.min(end - at, blockBytes - at % blockBytes);
+      try {
+        transactions.change(() -> piece.change(from, length));
+      } catch (StorageException.OutOfSpace e) {
+        // "No space" promises that nothing has changed; replicas would differ unnoticed.
+        throw at == offset ? e : health.fail(e);
+      }
+    }
+  }
+
+  /// Tries once more when space is out: a flush ends the sharing of blocks whose other owner is
+  /// gone, and a checkpoint gives the file system back what was freed.
+  private void withRoom(Transactions.Action action) throws IOException {
+    try {
+      action.run();
+    } catch (StorageException.OutOfSpace _) {
+      transactions.flush();
+      if (journal.holdsFreedSpace()) {
+        transactions.checkpoint();
+      }
+      action.run();
+    }
+  }
+
+  @Override
+  public void flush() throws IOException {
+    transactions.flush();
+  }
+
+  // The store
+
+  @Override
+  public long capacityBytes() {
+    return space.capacityBytes();
+  }
+
+  @Override
+  public long usedBytes() {
+    return space.usedBytes();
+  }
+
+  /// Flushes, unless the store has failed, and lets go of the folder.
+  @Override
+  public void close() throws IOException {
+    if (closed.getAndSet(true)) {
+      return;
+    }
+    try (files) {
+      if (health.isServing()) {
+        transactions.checkpoint();
+      }
+    } finally {
+      health.close();
+    }
+  }
+}

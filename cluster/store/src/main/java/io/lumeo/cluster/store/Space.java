@@ -1,0 +1,132 @@
+package io.lumeo.cluster.store;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.thin.Pool;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+
+/// The space of a store. A write claims the data blocks that it may need before it begins, so that
+/// it is refused whole and not halfway. Thread-safe.
+final class Space {
+  private static final System.Logger LOG = System.getLogger(Space.class.getName());
+
+  /// What the pool's metadata begins with, and grows by when less than half of it is free.
+  static final long METADATA_STEP_BYTES = 16L << 20;
+
+  /// What a write of many blocks leaves of the file system: others take from it at the same time.
+  private static final long FILE_SYSTEM_MARGIN_BYTES = 4L << 20;
+
+  /// Counts the new blocks that a write needs.
+  @FunctionalInterface
+  interface Need {
+    long blocks() throws IOException;
+  }
+
+  private final Pool pool;
+  private final StoreFiles files;
+  private final long blockBytes;
+  private final long totalBlocks;
+  private volatile long usedBlocks;
+  private volatile boolean metadataLow;
+  private long claimedBlocks;
+
+  Space(Pool pool, StoreFiles files) {
+    this.pool = pool;
+    this.files = files;
+    this.blockBytes = pool.status().dataBlockBytes();
+    this.totalBlocks = pool.status().dataTotalBlocks();
+    count();
+  }
+
+  long capacityBytes() {
+    return totalBlocks * blockBytes;
+  }
+
+  long usedBytes() {
+    return usedBlocks * blockBytes;
+  }
+
+  /// Claims blocks for a write that touches `touchedBlocks`; counts exactly only when space is
+  /// short. Returns how many to [#release].
+  ///
+  /// @throws StorageException.OutOfSpace if the pool or the file system has too few
+  long claim(long touchedBlocks, Need need) throws IOException {
+    // One block is refused by the file system itself, before anything is changed.
+    long onDisk = touchedBlocks <= 1 ? Long.MAX_VALUE : blocksLeftInFileSystem();
+    if (tryClaim(touchedBlocks, onDisk)) {
+      return touchedBlocks;
+    }
+    long needed = need.blocks();
+    if (needed > 0) {
+      awaitClaim(needed, onDisk);
+    }
+    return needed;
+  }
+
+  private long blocksLeftInFileSystem() throws IOException {
+    return (files.usableBytes() - FILE_SYSTEM_MARGIN_BYTES) / blockBytes;
+  }
+
+  private synchronized boolean tryClaim(long blocks, long onDisk) {
+    if (claimedBlocks + blocks > Math.min(totalBlocks - usedBlocks, onDisk)) {
+      return false;
+    }
+    claimedBlocks += blocks;
+    return true;
+  }
+
+  /// Waits for the writes under way, which may have claimed more than they need.
+  private synchronized void awaitClaim(long blocks, long onDisk) throws IOException {
+    while (!tryClaim(blocks, onDisk)) {
+      if (claimedBlocks == 0 || blocks > Math.min(totalBlocks - usedBlocks, onDisk)) {
+        throw new StorageException.OutOfSpace(
+            "%s has no room for %d more bytes: %s is full; delete what is not needed, or add a disk"
+                .formatted(
+                    files.get(Part.DATA).name(),
+                    blocks * blockBytes,
+                    blocks > onDisk ? "its file system" : "the store"));
+      }
+      try {
+        wait();
+      } catch (InterruptedException _) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException("interrupted while waiting for other writes");
+      }
+    }
+  }
+
+  /// Ends a claim, whether it was used or not.
+  synchronized void release(long blocks) {
+    count();
+    claimedBlocks -= blocks;
+    notifyAll();
+  }
+
+  /// Takes over what the pool says.
+  synchronized void count() {
+    var status = pool.status();
+    usedBlocks = status.dataUsedBlocks();
+    metadataLow =
+        status.metadataTotalBytes() - status.metadataUsedBytes() < METADATA_STEP_BYTES / 2;
+  }
+
+  /// Grows the pool's metadata in good time. All of it has its space in the file system, so that a
+  /// commit never lacks any. Called while nobody changes the pool.
+  void growMetadataIfLow() throws IOException {
+    if (!metadataLow) {
+      return;
+    }
+    var file = files.get(Part.METADATA);
+    long size = pool.status().metadataTotalBytes();
+    try {
+      file.growTo(size + METADATA_STEP_BYTES);
+      file.allocate(size, METADATA_STEP_BYTES);
+    } catch (StorageException.OutOfSpace e) {
+      // What is left serves for long; after that the pool refuses what needs more.
+      LOG.log(System.Logger.Level.DEBUG, "the metadata cannot grow: {0}", e.getMessage());
+      return;
+    }
+    pool.extendMetadata(size + METADATA_STEP_BYTES);
+    count();
+  }
+}

@@ -1,0 +1,93 @@
+package io.lumeo.cluster.store;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.ExtentState;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.ZeroMode;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+
+/// One file of a store: a label, then content. Offsets are bytes within the content. Thread-safe.
+///
+/// @param name what messages call it
+record StoreFile(Part part, String name, BlockDevice device) {
+  Label readLabel() throws IOException {
+    requireSize(0);
+    var sector = Bytes.onHeap(Bytes.SECTOR);
+    device.read(0, sector);
+    return Label.decode(sector, this);
+  }
+
+  void writeLabel(Label label) throws IOException {
+    device.write(0, label.encode(part));
+  }
+
+  long sizeBytes() {
+    return device.sizeBytes() - part.contentOffset;
+  }
+
+  void requireSize(long wantedBytes) throws StorageException.Damaged {
+    if (sizeBytes() < wantedBytes) {
+      throw damaged("it was cut short by %d bytes".formatted(wantedBytes - sizeBytes()));
+    }
+  }
+
+  /// Grows it by a hole, durably, unless it is that large already.
+  void growTo(long wantedBytes) throws IOException {
+    if (sizeBytes() < wantedBytes) {
+      device.extend(part.contentOffset + wantedBytes);
+    }
+  }
+
+  void read(long offset, MemorySegment target) throws IOException {
+    device.read(part.contentOffset + offset, target);
+  }
+
+  void write(long offset, MemorySegment source) throws IOException {
+    device.write(part.contentOffset + offset, source);
+  }
+
+  void writeThrough(long offset, MemorySegment source) throws IOException {
+    device.writeThrough(part.contentOffset + offset, source);
+  }
+
+  void flush() throws IOException {
+    device.flush();
+  }
+
+  /// Reserves space of the file system, so that writes in the range will find some.
+  void allocate(long offset, long lengthBytes) throws IOException {
+    device.allocate(part.contentOffset + offset, lengthBytes);
+  }
+
+  /// Makes a range zeroes that have space.
+  void zero(long offset, long lengthBytes) throws IOException {
+    device.writeZeroes(part.contentOffset + offset, lengthBytes, ZeroMode.KEEP_ALLOCATED);
+  }
+
+  void punch(long offset, long lengthBytes) throws IOException {
+    device.discard(part.contentOffset + offset, lengthBytes);
+  }
+
+  boolean isHole(long offset, long lengthBytes) throws IOException {
+    boolean[] hole = {true};
+    device.extents(
+        part.contentOffset + offset,
+        lengthBytes,
+        (_, _, state) -> {
+          hole[0] = state == ExtentState.HOLE;
+          return hole[0];
+        });
+    return hole[0];
+  }
+
+  StorageException.Damaged damaged(String why) {
+    return damaged(name, why);
+  }
+
+  static StorageException.Damaged damaged(String name, String why) {
+    return new StorageException.Damaged(
+        "%s is damaged: %s; set the store aside, so that it is filled from other replicas"
+            .formatted(name, why));
+  }
+}

@@ -1,0 +1,157 @@
+package io.lumeo.cluster.store;
+
+import io.lumeo.block.FileDevice;
+import io.lumeo.block.StorageException;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+
+/// The folder of a store, locked against other openers in this process and in others.
+final class StoreFolder implements StoreFiles {
+  private static final String LOCK = "store.lock";
+
+  /// There while the files are being made: a store that was never whole is not a damaged one.
+  private static final String UNFINISHED = "store.unfinished";
+
+  private final Path dir;
+  private final FileStore fileSystem;
+  private final FileDevice lock;
+  private final Map<Part, StoreFile> files = new EnumMap<>(Part.class);
+
+  private StoreFolder(Path dir, FileStore fileSystem, FileDevice lock) {
+    this.dir = dir;
+    this.fileSystem = fileSystem;
+    this.lock = lock;
+  }
+
+  /// @throws StorageException.NotFound if there is no such folder
+  /// @throws StorageException.Busy if another has it locked
+  static StoreFolder lock(Path dir) throws IOException {
+    if (!Files.isDirectory(dir)) {
+      throw new StorageException.NotFound(
+          "there is no folder %s; mount its disk, or make the folder for a new store"
+              .formatted(dir));
+    }
+    var fileSystem = Files.getFileStore(dir);
+    var path = dir.resolve(LOCK);
+    if (Files.notExists(path)) {
+      FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE).close();
+    }
+    var lock = FileDevice.open(path, FileDevice.Access.READ_WRITE);
+    try {
+      lock.lockExclusively();
+    } catch (IOException e) {
+      lock.close();
+      throw e;
+    }
+    return new StoreFolder(dir, fileSystem, lock);
+  }
+
+  /// Whether anything of a store is there that was once whole.
+  static boolean holdsStore(Path dir) {
+    return !Files.exists(dir.resolve(UNFINISHED))
+        && Files.isDirectory(dir)
+        && !Arrays.stream(Part.values()).allMatch(part -> isMissing(dir.resolve(part.fileName())));
+  }
+
+  /// Only if that is certain: a disk that does not answer has not lost the file.
+  private static boolean isMissing(Path path) {
+    return Files.notExists(path, LinkOption.NOFOLLOW_LINKS);
+  }
+
+  /// Opens the files; makes them first if there are none.
+  void openFiles(StoreFormat format) throws IOException {
+    if (!holdsStore(dir)) {
+      make(format);
+      return;
+    }
+    for (var part : Part.values()) {
+      if (!isMissing(path(part))) {
+        adopt(part, FileDevice.open(path(part), FileDevice.Access.READ_WRITE));
+      }
+    }
+    for (var part : Part.values()) {
+      if (!files.containsKey(part)) {
+        throw StoreFile.damaged(dir.toString(), part.fileName() + " is missing");
+      }
+    }
+  }
+
+  private void make(StoreFormat format) throws IOException {
+    Files.write(dir.resolve(UNFINISHED), new byte[0]);
+    sync(dir);
+    for (var part : Part.values()) {
+      Files.deleteIfExists(path(part));
+      adopt(part, FileDevice.create(path(part), format.fileBytes(part)));
+    }
+    format.write(this);
+    Files.delete(dir.resolve(UNFINISHED));
+    sync(dir);
+  }
+
+  /// Locks each file as well, for somebody may delete the lock file.
+  private void adopt(Part part, FileDevice device) throws IOException {
+    files.put(part, new StoreFile(part, path(part).toString(), device));
+    device.lockExclusively();
+  }
+
+  /// Moves the files into a new folder inside this one, and returns that.
+  Path setAside() throws IOException {
+    closeFiles();
+    files.clear();
+    int number = 1;
+    while (Files.exists(dir.resolve("damaged-" + number))) {
+      number++;
+    }
+    var aside = Files.createDirectory(dir.resolve("damaged-" + number));
+    for (var part : Part.values()) {
+      if (!isMissing(path(part))) {
+        Files.move(path(part), aside.resolve(part.fileName()));
+      }
+    }
+    sync(aside);
+    sync(dir);
+    return aside;
+  }
+
+  @Override
+  public StoreFile get(Part part) {
+    return Objects.requireNonNull(files.get(part));
+  }
+
+  @Override
+  public long usableBytes() throws IOException {
+    return fileSystem.getUsableSpace();
+  }
+
+  private Path path(Part part) {
+    return dir.resolve(part.fileName());
+  }
+
+  private static void sync(Path folder) throws IOException {
+    try (var channel = FileChannel.open(folder)) {
+      channel.force(true);
+    }
+  }
+
+  private void closeFiles() throws IOException {
+    for (var file : files.values()) {
+      file.device().close();
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (lock) {
+      closeFiles();
+    }
+  }
+}

@@ -1,0 +1,61 @@
+package io.lumeo.cluster.store;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.thin.Pool;
+import java.io.IOException;
+import java.security.SecureRandom;
+
+/// The sizes of a new store, and how it is made.
+///
+/// @param capacityBytes rounded down to whole blocks
+record StoreFormat(long capacityBytes, Geometry geometry, long logBytes) {
+  private static final int SMALLEST_BLOCK_BYTES = 64 << 10;
+
+  /// With a log of a 64th of the capacity, from 16 to 128 MiB.
+  static StoreFormat of(long capacityBytes, Geometry geometry)
+      throws StorageException.InvalidArgument {
+    int block = geometry.blockBytes();
+    if (block <= 0 || block % SMALLEST_BLOCK_BYTES != 0 || block > Bytes.ZEROES.byteSize()) {
+      throw new StorageException.InvalidArgument(
+          "a store cannot have blocks of %d bytes; give a multiple of 64 KiB up to 1 MiB"
+              .formatted(block));
+    }
+    long blocks = capacityBytes / block;
+    if (blocks < 1 || blocks >= Integer.MAX_VALUE) {
+      throw new StorageException.InvalidArgument(
+          "a store cannot hold %d bytes; give from %d to %d"
+              .formatted(capacityBytes, block, (Integer.MAX_VALUE - 1L) * block));
+    }
+    long logMebibytes = Math.clamp((capacityBytes / 64) >> 20, 16, 128);
+    return new StoreFormat(blocks * block, geometry, logMebibytes << 20);
+  }
+
+  /// The size of a new file, with its label.
+  long fileBytes(Part part) {
+    return part.contentOffset
+        + switch (part) {
+          case LOG -> logBytes;
+          case DATA -> capacityBytes;
+          case CHECKSUMS -> ChecksummedDevice.checksumBytes(capacityBytes);
+          case METADATA -> Space.METADATA_STEP_BYTES;
+          case EXTENTS -> 0;
+        };
+  }
+
+  /// Makes an empty store, durably, of files that have their sizes and are all holes.
+  void write(StoreFiles files) throws IOException {
+    files.get(Part.LOG).allocate(0, logBytes);
+    files.get(Part.METADATA).allocate(0, Space.METADATA_STEP_BYTES);
+    var label =
+        new Label(new SecureRandom().nextLong(), geometry, (int) (logBytes / Bytes.SECTOR), 0, 0);
+    var journal = new Journal(files, label, Runnable::run, new Health(files.get(Part.LOG).name()));
+    Pool.format(
+        new JournaledDevice(journal, Part.METADATA),
+        new JournaledDevice(journal, Part.DATA),
+        geometry.blockBytes());
+    journal.seal();
+    journal.commit();
+    journal.checkpoint();
+  }
+}

@@ -1,0 +1,152 @@
+package io.lumeo.cluster.store;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.thin.Pool;
+import io.lumeo.thin.PoolMode;
+import java.io.IOException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+
+/// Puts changes into batches of the journal, never one across two, and commits the batches. All who
+/// flush at the same time share one commit. Thread-safe.
+final class Transactions {
+  /// So many changes run at once, which bounds how far a batch can exceed its limit.
+  private static final int CHANGES_AT_ONCE = 16;
+
+  /// Something done to the store.
+  @FunctionalInterface
+  interface Action {
+    void run() throws IOException;
+  }
+
+  private final Pool pool;
+  private final Journal journal;
+  private final Space space;
+  private final Health health;
+
+  /// A change holds one permit; who seals a batch holds all.
+  private final Semaphore changing = new Semaphore(CHANGES_AT_ONCE, true);
+
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition commitEnded = lock.newCondition();
+
+  // Under the lock.
+  private boolean committing;
+  private long begunCommits;
+  private long endedCommits;
+
+  Transactions(Pool pool, Journal journal, Space space, Health health) {
+    this.pool = pool;
+    this.journal = journal;
+    this.space = space;
+    this.health = health;
+  }
+
+  /// Runs a change of at most one data block. Unless it is refused, its failure stops the store.
+  void change(Action change) throws IOException {
+    if (journal.isBatchFull(pool.uncommittedMetadataBytes())) {
+      flush();
+    }
+    changing.acquireUninterruptibly();
+    try {
+      requireServing();
+      change.run();
+    } catch (StorageException.NotFound
+        | StorageException.AlreadyExists
+        | StorageException.InvalidArgument
+        | StorageException.OutOfSpace
+        | StorageException.Damaged refusal) {
+      requireServing(refusal);
+      throw refusal;
+    } catch (IOException | RuntimeException | Error e) {
+      throw health.fail(e);
+    } finally {
+      changing.release();
+    }
+  }
+
+  void requireServing() throws StorageException.Failed {
+    health.require();
+    if (hasPoolFailed()) {
+      throw health.fail(new IOException("a change of its metadata has failed"));
+    }
+  }
+
+  private void requireServing(StorageException refusal) throws StorageException.Failed {
+    if (hasPoolFailed()) {
+      throw health.fail(refusal);
+    }
+  }
+
+  /// The pool has then gone back to its last commit, and the extent table has not.
+  private boolean hasPoolFailed() {
+    return pool.mode() == PoolMode.READ_ONLY || pool.mode() == PoolMode.FAIL;
+  }
+
+  /// Makes all changes durable that have ended.
+  void flush() throws IOException {
+    if (awaitTurn(true)) {
+      lead(() -> {});
+    }
+    health.require();
+  }
+
+  /// As [#flush], then empties the log.
+  void checkpoint() throws IOException {
+    awaitTurn(false);
+    lead(journal::checkpoint);
+  }
+
+  /// Waits until the caller is to lead a commit. Or, if `sharing`, until one has ended that began
+  /// after the call; returns false then.
+  private boolean awaitTurn(boolean sharing) {
+    lock.lock();
+    try {
+      long wanted = sharing ? begunCommits + 1 : Long.MAX_VALUE;
+      while (committing && endedCommits < wanted) {
+        commitEnded.awaitUninterruptibly();
+      }
+      if (endedCommits >= wanted) {
+        return false;
+      }
+      committing = true;
+      begunCommits++;
+      return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void lead(Action afterwards) throws IOException {
+    try {
+      seal();
+      journal.commit();
+      afterwards.run();
+    } catch (IOException | RuntimeException | Error e) {
+      throw health.fail(e);
+    } finally {
+      lock.lock();
+      try {
+        committing = false;
+        endedCommits++;
+        commitEnded.signalAll();
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
+  /// The pool's commit goes to memory, so that changes wait for no disk here.
+  private void seal() throws IOException {
+    changing.acquireUninterruptibly(CHANGES_AT_ONCE);
+    try {
+      requireServing();
+      space.growMetadataIfLow();
+      pool.commit();
+      journal.seal();
+    } finally {
+      changing.release(CHANGES_AT_ONCE);
+    }
+  }
+}

@@ -1,0 +1,126 @@
+package io.lumeo.cluster.store;
+
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.testing.CrashingDisk;
+import io.lumeo.testing.Fault;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.Random;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+
+/// The files of a small store on disks that can crash.
+final class Disks implements StoreFiles {
+  static final int BLOCK = 64 << 10;
+  static final Geometry GEOMETRY = new Geometry(BLOCK, 4);
+
+  private final StoreFormat format;
+  private final Map<Part, CrashingDisk> disks = new EnumMap<>(Part.class);
+  private final Queue<Runnable> background = new ConcurrentLinkedQueue<>();
+
+  private Disks(StoreFormat format, Function<Part, CrashingDisk> disk) {
+    this.format = format;
+    for (var part : Part.values()) {
+      disks.put(part, disk.apply(part));
+    }
+  }
+
+  /// With a log of 1 MiB, which soon wraps around.
+  static Disks formatted(int blocks) throws IOException {
+    return formatted(blocks, 1);
+  }
+
+  static Disks formatted(int blocks, long logMebibytes) throws IOException {
+    var format = new StoreFormat((long) blocks * BLOCK, GEOMETRY, logMebibytes << 20);
+    var disks = new Disks(format, part -> new CrashingDisk(format.fileBytes(part)));
+    format.write(disks);
+    return disks;
+  }
+
+  /// A store whose background checkpoints wait for [#runBackground].
+  LoggedStore open() throws IOException {
+    return open(background::add);
+  }
+
+  LoggedStore open(Executor executor) throws IOException {
+    return new LoggedStore(this, format, executor);
+  }
+
+  void runBackground() {
+    for (var task = background.poll(); task != null; task = background.poll()) {
+      task.run();
+    }
+  }
+
+  /// As they may be found after a power cut.
+  Disks crash(Random random) {
+    return new Disks(format, part -> disk(part).crash(random));
+  }
+
+  /// As they are found after the process was killed.
+  Disks copy() {
+    return new Disks(format, part -> disk(part).copy());
+  }
+
+  /// A copy in which one file is that of `other`.
+  Disks with(Part replaced, Disks other) {
+    return new Disks(format, part -> (part == replaced ? other : this).disk(part).copy());
+  }
+
+  CrashingDisk disk(Part part) {
+    return Objects.requireNonNull(disks.get(part));
+  }
+
+  void inject(Fault fault) {
+    disks.values().forEach(disk -> disk.inject(fault));
+  }
+
+  void flip(Part part, long offset, int bit) throws IOException {
+    var one = new byte[1];
+    disk(part).read(offset, MemorySegment.ofArray(one));
+    one[0] ^= (byte) (1 << bit);
+    disk(part).write(offset, MemorySegment.ofArray(one));
+  }
+
+  /// Where the sectors of a file begin that are not all zeroes.
+  List<Long> usedSectors(Part part) throws IOException {
+    var found = new ArrayList<Long>();
+    var sector = Bytes.onHeap(Bytes.SECTOR);
+    var disk = disk(part);
+    disk.extents(
+        0,
+        disk.sizeBytes(),
+        (offset, length, state) -> {
+          for (long at = offset;
+              !state.readsAsZeroes() && at < offset + length;
+              at += Bytes.SECTOR) {
+            disk.read(at, sector);
+            if (!Bytes.isZero(sector)) {
+              found.add(at);
+            }
+          }
+          return true;
+        });
+    return found;
+  }
+
+  @Override
+  public StoreFile get(Part part) {
+    return new StoreFile(part, part.fileName(), disk(part));
+  }
+
+  @Override
+  public long usableBytes() {
+    return Long.MAX_VALUE;
+  }
+
+  @Override
+  public void close() {}
+}

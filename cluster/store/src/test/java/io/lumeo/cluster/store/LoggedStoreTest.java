@@ -1,0 +1,187 @@
+package io.lumeo.cluster.store;
+
+import static io.lumeo.cluster.store.Contents.HEADER;
+import static io.lumeo.cluster.store.Contents.filled;
+import static io.lumeo.cluster.store.Contents.holds;
+import static io.lumeo.cluster.store.Disks.BLOCK;
+import static io.lumeo.cluster.store.Disks.GEOMETRY;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.testing.Fault;
+import io.lumeo.testing.SeededTest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class LoggedStoreTest {
+  @TempDir Path dir;
+
+  private LoggedStore open(long blocks) throws IOException {
+    return LoggedStore.open(dir, blocks * BLOCK, GEOMETRY);
+  }
+
+  @SeededTest(seeds = 2, nightly = 20)
+  void realFilesHoldWhatTheModelHolds(Random random) throws IOException {
+    var model = Model.EMPTY;
+    for (int life = 0; life < 3; life++) {
+      try (var store = open(12)) {
+        assertThat(Model.of(store)).isEqualTo(model);
+        var workload = new Workload(store, model, random);
+        workload.steps(300);
+        model = workload.now();
+        assertThat(Model.of(store)).isEqualTo(model);
+      }
+    }
+  }
+
+  @Test
+  void aChildSharesItsParentsBlocksUntilItWritesThem() throws IOException {
+    try (var store = open(8)) {
+      store.create(1, 0, HEADER);
+      store.write(1, 0, filled(3 * BLOCK, 1));
+      store.create(2, 1, HEADER);
+      assertThat(store.usedBytes()).isEqualTo(3 * BLOCK);
+      assertThat(store.unsharedBlocks(2, 1).isEmpty()).isTrue();
+
+      store.zero(2, 0, BLOCK, true);
+      store.write(2, BLOCK, filled(1, 2));
+      store.write(2, 3 * BLOCK, filled(1, 2));
+
+      assertThat(store.mappedBlocks(2).stream()).containsExactly(1, 2, 3);
+      assertThat(store.unsharedBlocks(2, 1).stream()).containsExactly(0, 1, 3);
+      assertThat(store.unsharedBlocks(1, 2).stream()).containsExactly(0, 1, 3);
+      assertThat(store.usedBytes()).isEqualTo(5 * BLOCK);
+      store.delete(1);
+      assertThat(store.usedBytes()).isEqualTo(3 * BLOCK);
+    }
+  }
+
+  @Test
+  void aSmallWriteIsDurableByOneFlushOfOneFile() throws IOException {
+    var disks = Disks.formatted(8, 4);
+    var store = disks.open();
+    store.create(1, 0, HEADER);
+    store.write(1, 0, filled(2 * BLOCK, 1));
+    store.create(2, 1, HEADER);
+    store.write(2, 0, filled(BLOCK, 2));
+    store.flush();
+    var flushes = new AtomicInteger();
+    disks.inject(
+        (operation, _, _) -> flushes.addAndGet(operation == Fault.Operation.FLUSH ? 1 : 0));
+
+    for (long ownSharedOrHole = 0; ownSharedOrHole < 3; ownSharedOrHole++) {
+      store.write(2, ownSharedOrHole * BLOCK, filled(4096, 3));
+      store.flush();
+      store.flush();
+      assertThat(flushes.getAndSet(0)).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void whatIsAskedWronglyIsRefusedAndDoesNoHarm() throws IOException {
+    try (var store = open(8)) {
+      store.create(1, 0, HEADER);
+
+      assertThatThrownBy(() -> store.create(1, 0, HEADER))
+          .isInstanceOf(StorageException.AlreadyExists.class);
+      assertThatThrownBy(() -> store.create(2, 3, HEADER))
+          .isInstanceOf(StorageException.NotFound.class);
+      assertThatThrownBy(() -> store.read(2, 0, filled(1, 0)))
+          .isInstanceOf(StorageException.NotFound.class);
+      assertThatThrownBy(() -> store.setHeader(1, new byte[97]))
+          .isInstanceOf(StorageException.InvalidArgument.class);
+      assertThatThrownBy(() -> store.write(1, 3 * BLOCK, filled(BLOCK + 1, 1)))
+          .isInstanceOf(StorageException.OutOfRange.class);
+
+      assertThat(Model.of(store)).isEqualTo(Model.EMPTY.create(1, 0, HEADER));
+    }
+  }
+
+  @Test
+  void impossibleSizesAreRefused() {
+    assertThatThrownBy(() -> open(0)).isInstanceOf(StorageException.InvalidArgument.class);
+    assertThatThrownBy(() -> LoggedStore.open(dir, 1 << 20, new Geometry(4096, 4)))
+        .isInstanceOf(StorageException.InvalidArgument.class);
+  }
+
+  @Test
+  void aStoreIsOpenedByOneAtATimeEvenWithoutItsLockFile() throws IOException {
+    var store = open(8);
+    assertThatThrownBy(() -> open(8)).isInstanceOf(StorageException.Busy.class);
+    Files.delete(dir.resolve("store.lock"));
+    assertThatThrownBy(() -> open(8)).isInstanceOf(StorageException.Busy.class);
+
+    store.close();
+    store.close();
+
+    assertThatThrownBy(store::flush).isInstanceOf(StorageException.Failed.class);
+    open(8).close();
+  }
+
+  @Test
+  void aStoreThatWasNeverFinishedIsMadeAnew() throws IOException {
+    Files.createFile(dir.resolve("store.unfinished"));
+    Files.createFile(dir.resolve("store.log"));
+    assertThat(LoggedStore.exists(dir)).isFalse();
+
+    open(8).close();
+
+    assertThat(LoggedStore.exists(dir)).isTrue();
+  }
+
+  @Test
+  void aStoreGrowsAndDoesNotShrink() throws IOException {
+    open(1).close();
+    try (var store = open(2000)) {
+      store.create(1, 0, HEADER);
+      store.write(1, 0, filled(4 * BLOCK, 1));
+    }
+    try (var store = open(1)) {
+      assertThat(store.capacityBytes()).isEqualTo(2000 * BLOCK);
+      assertThat(holds(store, 1, 0, 4 * BLOCK, 1)).isTrue();
+    }
+  }
+
+  @Test
+  void theMetadataGrowsWithTheExtents() throws IOException {
+    try (var store = open(8)) {
+      for (long pid = 1; pid <= 5000; pid++) {
+        store.create(pid, 0, HEADER);
+      }
+    }
+    try (var store = open(8)) {
+      assertThat(store.headers()).hasSize(5000);
+    }
+  }
+
+  @Test
+  void aFullPoolRefusesAWriteWholeAndGoesOnWithAllThatNeedsNoBlock() throws IOException {
+    try (var store = open(3)) {
+      store.create(1, 0, HEADER);
+      store.write(1, 0, filled(2 * BLOCK, 1));
+      var before = Model.of(store);
+
+      assertThatThrownBy(() -> store.write(1, 0, filled(4 * BLOCK, 2)))
+          .isInstanceOf(StorageException.OutOfSpace.class);
+
+      assertThat(Model.of(store)).isEqualTo(before);
+      store.write(1, 0, filled(3 * BLOCK, 3));
+      store.create(2, 1, HEADER);
+      store.flush();
+      assertThatThrownBy(() -> store.zero(2, 0, BLOCK + 1, true))
+          .isInstanceOf(StorageException.OutOfSpace.class);
+      store.delete(1);
+      store.write(2, 0, filled(3 * BLOCK, 4));
+      store.zero(2, 0, BLOCK, true);
+      store.write(2, 3 * BLOCK, filled(BLOCK, 4));
+      assertThat(holds(store, 2, BLOCK, 3 * BLOCK, 4)).isTrue();
+    }
+  }
+}

@@ -1,0 +1,154 @@
+package io.lumeo.cluster.store;
+
+import static io.lumeo.cluster.store.Contents.HEADER;
+import static io.lumeo.cluster.store.Contents.filled;
+import static io.lumeo.cluster.store.Contents.holds;
+import static io.lumeo.cluster.store.Disks.BLOCK;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.testing.Fault;
+import io.lumeo.testing.SeededTest;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Random;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+
+/// The power is cut at every flush of every file. What is found must be, byte for byte, a state
+/// that the store has had since its last flush: so no write is lost, no header torn, no child
+/// without its parent's content, and nothing is called damaged.
+class StoreCrashTest {
+  @SeededTest(seeds = 4, nightly = 100)
+  void aPowerCutLeavesAStateSinceTheLastFlush(Random random) throws IOException {
+    live(Disks.formatted(64), random);
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void soItDoesInAFullPoolWhereFreedBlocksAreTakenAtOnce(Random random) throws IOException {
+    assertThat(live(Disks.formatted(5), random)).isPositive();
+  }
+
+  /// Each life begins with a recovery, in which the power is cut as well. Returns the refusals.
+  private static int live(Disks formatted, Random random) throws IOException {
+    var disks = formatted;
+    var model = Model.EMPTY;
+    int refusals = 0;
+    for (int life = 0; life < 2; life++) {
+      var store = disks.open();
+      var workload = new Workload(store, model, random);
+      cutAtEveryFlush(disks, workload, random);
+      for (int step = 0; step < 100; step++) {
+        workload.step();
+        if (random.nextInt(10) == 0) {
+          disks.runBackground();
+        }
+      }
+      assertThat(Model.of(store)).isEqualTo(workload.now());
+      refusals += workload.refusals();
+      disks = disks.crash(random);
+      cutAtEveryFlush(disks, workload, random);
+      model = requirePossible(disks, workload);
+    }
+    return refusals;
+  }
+
+  private static void cutAtEveryFlush(Disks disks, Workload workload, Random random) {
+    disks.inject((operation, _, _) -> {
+      if (operation == Fault.Operation.FLUSH) {
+        requirePossible(disks.crash(random), workload);
+      }
+    });
+  }
+
+  private static Model requirePossible(Disks disks, Workload workload) {
+    try {
+      var found = Model.of(disks.open());
+      assertThat(workload.mayBeLeft(found)).as("a state since the last flush").isTrue();
+      return found;
+    } catch (IOException e) {
+      throw new AssertionError("the store cannot be read after the crash", e);
+    }
+  }
+
+  @SeededTest(seeds = 8, nightly = 200)
+  void afterAFailedWriteOrFlushNothingMoreIsAcknowledged(Random random) throws IOException {
+    var disks = Disks.formatted(64);
+    var store = disks.open(Runnable::run);
+    var workload = new Workload(store, Model.EMPTY, random);
+    var kind = random.nextBoolean() ? Fault.Operation.WRITE : Fault.Operation.FLUSH;
+    disks.inject(Fault.atNth(kind, random.nextInt(1, 40)));
+
+    assertThatThrownBy(() -> workload.steps(10_000)).isInstanceOf(StorageException.Failed.class);
+
+    assertThatThrownBy(store::flush).hasMessageContaining("injected error");
+    store.close();
+    requirePossible(disks.crash(random), workload);
+    // The process is started again, and what it has served then must outlast a power cut.
+    var served = requirePossible(disks, workload);
+    assertThat(Model.of(disks.crash(random).open())).isEqualTo(served);
+  }
+
+  @SeededTest(seeds = 4)
+  void aCopyKeepsItsContentWhenItsOriginIsOverwrittenLater(Random random) throws IOException {
+    var disks = Disks.formatted(8);
+    var store = disks.open();
+    store.create(1, 0, HEADER);
+    store.write(1, 0, filled(BLOCK, 1));
+    store.create(2, 1, HEADER);
+    store.close();
+    store = disks.open();
+    store.write(2, 0, filled(4096, 2));
+    store.flush();
+    store.write(1, 4096, filled(4096, 3));
+    store.flush();
+
+    var found = disks.crash(random).open();
+
+    assertThat(holds(found, 2, 4096, BLOCK - 4096, 1)).isTrue();
+    assertThat(holds(found, 1, 4096, 4096, 3)).isTrue();
+  }
+
+  @SeededTest(seeds = 2, nightly = 50)
+  void whatManyThreadsHaveFlushedSurvives(Random random) throws Exception {
+    var disks = Disks.formatted(128, 4);
+    try (var threads = Executors.newCachedThreadPool()) {
+      var store = disks.open(threads);
+      for (long pid = 1; pid <= 6; pid++) {
+        store.create(pid, 0, HEADER);
+      }
+      var writers = new ArrayList<Future<?>>();
+      for (long pid = 1; pid <= 6; pid++) {
+        long own = pid;
+
+        writers.add(threads.submit(() -> writeAndFlush(store, own)));
+      }
+      for (var writer : writers) {
+        writer.get();
+      }
+    }
+
+    var found = disks.crash(random).open();
+
+    for (long pid = 1; pid <= 6; pid++) {
+      assertThat(holds(found, pid, 100, BLOCK + 5000, 40)).isTrue();
+      assertThat(holds(found, pid + 100, 100, BLOCK + 5000, 39)).isTrue();
+    }
+  }
+
+  private static boolean writeAndFlush(ExtentStore store, long pid) throws IOException {
+    store.create(pid + 100, pid, HEADER);
+    for (int round = 1; round <= 40; round++) {
+      if (round % 4 == 0) {
+        store.delete(pid + 100);
+        store.create(pid + 100, pid, HEADER);
+      }
+      store.write(pid, 100, filled(BLOCK + 5000, round));
+      assertThat(holds(store, pid, 100, BLOCK + 5000, round)).isTrue();
+      store.read(pid % 6 + 1, 0, filled(2 * BLOCK, 0)); // of an extent that is being written
+      store.flush();
+    }
+    return true;
+  }
+}
