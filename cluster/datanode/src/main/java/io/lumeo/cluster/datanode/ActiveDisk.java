@@ -1,0 +1,235 @@
+package io.lumeo.cluster.datanode;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeStatus;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.store.ExtentStore;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// One disk as the event loop uses it: calls run beside the loop, flushes are shared, and the first
+/// failure takes it out until the next start.
+final class ActiveDisk {
+  /// Blocking work with the store.
+  interface Call<T> {
+    T on(ExtentStore store) throws IOException;
+  }
+
+  /// The same without a result.
+  interface Action {
+    void on(ExtentStore store) throws IOException;
+  }
+
+  private static final System.Logger LOG = System.getLogger(ActiveDisk.class.getName());
+
+  private final EventLoop loop;
+  private final Datanode.Disk disk;
+  private final Turns readers;
+  private final Turns writers;
+  private final Consumer<ActiveDisk> onFailure;
+  private final CompletableFuture<Done> quiet = new CompletableFuture<>();
+  private int calls;
+  private boolean stopping;
+  private @Nullable String failure;
+
+  private long changes;
+  private long flushedChanges;
+  private long flushingChanges;
+  private @Nullable CompletableFuture<Done> flushing;
+  private @Nullable CompletableFuture<Done> nextFlush;
+
+  /// After a failed flush a later one may succeed without the lost bytes, and its result may reach
+  /// the loop first.
+  private volatile boolean flushFailed;
+
+  ActiveDisk(
+      EventLoop loop,
+      Datanode.Disk disk,
+      Datanode.Settings settings,
+      Consumer<ActiveDisk> onFailure) {
+    this.loop = loop;
+    this.disk = disk;
+    this.readers = new Turns(loop, settings.readThreads());
+    this.writers = new Turns(loop, settings.maxConcurrentWrites());
+    this.onFailure = onFailure;
+  }
+
+  String name() {
+    return disk.name();
+  }
+
+  boolean isPerformance() {
+    return disk.performance();
+  }
+
+  boolean works() {
+    return failure == null;
+  }
+
+  long capacityBytes() {
+    return disk.store().capacityBytes();
+  }
+
+  long freeBytes() {
+    return Math.max(0, capacityBytes() - disk.store().usedBytes());
+  }
+
+  DatanodeStatus.Disk status() {
+    return new DatanodeStatus.Disk(
+        name(), isPerformance(), capacityBytes(), works() ? disk.store().usedBytes() : 0, failure);
+  }
+
+  <T> CompletableFuture<T> read(Call<T> call) {
+    return readers.take(() -> run(call));
+  }
+
+  /// What it has changed is covered by any [#flush()] that is called after it has completed.
+  <T> CompletableFuture<T> change(Call<T> call) {
+    return writers.take(() -> run(call).whenComplete((_, _) -> changes++));
+  }
+
+  CompletableFuture<Done> apply(Action action) {
+    return change(store -> {
+      action.on(store);
+      return Done.DONE;
+    });
+  }
+
+  CompletableFuture<Done> applyDurably(Action action) {
+    return apply(action).thenCompose(_ -> flush());
+  }
+
+  /// How many changes have completed.
+  long changes() {
+    return changes;
+  }
+
+  CompletableFuture<Done> flush() {
+    return flush(changes);
+  }
+
+  /// Makes the first so many changes durable. Joins the flush that is under way if that covers
+  /// them; all others share the next.
+  CompletableFuture<Done> flush(long upTo) {
+    if (failure != null) {
+      return failedFuture(takenOut());
+    } else if (upTo <= flushedChanges) {
+      return Steps.done();
+    } else if (flushing == null) {
+      return beginFlush(new CompletableFuture<>());
+    } else if (upTo <= flushingChanges) {
+      return flushing;
+    }
+    if (nextFlush == null) {
+      nextFlush = new CompletableFuture<>();
+    }
+    return nextFlush;
+  }
+
+  /// Flushes within a [Call]. Whatever goes wrong takes the disk out: nobody knows what it has
+  /// kept.
+  void flushNow(ExtentStore store) throws IOException {
+    try {
+      store.flush();
+    } catch (IOException e) {
+      flushFailed = true;
+      throw new IOException("a flush failed: " + e.getMessage(), e);
+    }
+    if (flushFailed) {
+      throw new IOException("a flush failed");
+    }
+  }
+
+  /// Refuses further calls, waits for those under way, and flushes.
+  CompletableFuture<Done> stop() {
+    stopping = true;
+    noteQuiet();
+    return quiet.thenCompose(
+        _ -> works() ? loop.blocking(() -> flushed(disk.store())) : Steps.done());
+  }
+
+  void takeOut(String why) {
+    if (failure == null) {
+      failure = why;
+      LOG.log(Level.ERROR, takenOut().getMessage());
+      onFailure.accept(this);
+    }
+  }
+
+  private CompletableFuture<Done> beginFlush(CompletableFuture<Done> result) {
+    flushing = result;
+    flushingChanges = changes;
+    loop.when(
+        Steps.begin(() -> run(this::flushed)),
+        done -> {
+          flushedChanges = flushingChanges;
+          endFlush();
+          result.complete(done);
+        },
+        failed -> {
+          endFlush();
+          result.completeExceptionally(failed);
+        });
+    return result;
+  }
+
+  private void endFlush() {
+    var next = nextFlush;
+    flushing = null;
+    nextFlush = null;
+    if (next != null) {
+      var _ = beginFlush(next);
+    }
+  }
+
+  private Done flushed(ExtentStore store) throws IOException {
+    flushNow(store);
+    return Done.DONE;
+  }
+
+  /// Nothing succeeds once the disk is out, so whoever goes on after a call still has its replica.
+  private <T> CompletableFuture<T> run(Call<T> call) throws ClusterException {
+    if (failure != null) {
+      throw takenOut();
+    } else if (stopping) {
+      throw Datanode.stopping();
+    }
+    calls++;
+    var ran =
+        loop.blocking(() -> call.on(disk.store()))
+            .whenComplete((_, _) -> {
+              calls--;
+              noteQuiet();
+            });
+    return Steps.recover(ran, this::failed)
+        .thenCompose(value -> works() ? completedFuture(value) : failedFuture(takenOut()));
+  }
+
+  private <T> CompletableFuture<T> failed(ClusterException failed) {
+    if (failed.code() == Code.FAILED) {
+      takeOut(String.valueOf(failed.getMessage()));
+    }
+    return failedFuture(failed);
+  }
+
+  private void noteQuiet() {
+    if (stopping && calls == 0) {
+      quiet.complete(Done.DONE);
+    }
+  }
+
+  private ClusterException takenOut() {
+    return new ClusterException(
+        Code.FAILED,
+        "disk %s is taken out after an error: %s; repair or replace it, then restart the datanode"
+            .formatted(name(), failure));
+  }
+}

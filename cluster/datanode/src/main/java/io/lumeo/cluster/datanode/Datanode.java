@@ -1,0 +1,308 @@
+package io.lumeo.cluster.datanode;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest.Allocation;
+import io.lumeo.cluster.protocol.DatanodeRequest.Delete;
+import io.lumeo.cluster.protocol.DatanodeRequest.Difference;
+import io.lumeo.cluster.protocol.DatanodeRequest.Fetch;
+import io.lumeo.cluster.protocol.DatanodeRequest.Flush;
+import io.lumeo.cluster.protocol.DatanodeRequest.Inspect;
+import io.lumeo.cluster.protocol.DatanodeRequest.ListReplicas;
+import io.lumeo.cluster.protocol.DatanodeRequest.Mutation;
+import io.lumeo.cluster.protocol.DatanodeRequest.Ping;
+import io.lumeo.cluster.protocol.DatanodeRequest.Prepare;
+import io.lumeo.cluster.protocol.DatanodeRequest.Provision;
+import io.lumeo.cluster.protocol.DatanodeRequest.Read;
+import io.lumeo.cluster.protocol.DatanodeRequest.Scrub;
+import io.lumeo.cluster.protocol.DatanodeRequest.Survey;
+import io.lumeo.cluster.protocol.DatanodeRequest.Sync;
+import io.lumeo.cluster.protocol.DatanodeRequest.Write;
+import io.lumeo.cluster.protocol.DatanodeStatus;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.Network;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.ReplicaState;
+import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.Service;
+import io.lumeo.cluster.protocol.Timings;
+import io.lumeo.cluster.store.ExtentStore;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Keeps replicas on the disks of one machine, and answers every [DatanodeRequest].
+///
+/// It lives on its [EventLoop], and calls the stores beside it. Unless a method says otherwise it
+/// is for use on that loop.
+public final class Datanode implements Service {
+  private static final Duration SCRUB_PERIOD = Duration.ofDays(1);
+
+  /// Who a datanode is, and where its masters are.
+  ///
+  /// @param address where others reach it, as `host:port`
+  /// @param host the machine it runs on
+  /// @param masters the addresses of one or more
+  /// @param maxConcurrentWrites how many calls may change one disk at once
+  /// @param readThreads how many calls may read one disk at once
+  public record Settings(
+      String node,
+      String address,
+      String host,
+      String zone,
+      List<String> masters,
+      Geometry geometry,
+      Timings timings,
+      int maxConcurrentWrites,
+      int readThreads) {
+    /// What both limits are unless they are set.
+    public static final int DEFAULT_LIMIT = 16;
+
+    public Settings {
+      masters = List.copyOf(masters);
+      if (masters.isEmpty() || maxConcurrentWrites < 1 || readThreads < 1) {
+        throw new IllegalArgumentException("a datanode needs a master, and limits of at least 1");
+      }
+    }
+
+    /// Settings with the default limits.
+    public Settings(
+        String node,
+        String address,
+        String host,
+        String zone,
+        List<String> masters,
+        Geometry geometry,
+        Timings timings) {
+      this(node, address, host, zone, masters, geometry, timings, DEFAULT_LIMIT, DEFAULT_LIMIT);
+    }
+
+    public Settings withLimits(int writes, int reads) {
+      return new Settings(node, address, host, zone, masters, geometry, timings, writes, reads);
+    }
+  }
+
+  /// A disk of the datanode. The caller closes its store, after [#stop].
+  ///
+  /// @param performance whether it belongs to the performance tier
+  public record Disk(String name, boolean performance, ExtentStore store) {}
+
+  /// What there is to watch. All but the first two count from the start.
+  ///
+  /// @param readBytes what gateways have read
+  /// @param writtenBytes what gateways have written
+  /// @param syncedBytes what was copied here from other datanodes
+  /// @param requests the reads, writes, zeroes and flushes of gateways that have succeeded
+  /// @param requestNanos what those took together, from arrival to answer
+  /// @param heartbeats those that were answered or have failed
+  public record Counters(
+      long replicas,
+      long damagedReplicas,
+      long readBytes,
+      long writtenBytes,
+      long syncedBytes,
+      long requests,
+      long requestNanos,
+      long heartbeats,
+      long failedHeartbeats) {}
+
+  private final EventLoop loop;
+  private final Network network;
+  private final Settings settings;
+  private final ReplicaTable table;
+  private final Scrubber scrubber;
+  private final Reads reads;
+  private final Decisions decisions;
+  private final RateLimit syncLimit;
+  private final Syncs syncs;
+  private final Tiering tiering;
+  private final Reporter reporter;
+  private final CompletableFuture<Done> loaded = new CompletableFuture<>();
+  private boolean stopped;
+  private long readBytes;
+  private long writtenBytes;
+  private long requests;
+  private long requestNanos;
+
+  /// Creates a datanode that does nothing until [#start]. May be called from any thread.
+  public Datanode(EventLoop loop, Network network, Settings settings, List<Disk> disks) {
+    this.loop = loop;
+    this.network = network;
+    this.settings = settings;
+    var geometry = settings.geometry();
+    table = new ReplicaTable(loop, settings, disks);
+    scrubber = new Scrubber(loop, geometry, table);
+    reads = new Reads(loop, geometry, table, scrubber);
+    var placement = new Placement(geometry, table);
+    var mover = new Mover(loop, geometry, table, placement);
+    var patience = settings.timings().replica().dividedBy(8);
+    decisions =
+        new Decisions(
+            table, mover, new WriteSession.Context(loop, table, mover, scrubber, patience));
+    syncLimit = new RateLimit(loop);
+    syncs = new Syncs(new SyncRound.Context(loop, network, settings, table, mover, syncLimit));
+    tiering = new Tiering(loop, geometry, table, placement, mover, scrubber);
+    reporter = new Reporter(loop, network, settings, table, placement);
+  }
+
+  /// Reads what the disks hold, and then begins to answer and to send heartbeats. Requests that
+  /// come earlier wait. May be called from any thread, once.
+  public void start() {
+    loop.execute(() -> {
+      reporter.reincarnate();
+      loop.when(Inventory.load(table, settings.geometry()), _ -> serve(), loop::fatal);
+    });
+  }
+
+  /// Stops answering, waits for the disks and flushes them. May be called from any thread.
+  ///
+  /// @return fails if a flush does
+  public CompletableFuture<Done> stop() {
+    return Steps.done()
+        .thenComposeAsync(
+            _ -> {
+              stopped = true;
+              table.present().forEach(replica -> replica.fence(stopping()));
+              return Steps.forAll(table.disks(), ActiveDisk::stop);
+            },
+            loop)
+        .thenApply(_ -> Done.DONE);
+  }
+
+  @Override
+  public CompletableFuture<? extends Record> handle(Peer from, Request<?> request) {
+    if (stopped) {
+      return failedFuture(stopping());
+    } else if (!loaded.isDone()) {
+      return loaded.thenCompose(_ -> handle(from, request).thenApply(Record.class::cast));
+    }
+    try {
+      if (request instanceof DatanodeRequest<?> known) {
+        return answer(known);
+      }
+      throw new ClusterException(
+          Code.INVALID,
+          "%s is a datanode; send %s to a master or gateway"
+              .formatted(settings.address(), request.getClass().getSimpleName()));
+    } catch (ClusterException refusal) {
+      return failedFuture(refusal);
+    }
+  }
+
+  /// What its next heartbeat would tell, with the use of each disk.
+  public DatanodeStatus status() {
+    return reporter.status();
+  }
+
+  public Counters counters() {
+    var replicas = table.present();
+    return new Counters(
+        replicas.size(),
+        replicas.stream()
+            .filter(replica -> replica.header().state() == ReplicaState.DAMAGED)
+            .count(),
+        readBytes,
+        writtenBytes,
+        syncLimit.takenBytes(),
+        requests,
+        requestNanos,
+        reporter.heartbeats(),
+        reporter.failedHeartbeats());
+  }
+
+  static ClusterException stopping() {
+    return new ClusterException(Code.UNREACHABLE, "the datanode is stopping; use another replica");
+  }
+
+  private void serve() {
+    var heartbeat = settings.timings().heartbeat();
+    every(Duration.ZERO, heartbeat, reporter::beat);
+    if (table.disks().stream().anyMatch(ActiveDisk::isPerformance)) {
+      every(heartbeat, heartbeat, tiering::step);
+    }
+    every(ReplicaTable.MEMORY, ReplicaTable.MEMORY.dividedBy(10), table::forget);
+    // At an hour of its own, so that the datanodes do not all read at once.
+    every(Duration.ofHours(1 + loop.random().nextInt(24)), SCRUB_PERIOD, scrubber::startDaily);
+    loaded.complete(Done.DONE);
+  }
+
+  private void every(Duration first, Duration period, Runnable task) {
+    loop.schedule(
+        first,
+        () -> {
+          if (!stopped) {
+            every(period, period, task);
+            task.run();
+          }
+        });
+  }
+
+  private CompletableFuture<? extends Record> answer(DatanodeRequest<?> request)
+      throws ClusterException {
+    return switch (request) {
+      case Mutation change -> {
+        long length = WriteSession.lengthBytes(change);
+        checkRange(change.offset(), length);
+        var session = table.session(change.pid(), change.generation());
+        yield counted(() -> session.submit(change), 0, change instanceof Write ? length : 0);
+      }
+      case Flush flush ->
+          counted(
+              () -> table.session(flush.pid(), flush.generation()).flush(flush.sequence()), 0, 0);
+      case Read read -> {
+        checkRange(read.offset(), read.lengthBytes());
+        yield counted(() -> reads.read(read), read.lengthBytes(), 0);
+      }
+      case Allocation allocation -> reads.allocation(allocation);
+      case Difference difference -> reads.difference(difference);
+      case Survey survey -> reads.survey(survey);
+      case Fetch fetch -> {
+        long blockBytes = settings.geometry().blockBytes();
+        checkRange(fetch.block() * blockBytes, blockBytes);
+        yield reads.fetch(fetch);
+      }
+      case Prepare prepare -> decisions.prepare(prepare);
+      case Delete delete -> decisions.delete(delete);
+      case Provision provision -> decisions.provision(provision);
+      case Sync sync -> syncs.sync(sync);
+      case ListReplicas list -> reporter.list(list);
+      case Inspect inspect -> reporter.inspect(inspect);
+      case Scrub scrub -> completedFuture(scrubber.scrub(scrub));
+      case Ping(var other) ->
+          other == null
+              ? Steps.done()
+              : network.call(other, new Ping(null), settings.timings().heartbeat());
+    };
+  }
+
+  /// A store would take a wrong range for a failure of its disk.
+  private void checkRange(long offset, long lengthBytes) throws ClusterException {
+    long extentBytes = settings.geometry().extentBytes();
+    if (offset < 0 || lengthBytes < 0 || offset > extentBytes - lengthBytes) {
+      throw new ClusterException(
+          Code.INVALID,
+          "range %d+%d is outside an extent of %d bytes; ask for a range inside it"
+              .formatted(offset, lengthBytes, extentBytes));
+    }
+  }
+
+  private <T> CompletableFuture<T> counted(Steps.Step<T> request, long read, long written)
+      throws ClusterException {
+    long began = loop.nanos();
+    return request
+        .begin()
+        .thenApply(reply -> {
+          requests++;
+          requestNanos += loop.nanos() - began;
+          readBytes += read;
+          writtenBytes += written;
+          return reply;
+        });
+  }
+}

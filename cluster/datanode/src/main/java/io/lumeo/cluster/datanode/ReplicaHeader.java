@@ -1,0 +1,148 @@
+package io.lumeo.cluster.datanode;
+
+import io.lumeo.cluster.protocol.ReplicaState;
+import java.io.IOException;
+import java.lang.foreign.MemoryLayout;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.StructLayout;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteOrder;
+import java.util.Comparator;
+
+/// What a replica keeps durably beside its bytes.
+///
+/// @param decision the highest that it has obeyed, except for provisioning
+/// @param round of the last sync of that decision, or [#NO_ROUND]
+/// @param provisioned the decision that last made it thin or thick, or 0
+/// @param lineage with whom it may share blocks
+record ReplicaHeader(
+    ReplicaState state,
+    long generation,
+    long decision,
+    long round,
+    boolean thin,
+    boolean pinned,
+    long provisioned,
+    Lineage lineage) {
+  static final long NO_ROUND = Long.MIN_VALUE;
+
+  /// Orders two copies of one replica, as a crash during a move or a returning disk leaves them.
+  static final Comparator<ReplicaHeader> OLDER_FIRST =
+      Comparator.comparingLong(ReplicaHeader::decision)
+          .thenComparingLong(ReplicaHeader::round)
+          .thenComparing(ReplicaHeader::isComplete)
+          .thenComparingLong(header -> header.lineage().moves());
+
+  private static final byte FORMAT = 1;
+  private static final int COMPLETE = 1;
+  private static final int DAMAGED = 2;
+  private static final int THIN = 4;
+  private static final int PINNED = 8;
+  private static final ValueLayout.OfLong LONG =
+      ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+
+  /// The store keeps it whole, and proves its checksum.
+  private static final StructLayout LAYOUT =
+      MemoryLayout.structLayout(
+          ValueLayout.JAVA_BYTE.withName("format"),
+          ValueLayout.JAVA_BYTE.withName("flags"),
+          LONG.withName("generation"),
+          LONG.withName("decision"),
+          LONG.withName("round"),
+          LONG.withName("provisioned"),
+          LONG.withName("family"),
+          LONG.withName("parent"),
+          LONG.withName("moves"));
+
+  /// Where a replica's blocks came from.
+  ///
+  /// @param family replicas share blocks only within one
+  /// @param parent the replica that it was made a child of on this disk, or 0
+  /// @param moves how often it has gone from one disk to another
+  record Lineage(long family, long parent, long moves) {
+    /// Of a replica that has none yet.
+    static final Lineage NONE = new Lineage(0, 0, 0);
+  }
+
+  /// Of a replica that is being made, and has obeyed nothing.
+  static ReplicaHeader unfinished(boolean thin, boolean pinned) {
+    return new ReplicaHeader(ReplicaState.SYNCING, 0, 0, NO_ROUND, thin, pinned, 0, Lineage.NONE);
+  }
+
+  static ReplicaHeader decode(long pid, byte[] bytes) throws IOException {
+    if (bytes.length != LAYOUT.byteSize() || bytes[(int) at("format")] != FORMAT) {
+      throw new IOException(
+          "extent %d has a header of an unknown format; run the version of Lumeo that wrote it"
+              .formatted(pid));
+    }
+    var from = MemorySegment.ofArray(bytes);
+    int flags = from.get(ValueLayout.JAVA_BYTE, at("flags"));
+    var whenComplete = (flags & DAMAGED) == 0 ? ReplicaState.COMPLETE : ReplicaState.DAMAGED;
+    return new ReplicaHeader(
+        (flags & COMPLETE) == 0 ? ReplicaState.SYNCING : whenComplete,
+        from.get(LONG, at("generation")),
+        from.get(LONG, at("decision")),
+        from.get(LONG, at("round")),
+        (flags & THIN) != 0,
+        (flags & PINNED) != 0,
+        from.get(LONG, at("provisioned")),
+        new Lineage(
+            from.get(LONG, at("family")),
+            from.get(LONG, at("parent")),
+            from.get(LONG, at("moves"))));
+  }
+
+  byte[] encode() {
+    var bytes = new byte[(int) LAYOUT.byteSize()];
+    var to = MemorySegment.ofArray(bytes);
+    int flags =
+        (isComplete() ? COMPLETE : 0)
+            | (state == ReplicaState.DAMAGED ? DAMAGED : 0)
+            | (thin ? THIN : 0)
+            | (pinned ? PINNED : 0);
+    to.set(ValueLayout.JAVA_BYTE, at("format"), FORMAT);
+    to.set(ValueLayout.JAVA_BYTE, at("flags"), (byte) flags);
+    to.set(LONG, at("generation"), generation);
+    to.set(LONG, at("decision"), decision);
+    to.set(LONG, at("round"), round);
+    to.set(LONG, at("provisioned"), provisioned);
+    to.set(LONG, at("family"), lineage.family());
+    to.set(LONG, at("parent"), lineage.parent());
+    to.set(LONG, at("moves"), lineage.moves());
+    return bytes;
+  }
+
+  /// Whether it holds all of its generation, damaged or not.
+  boolean isComplete() {
+    return state != ReplicaState.SYNCING;
+  }
+
+  ReplicaHeader withState(ReplicaState state) {
+    return new ReplicaHeader(
+        state, generation, decision, round, thin, pinned, provisioned, lineage);
+  }
+
+  ReplicaHeader withGeneration(long generation) {
+    return new ReplicaHeader(
+        state, generation, decision, round, thin, pinned, provisioned, lineage);
+  }
+
+  ReplicaHeader withDecision(long decision, long round) {
+    return new ReplicaHeader(
+        state, generation, decision, round, thin, pinned, provisioned, lineage);
+  }
+
+  ReplicaHeader withProvisioning(boolean thin, boolean pinned, long provisioned) {
+    return new ReplicaHeader(
+        state, generation, decision, round, thin, pinned, provisioned, lineage);
+  }
+
+  ReplicaHeader withLineage(Lineage lineage) {
+    return new ReplicaHeader(
+        state, generation, decision, round, thin, pinned, provisioned, lineage);
+  }
+
+  private static long at(String field) {
+    return LAYOUT.byteOffset(MemoryLayout.PathElement.groupElement(field));
+  }
+}

@@ -1,0 +1,281 @@
+package io.lumeo.cluster.datanode;
+
+import static java.util.Objects.requireNonNull;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.Geometry;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// The replicas and tombstones of a datanode, their disks, and what they add up to.
+final class ReplicaTable {
+  /// How long tombstones and unused change logs are kept.
+  static final Duration MEMORY = Duration.ofMinutes(10);
+
+  private final EventLoop loop;
+  private final Geometry geometry;
+  private final Map<ActiveDisk, Usage> usage = new HashMap<>();
+  private final List<ActiveDisk> disks = new ArrayList<>();
+  private final TreeMap<Long, LocalReplica> replicas = new TreeMap<>();
+  private final Map<Long, TreeMap<Long, LocalReplica>> families = new HashMap<>();
+  private final Set<LocalReplica> uncounted = new LinkedHashSet<>();
+  private long version = 1;
+  private long forgottenVersion;
+  private long forgottenDecision;
+
+  /// What the replicas on one disk add up to.
+  static final class Usage {
+    long replicas;
+    long pinnedReplicas;
+    long blocks;
+    long thinBlocks;
+    long pinnedBlocks;
+  }
+
+  ReplicaTable(EventLoop loop, Datanode.Settings settings, List<Datanode.Disk> given) {
+    this.loop = loop;
+    this.geometry = settings.geometry();
+    for (var disk : given) {
+      disks.add(new ActiveDisk(loop, disk, settings, this::lose));
+      usage.put(disks.getLast(), new Usage());
+    }
+  }
+
+  List<ActiveDisk> disks() {
+    return disks;
+  }
+
+  Usage usage(ActiveDisk disk) {
+    return requireNonNull(usage.get(disk));
+  }
+
+  /// Rises whenever a report changes.
+  long version() {
+    return version;
+  }
+
+  /// Changes up to this version may be forgotten.
+  long forgottenVersion() {
+    return forgottenVersion;
+  }
+
+  /// The highest decision of a tombstone that is forgotten. It stands in for all of them.
+  long forgottenDecision() {
+    return forgottenDecision;
+  }
+
+  /// The entry of an extent, made if there is none.
+  LocalReplica entry(long pid) {
+    return replicas.computeIfAbsent(pid, _ -> new LocalReplica(loop, pid));
+  }
+
+  @Nullable LocalReplica find(long pid) {
+    return replicas.get(pid);
+  }
+
+  /// Entries in ascending order, tombstones too. A view.
+  Collection<LocalReplica> after(long pid) {
+    return replicas.tailMap(pid, false).values();
+  }
+
+  List<LocalReplica> present() {
+    return replicas.values().stream().filter(LocalReplica::isPresent).toList();
+  }
+
+  /// The replica, if it is complete and of at least this generation.
+  LocalReplica holding(long pid, long generation) throws ClusterException {
+    var replica = replicas.get(pid);
+    if (replica == null || !replica.holds(generation)) {
+      throw new ClusterException(
+          Code.NOT_FOUND,
+          "this datanode has no complete replica of extent %d in generation %d; use another"
+              .formatted(pid, generation));
+    }
+    return replica;
+  }
+
+  /// The live session of exactly this generation.
+  WriteSession session(long pid, long generation) throws ClusterException {
+    var replica = replicas.get(pid);
+    if (replica != null && replica.session != null && replica.session.isOf(generation)) {
+      return replica.session;
+    } else if (replica != null && replica.decision() > generation) {
+      throw replica.superseded(replica.decision());
+    }
+    var _ = holding(pid, 0);
+    throw new ClusterException(
+        Code.NO_SESSION,
+        "extent %d has no write session in generation %d on this datanode; open it again"
+            .formatted(pid, generation));
+  }
+
+  /// The replicas of its family with a lower pid, by pid. A view.
+  NavigableMap<Long, LocalReplica> elders(LocalReplica replica) {
+    return family(replica).headMap(replica.pid, false);
+  }
+
+  /// The replica that it was made a child of, if that is still beside it.
+  @Nullable LocalReplica parent(LocalReplica replica) {
+    return elders(replica).get(replica.header().lineage().parent());
+  }
+
+  /// Takes note of what is durable on a disk.
+  void put(LocalReplica replica, ActiveDisk disk, ReplicaHeader header) {
+    boolean arrives = !replica.isPresent() || !replica.disk().equals(disk);
+    if (replica.isPresent()) {
+      if (arrives) {
+        leaveFamily(replica);
+      }
+      account(replica, -1);
+    }
+    replica.place(disk, header);
+    account(replica, 1);
+    replica.reportVersion = ++version;
+    if (arrives) {
+      replica.touchedNanos = loop.nanos();
+      families
+          .computeIfAbsent(header.lineage().family(), _ -> new TreeMap<>())
+          .put(replica.pid, replica);
+      uncounted.add(replica);
+    }
+  }
+
+  /// Changes a header durably. In the replica's turn.
+  CompletableFuture<Done> store(LocalReplica replica, ReplicaHeader header) {
+    var disk = replica.disk();
+    return disk.applyDurably(store -> store.setHeader(replica.pid, header.encode()))
+        .thenApply(done -> {
+          put(replica, disk, header);
+          return done;
+        });
+  }
+
+  /// Deletes a replica durably, if it is here, and leaves a tombstone. In the replica's turn.
+  CompletableFuture<Done> delete(LocalReplica replica, long decision) {
+    replica.fence(replica.superseded(decision));
+    var deleted =
+        replica.isPresent()
+            ? replica.disk().applyDurably(store -> store.delete(replica.pid))
+            : Steps.done();
+    return deleted.thenApply(done -> {
+      bury(replica, decision);
+      return done;
+    });
+  }
+
+  /// Takes note that a range of a replica may have changed.
+  void changed(LocalReplica replica, long offset, long lengthBytes) {
+    replica.touchedNanos = loop.nanos();
+    uncounted.add(replica);
+    if (replica.changeLog != null) {
+      replica.changeLog.note(
+          (int) (offset / geometry.blockBytes()),
+          (int) Math.ceilDiv(offset + lengthBytes, geometry.blockBytes()));
+    }
+  }
+
+  /// Has those counted again that may have shared blocks with this replica.
+  void recountHeirs(LocalReplica replica) {
+    for (var younger : family(replica).tailMap(replica.pid, false).values()) {
+      var parent = parent(younger);
+      if (parent == null || parent.equals(replica)) {
+        uncounted.add(younger);
+      }
+    }
+  }
+
+  /// Hands out replicas whose blocks have to be counted, those first that have waited longest.
+  List<LocalReplica> takeUncounted(int limit) {
+    var taken = uncounted.stream().limit(limit).toList();
+    taken.forEach(uncounted::remove);
+    return taken.stream().filter(LocalReplica::isPresent).toList();
+  }
+
+  int uncountedReplicas() {
+    return uncounted.size();
+  }
+
+  void setHeldBlocks(LocalReplica replica, int blocks) {
+    if (replica.isPresent() && replica.heldBlocks != blocks) {
+      account(replica, -1);
+      replica.heldBlocks = blocks;
+      account(replica, 1);
+      replica.reportVersion = ++version;
+    }
+  }
+
+  /// Drops what is older than [#MEMORY].
+  void forget() {
+    long before = loop.nanos() - MEMORY.toNanos();
+    for (var replica : List.copyOf(replicas.values())) {
+      if (replica.changeLog != null && replica.changeLog.usedNanos() - before < 0) {
+        replica.changeLog = null;
+      }
+      if (!replica.isPresent() && replica.turns.isIdle() && replica.touchedNanos - before < 0) {
+        forgottenVersion = Math.max(forgottenVersion, replica.reportVersion);
+        forgottenDecision = Math.max(forgottenDecision, replica.decision());
+        replicas.remove(replica.pid);
+      }
+    }
+  }
+
+  private void lose(ActiveDisk disk) {
+    version++;
+    var lost = present().stream().filter(replica -> replica.disk().equals(disk)).toList();
+    lost.reversed().forEach(replica -> bury(replica, 0));
+    var why =
+        new ClusterException(
+            Code.FAILED, "disk %s has failed; use another replica".formatted(disk.name()));
+    lost.forEach(replica -> replica.fence(why));
+  }
+
+  private void bury(LocalReplica replica, long decision) {
+    if (replica.isPresent()) {
+      leaveFamily(replica);
+      account(replica, -1);
+      replica.reportVersion = ++version;
+    }
+    replica.heldBlocks = 0;
+    replica.touchedNanos = loop.nanos();
+    replica.bury(decision);
+  }
+
+  private void leaveFamily(LocalReplica replica) {
+    recountHeirs(replica);
+    var family = family(replica);
+    family.remove(replica.pid);
+    if (family.isEmpty()) {
+      families.remove(replica.header().lineage().family());
+    }
+  }
+
+  private NavigableMap<Long, LocalReplica> family(LocalReplica replica) {
+    var family = families.get(replica.header().lineage().family());
+    return family == null ? new TreeMap<>() : family;
+  }
+
+  private void account(LocalReplica replica, int sign) {
+    var sums = usage(replica.disk());
+    long blocks = (long) sign * replica.heldBlocks;
+    sums.replicas += sign;
+    sums.blocks += blocks;
+    sums.thinBlocks += replica.header().thin() ? blocks : 0;
+    if (replica.header().pinned()) {
+      sums.pinnedReplicas += sign;
+      sums.pinnedBlocks += blocks;
+    }
+  }
+}

@@ -1,0 +1,182 @@
+package io.lumeo.cluster.datanode;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest.Scrub;
+import io.lumeo.cluster.protocol.DatanodeRequest.ScrubProgress;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ReplicaState;
+import java.lang.System.Logger.Level;
+import java.time.Instant;
+import java.util.BitSet;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/// Proves checksums: of all blocks once a day and on request, and of those that a read has stumbled
+/// over. A damaged replica says so in its report, and the masters have it mended.
+final class Scrubber {
+  private static final System.Logger LOG = System.getLogger(Scrubber.class.getName());
+
+  /// The pace of the daily scrub: 5 TiB a day. One that is asked for goes as fast as it can.
+  private static final long DAILY_BYTES_PER_SECOND = 64 << 20;
+
+  private final EventLoop loop;
+  private final Geometry geometry;
+  private final ReplicaTable table;
+  private final RateLimit limit;
+  private boolean running;
+  private long checkedBytes;
+  private long damagedBlocks;
+  private @Nullable Instant lastFinished;
+
+  Scrubber(EventLoop loop, Geometry geometry, ReplicaTable table) {
+    this.loop = loop;
+    this.geometry = geometry;
+    this.table = table;
+    this.limit = new RateLimit(loop);
+  }
+
+  ScrubProgress scrub(Scrub request) {
+    if (request.start()) {
+      limit.set(0);
+      start();
+    }
+    return new ScrubProgress(running, checkedBytes, damagedBlocks, lastFinished);
+  }
+
+  void startDaily() {
+    if (!running) {
+      limit.set(DAILY_BYTES_PER_SECOND);
+      start();
+    }
+  }
+
+  /// Reads a range again while nothing changes it, and marks the replica if it is damaged.
+  void suspect(LocalReplica replica, long offset, long lengthBytes) {
+    var blocks =
+        IntStream.range(
+            (int) (offset / geometry.blockBytes()),
+            (int) Math.ceilDiv(offset + lengthBytes, geometry.blockBytes()));
+    var checked =
+        Steps.forEach(
+            blocks.iterator(),
+            block ->
+                isDamaged(replica)
+                    ? Steps.done()
+                    : check(replica, block).thenApply(_ -> Done.DONE));
+    loop.when(checked, _ -> {}, why -> passOver(replica, why));
+  }
+
+  private void start() {
+    if (running) {
+      return;
+    }
+    running = true;
+    checkedBytes = 0;
+    damagedBlocks = 0;
+    loop.when(
+        Steps.forEach(table.present().iterator(), this::scrub),
+        _ -> finish(),
+        _ -> running = false); // the datanode is being stopped
+  }
+
+  private void finish() {
+    running = false;
+    lastFinished = loop.now();
+    LOG.log(
+        Level.INFO,
+        "the scrub has checked %d bytes and found %d damaged blocks"
+            .formatted(checkedBytes, damagedBlocks));
+  }
+
+  private CompletableFuture<Done> scrub(LocalReplica replica) {
+    if (!replica.holds(0)) {
+      return Steps.done();
+    }
+    long damagedBefore = damagedBlocks;
+    boolean marked = isDamaged(replica);
+    var scrubbed =
+        unproved(replica)
+            .thenCompose(
+                blocks -> Steps.forEach(blocks.stream().iterator(), block -> scrub(replica, block)))
+            .thenCompose(_ ->
+                marked && damagedBlocks == damagedBefore
+                    ? replica.turns.take(() -> mark(replica, ReplicaState.COMPLETE))
+                    : Steps.done());
+    return Steps.recover(
+        scrubbed,
+        why -> {
+          if (why.code() == Code.UNREACHABLE) {
+            throw why;
+          }
+          passOver(replica, why);
+          return Steps.done();
+        });
+  }
+
+  /// Parents come first, so what a sound parent shares has just been read.
+  private CompletableFuture<BitSet> unproved(LocalReplica replica) {
+    var parent = table.parent(replica);
+    boolean trusted = parent != null && parent.header().state() == ReplicaState.COMPLETE;
+    var elders =
+        parent != null && trusted && !isDamaged(replica) ? List.of(parent.pid) : List.<Long>of();
+    return Steps.recover(
+        replica.read(store -> BlockCounts.ownBlocks(store, replica.pid, elders)),
+        Code.NOT_FOUND,
+        _ -> replica.mappedBlocks());
+  }
+
+  private CompletableFuture<Done> scrub(LocalReplica replica, int block) {
+    return check(replica, block)
+        .thenCompose(sound -> {
+          checkedBytes += geometry.blockBytes();
+          damagedBlocks += sound ? 0 : 1;
+          return limit.take(geometry.blockBytes());
+        });
+  }
+
+  /// Whether the block is sound, or is no longer of a complete replica.
+  private CompletableFuture<Boolean> check(LocalReplica replica, int block) {
+    return replica.turns.take(() -> {
+      if (!replica.holds(0)) {
+        return completedFuture(true);
+      }
+      return replica
+          .read(store -> BlockContent.read(store, geometry, replica.pid, block) != null)
+          .thenCompose(sound -> {
+            if (sound) {
+              return completedFuture(true);
+            }
+            LOG.log(
+                Level.ERROR,
+                "checksum error in block %d of extent %d on disk %s; it is mended if another replica has it"
+                    .formatted(block, replica.pid, replica.disk().name()));
+            return mark(replica, ReplicaState.DAMAGED).thenApply(_ -> false);
+          });
+    });
+  }
+
+  private CompletableFuture<Done> mark(LocalReplica replica, ReplicaState state) {
+    return replica.holds(0) && replica.header().state() != state
+        ? table.store(replica, replica.header().withState(state))
+        : Steps.done();
+  }
+
+  private static boolean isDamaged(LocalReplica replica) {
+    return replica.header().state() == ReplicaState.DAMAGED;
+  }
+
+  private static void passOver(LocalReplica replica, ClusterException why) {
+    if (replica.isPresent()) {
+      LOG.log(
+          Level.WARNING,
+          "extent %d could not be checked: %s".formatted(replica.pid, why.getMessage()));
+    }
+  }
+}

@@ -1,0 +1,376 @@
+package io.lumeo.cluster.datanode;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest.Data;
+import io.lumeo.cluster.protocol.DatanodeRequest.Fetch;
+import io.lumeo.cluster.protocol.DatanodeRequest.Mark;
+import io.lumeo.cluster.protocol.DatanodeRequest.Survey;
+import io.lumeo.cluster.protocol.DatanodeRequest.Surveyed;
+import io.lumeo.cluster.protocol.DatanodeRequest.Sync;
+import io.lumeo.cluster.protocol.DatanodeRequest.SyncMode;
+import io.lumeo.cluster.protocol.DatanodeRequest.SyncProgress;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.Network;
+import io.lumeo.cluster.protocol.ReplicaState;
+import io.lumeo.cluster.protocol.Request;
+import java.lang.System.Logger.Level;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// One pass over a replica that makes it equal to its sources. Each block that may differ is asked
+/// for with the digest of what is here, and travels only if it does differ.
+final class SyncRound {
+  private static final System.Logger LOG = System.getLogger(SyncRound.class.getName());
+
+  /// How many blocks are under way at once.
+  private static final int WINDOW = 8;
+
+  private final Context context;
+  private final LocalReplica replica;
+  private final Sync order;
+  private final int blockBytes;
+  private final List<String> sources;
+
+  /// Blocks that the next round must look at even if the first source has not changed them.
+  private final BitSet doubtful = new BitSet();
+
+  private BitSet mappedHere = new BitSet();
+  private BitSet mappedThere = new BitSet();
+  private CompletableFuture<SyncProgress> answer = new CompletableFuture<>();
+  private boolean asked;
+  private long askedNanos;
+  private long copiedBytes;
+  private long remainingBytes;
+  private boolean stillDamaged;
+  private boolean ended;
+  private boolean toldItsEnd;
+  private @Nullable ClusterException failure;
+
+  /// What all syncs of a datanode work with.
+  record Context(
+      EventLoop loop,
+      Network network,
+      Datanode.Settings settings,
+      ReplicaTable table,
+      Mover mover,
+      RateLimit limit) {}
+
+  SyncRound(Context context, LocalReplica replica, Sync order) {
+    this.context = context;
+    this.replica = replica;
+    this.order = order;
+    this.blockBytes = context.settings().geometry().blockBytes();
+    this.sources = new ArrayList<>(order.sources());
+    this.askedNanos = context.loop().nanos();
+    this.remainingBytes = context.settings().geometry().extentBytes();
+  }
+
+  static SyncRound finished(Context context, LocalReplica replica, Sync order) {
+    var round = new SyncRound(context, replica, order);
+    round.remainingBytes = 0;
+    round.ended = true;
+    return round;
+  }
+
+  void start() {
+    if (order.mode() == SyncMode.RECONCILE) {
+      replica.baseline = null;
+    } else if (replica.baseline != null && sources.remove(replica.baseline.source())) {
+      sources.addFirst(replica.baseline.source());
+    }
+    context.loop().when(Steps.then(survey(), this::copy), _ -> end(null), this::end);
+  }
+
+  /// Answers at the end, or with the progress after two heartbeats. A failure is told once; the
+  /// next to ask begins the round again.
+  CompletableFuture<SyncProgress> ask(Sync again) {
+    askedNanos = context.loop().nanos();
+    context.limit().set(again.bytesPerSecond());
+    var next = answer;
+    if (ended) {
+      tell();
+    } else if (!asked) {
+      asked = true;
+      var patience = context.settings().timings().heartbeat().multipliedBy(2);
+      context.loop().schedule(patience, this::tellIfAsked);
+    }
+    return next;
+  }
+
+  boolean hasToldItsEnd() {
+    return toldItsEnd;
+  }
+
+  /// Ends it, with a failure or without.
+  void end(@Nullable ClusterException why) {
+    if (!ended) {
+      ended = true;
+      failure = why;
+      tellIfAsked();
+    }
+  }
+
+  private void tellIfAsked() {
+    if (asked) {
+      tell();
+    }
+  }
+
+  private void tell() {
+    var told = answer;
+    answer = new CompletableFuture<>();
+    asked = false;
+    toldItsEnd = ended;
+    if (failure == null) {
+      told.complete(new SyncProgress(ended, copiedBytes, remainingBytes));
+      return;
+    }
+    if (equals(replica.sync)) {
+      replica.sync = null;
+    }
+    told.completeExceptionally(failure);
+  }
+
+  /// Asks the first source; one that does not answer is dropped, where that is allowed.
+  private CompletableFuture<Surveyed> survey() {
+    var source = sources.getFirst();
+    var baseline = replica.baseline;
+    var since = baseline != null && baseline.source().equals(source) ? baseline.mark() : null;
+    return Steps.recover(
+        call(source, new Survey(replica.pid, order.generation(), since)),
+        why -> {
+          drop(source, why);
+          return survey();
+        });
+  }
+
+  private CompletableFuture<Done> copy(Surveyed survey) throws ClusterException {
+    checkWanted();
+    var first = sources.getFirst();
+    mappedThere = survey.mapped().toBitSet();
+    return Steps.then(
+        replica.mappedBlocks(),
+        mapped -> {
+          checkWanted();
+          mappedHere = mapped;
+          var blocks = candidates(survey);
+          remainingBytes = (long) blocks.cardinality() * blockBytes;
+          var queue = blocks.stream().iterator();
+          return Steps.forAll(Collections.nCopies(WINDOW, queue), shared -> work(shared, first))
+              .thenCompose(_ -> replica.turns.take(() -> finish(first, survey.mark())));
+        });
+  }
+
+  private BitSet candidates(Surveyed survey) {
+    var blocks = (BitSet) mappedHere.clone();
+    blocks.or(mappedThere);
+    if (survey.changed() == null || replica.baseline == null) {
+      replica.baseline = null;
+    } else {
+      var changed = survey.changed().toBitSet();
+      changed.or(replica.baseline.doubtful());
+      blocks.and(changed);
+    }
+    return blocks;
+  }
+
+  private CompletableFuture<Done> work(Iterator<Integer> blocks, String first) {
+    var worked =
+        Steps.forEach(
+            blocks,
+            block ->
+                copyBlock(block, first)
+                    .thenApply(done -> {
+                      remainingBytes -= blockBytes;
+                      return done;
+                    }));
+    return Steps.recover(
+        worked,
+        why -> {
+          end(why);
+          throw why;
+        });
+  }
+
+  private CompletableFuture<Done> copyBlock(int block, String first) throws ClusterException {
+    checkWanted();
+    if (!mappedThere.get(block)) {
+      return change(block, store -> store.zero(replica.pid, offset(block), blockBytes, true));
+    }
+    var choice = new ArrayList<>(order.mode() == SyncMode.PRECOPY ? List.of(first) : sources);
+    if (order.mode() == SyncMode.FINAL) {
+      Collections.rotate(choice, block);
+    }
+    return Steps.then(digest(block), here -> fetch(block, here, choice.iterator(), first));
+  }
+
+  /// Empty for a hole or a damaged block.
+  private CompletableFuture<Optional<String>> digest(int block) {
+    if (!mappedHere.get(block)) {
+      return completedFuture(Optional.empty());
+    }
+    var geometry = context.settings().geometry();
+    return replica.read(store ->
+        Optional.ofNullable(BlockContent.read(store, geometry, replica.pid, block))
+            .map(Reads::sha256));
+  }
+
+  private CompletableFuture<Done> fetch(
+      int block, Optional<String> here, Iterator<String> choice, String first)
+      throws ClusterException {
+    checkWanted();
+    boolean damagedHere = here.isEmpty() && mappedHere.get(block);
+    if (!choice.hasNext()) {
+      return unreadable(block, damagedHere);
+    }
+    var source = choice.next();
+    if (source.equals(context.settings().address())) {
+      return damagedHere ? fetch(block, here, choice, first) : Steps.done();
+    }
+    if (!source.equals(first)) {
+      doubtful.set(block);
+    }
+    return Steps.then(
+        fetchFrom(source, new Fetch(replica.pid, order.generation(), block, here.orElse(null))),
+        data ->
+            data.isPresent()
+                ? write(block, data.get().bytes())
+                : fetch(block, here, choice, first));
+  }
+
+  /// Empty if the next source is to be tried.
+  private CompletableFuture<Optional<Data>> fetchFrom(String source, Fetch fetch) {
+    return Steps.recover(
+        call(source, fetch).thenApply(Optional::of),
+        why -> {
+          if (why.code() != Code.DAMAGED) {
+            if (order.mode() == SyncMode.PRECOPY) {
+              throw cannotCopy(source, why);
+            }
+            drop(source, why);
+          }
+          return completedFuture(Optional.empty());
+        });
+  }
+
+  /// A block that is lost everywhere must not keep the rest of an extent from being recovered.
+  private CompletableFuture<Done> unreadable(int block, boolean damagedHere)
+      throws ClusterException {
+    if (order.mode() == SyncMode.FINAL || (order.mode() == SyncMode.RECONCILE && !damagedHere)) {
+      throw new ClusterException(
+          Code.DAMAGED,
+          "no source can read block %d of extent %d; bring a replica back, or overwrite the block"
+              .formatted(block, replica.pid));
+    }
+    doubtful.set(block);
+    stillDamaged = true;
+    return Steps.done();
+  }
+
+  /// Replicas that are reconciled must all take the same source, so they may not pass one over.
+  private void drop(String source, ClusterException why) throws ClusterException {
+    sources.remove(source);
+    if (order.mode() == SyncMode.RECONCILE || sources.isEmpty()) {
+      throw cannotCopy(source, why);
+    }
+  }
+
+  /// Not the source's own code: the master would take that to be about this replica.
+  private ClusterException cannotCopy(String source, ClusterException why) {
+    return new ClusterException(
+        Code.BUSY,
+        "extent %d cannot be copied from %s: %s".formatted(replica.pid, source, why.getMessage()));
+  }
+
+  private CompletableFuture<Done> write(int block, MemorySegment bytes) {
+    if (bytes.byteSize() == 0) {
+      return Steps.done();
+    }
+    copiedBytes += blockBytes;
+    var paid = context.limit().take(blockBytes);
+    return change(block, store -> store.write(replica.pid, offset(block), bytes))
+        .thenCompose(_ -> paid);
+  }
+
+  private CompletableFuture<Done> change(int block, ActiveDisk.Action action) {
+    return replica.turns.take(() ->
+        Steps.recover(
+            apply(block, action),
+            Code.NO_SPACE,
+            full ->
+                Steps.then(
+                    context.mover().makeRoom(replica, remainingBytes),
+                    moved -> moved ? apply(block, action) : failedFuture(full))));
+  }
+
+  private CompletableFuture<Done> apply(int block, ActiveDisk.Action action)
+      throws ClusterException {
+    checkWanted();
+    replica.position = null;
+    return replica
+        .disk()
+        .apply(action)
+        .whenComplete((_, _) -> {
+          replica.changed(false);
+          context.table().changed(replica, offset(block), blockBytes);
+        });
+  }
+
+  /// The content is durable before the header says that it is complete.
+  private CompletableFuture<Done> finish(String first, Mark mark) throws ClusterException {
+    checkWanted();
+    context.table().recountHeirs(replica);
+    if (order.mode() != SyncMode.RECONCILE) {
+      replica.position = null;
+      replica.baseline = new LocalReplica.Baseline(first, mark, doubtful);
+    }
+    var before = replica.header();
+    var after =
+        switch (order.mode()) {
+          case PRECOPY -> before;
+          case FINAL -> before.withState(ReplicaState.COMPLETE).withGeneration(order.generation());
+          case RECONCILE ->
+              before.withState(stillDamaged ? ReplicaState.DAMAGED : ReplicaState.COMPLETE);
+        };
+    return replica
+        .flush()
+        .thenCompose(
+            _ -> after.equals(before) ? Steps.done() : context.table().store(replica, after))
+        .thenApply(done -> {
+          if (before.state() == ReplicaState.DAMAGED && !stillDamaged) {
+            LOG.log(Level.INFO, "extent " + replica.pid + " is mended from another replica");
+          }
+          return done;
+        });
+  }
+
+  private void checkWanted() throws ClusterException {
+    long silence = context.loop().nanos() - askedNanos;
+    if (ended || silence > context.settings().timings().down().toNanos()) {
+      throw new ClusterException(
+          Code.BUSY,
+          "the sync of extent %d was stopped, as nobody asked after it; ask again"
+              .formatted(replica.pid));
+    }
+  }
+
+  private <R extends Record> CompletableFuture<R> call(String source, Request<R> request) {
+    return context.network().call(source, request, context.settings().timings().suspect());
+  }
+
+  private long offset(int block) {
+    return (long) block * blockBytes;
+  }
+}

@@ -1,0 +1,262 @@
+package io.lumeo.cluster.datanode;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest.Mutation;
+import io.lumeo.cluster.protocol.DatanodeRequest.Position;
+import io.lumeo.cluster.protocol.DatanodeRequest.Write;
+import io.lumeo.cluster.protocol.DatanodeRequest.Zero;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.store.ExtentStore;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// The right of one gateway to write a replica in one generation: applies its changes in the order
+/// of their numbers, each once.
+final class WriteSession {
+  /// How many changes may wait for an earlier one that has not come.
+  private static final int REORDER_LIMIT = 256;
+
+  /// A batch ends after so much, so that its first change does not wait long for its answer.
+  private static final long BATCH_BYTES = 2 << 20;
+
+  private final Context context;
+  private final LocalReplica replica;
+  private final long generation;
+  private final TreeMap<Long, Mutation> unapplied = new TreeMap<>();
+  private final TreeMap<Long, CompletableFuture<Done>> waiting = new TreeMap<>();
+
+  /// All changes up to this one have come.
+  private long received;
+
+  private long applied;
+  private long movedFor;
+  private boolean queued;
+  private boolean watching;
+  private boolean replaying;
+  private boolean torn;
+  private @Nullable ClusterException refusal;
+
+  /// What all sessions of a datanode work with.
+  ///
+  /// @param patience how long a request waits for an earlier change that has not come
+  record Context(
+      EventLoop loop, ReplicaTable table, Mover mover, Scrubber scrubber, Duration patience) {}
+
+  /// How far a batch came, and why no further.
+  private record Outcome(int count, @Nullable StorageException failure) {}
+
+  WriteSession(Context context, LocalReplica replica, long generation, boolean replaying) {
+    this.context = context;
+    this.replica = replica;
+    this.generation = generation;
+    this.replaying = replaying;
+  }
+
+  LocalReplica replica() {
+    return replica;
+  }
+
+  boolean isOf(long asked) {
+    return asked == generation;
+  }
+
+  /// Null if replicas that came equally far may still differ.
+  @Nullable Position position() {
+    return replaying || torn ? null : new Position(generation, applied);
+  }
+
+  CompletableFuture<Done> submit(Mutation change) throws ClusterException {
+    long sequence = change.sequence();
+    if (sequence > received && refusal == null) {
+      if (sequence - received > REORDER_LIMIT) {
+        throw outOfOrder();
+      }
+      unapplied.putIfAbsent(sequence, change);
+      while (unapplied.containsKey(received + 1)) {
+        received++;
+      }
+      queue();
+    }
+    return wantsFlush(change) ? flush(sequence) : reach(sequence);
+  }
+
+  CompletableFuture<Done> flush(long sequence) {
+    return reach(sequence)
+        .thenCompose(_ -> {
+          replaying = false;
+          return replica.flush();
+        });
+  }
+
+  /// Completes when the changes up to `sequence` are applied.
+  CompletableFuture<Done> reach(long sequence) {
+    if (sequence <= applied) {
+      return Steps.done();
+    } else if (refusal != null) {
+      return failedFuture(refusal);
+    }
+    var reached = waiting.computeIfAbsent(sequence, _ -> new CompletableFuture<>());
+    watchGap();
+    return reached;
+  }
+
+  /// Refuses all that is not applied, for good.
+  void end(ClusterException why) {
+    refusal = why;
+    refuseAfter(applied, why);
+  }
+
+  static long lengthBytes(Mutation change) {
+    return switch (change) {
+      case Write write -> write.data().byteSize();
+      case Zero zero -> zero.lengthBytes();
+    };
+  }
+
+  private void queue() {
+    if (!queued && refusal == null && received > applied) {
+      queued = true;
+      context.loop().when(replica.turns.take(this::applyBatch), _ -> requeue(), this::broken);
+    }
+  }
+
+  private void requeue() {
+    queued = false;
+    queue();
+  }
+
+  private void broken(ClusterException why) {
+    torn = true;
+    end(why);
+  }
+
+  /// One call beside the loop for all that is ready. If every change in it asks for a flush, that
+  /// is made in the same call, which saves two hand-offs between threads.
+  private CompletableFuture<Done> applyBatch() {
+    if (refusal != null) {
+      return Steps.done();
+    }
+    var batch = nextBatch();
+    boolean flush = batch.stream().allMatch(WriteSession::wantsFlush);
+    var disk = replica.disk();
+    return disk.change(
+            store -> {
+              var outcome = apply(store, batch);
+              if (flush) {
+                disk.flushNow(store);
+              }
+              return outcome;
+            })
+        .thenCompose(outcome -> {
+          replica.changed(flush);
+          batch.forEach(
+              change -> context.table().changed(replica, change.offset(), lengthBytes(change)));
+          advance(outcome.count());
+          return outcome.failure() == null
+              ? Steps.done()
+              : refused(batch.get(outcome.count()), ClusterException.of(outcome.failure()));
+        });
+  }
+
+  private List<Mutation> nextBatch() {
+    var batch = new ArrayList<Mutation>();
+    long bytes = 0;
+    for (var change : unapplied.headMap(received, true).values()) {
+      batch.add(change);
+      bytes += lengthBytes(change);
+      if (bytes >= BATCH_BYTES) {
+        break;
+      }
+    }
+    return batch;
+  }
+
+  private static Outcome apply(ExtentStore store, List<Mutation> batch) throws IOException {
+    for (int i = 0; i < batch.size(); i++) {
+      try {
+        switch (batch.get(i)) {
+          case Write write -> store.write(write.pid(), write.offset(), write.data());
+          case Zero zero -> store.zero(zero.pid(), zero.offset(), zero.lengthBytes(), zero.punch());
+        }
+      } catch (StorageException.OutOfSpace | StorageException.Damaged e) {
+        return new Outcome(i, e);
+      }
+    }
+    return new Outcome(batch.size(), null);
+  }
+
+  private void advance(int count) {
+    applied += count;
+    unapplied.headMap(applied, true).clear();
+    while (!waiting.isEmpty() && waiting.firstKey() <= applied) {
+      waiting.pollFirstEntry().getValue().complete(Done.DONE);
+    }
+  }
+
+  /// A change that found no room gets one more try on another disk.
+  private CompletableFuture<Done> refused(Mutation change, ClusterException why) {
+    if (why.code() == Code.DAMAGED) {
+      context.scrubber().suspect(replica, change.offset(), lengthBytes(change));
+      return failedFuture(why);
+    }
+    boolean first = movedFor != change.sequence();
+    movedFor = change.sequence();
+    var moved =
+        first ? context.mover().makeRoom(replica, lengthBytes(change)) : completedFuture(false);
+    return moved.thenApply(hasRoom -> {
+      if (!hasRoom && refusal == null) {
+        end(why);
+      }
+      return Done.DONE;
+    });
+  }
+
+  /// Tells those who wait behind a gap to send again, if it does not close.
+  private void watchGap() {
+    if (watching || waiting.higherKey(received) == null) {
+      return;
+    }
+    watching = true;
+    long before = received;
+    context
+        .loop()
+        .schedule(
+            context.patience(),
+            () -> {
+              watching = false;
+              if (received == before) {
+                refuseAfter(received, outOfOrder());
+              }
+              watchGap();
+            });
+  }
+
+  private void refuseAfter(long sequence, ClusterException why) {
+    unapplied.tailMap(sequence, false).clear();
+    var refused = List.copyOf(waiting.tailMap(sequence, false).values());
+    waiting.tailMap(sequence, false).clear();
+    refused.forEach(waiter -> waiter.completeExceptionally(why));
+  }
+
+  private static boolean wantsFlush(Mutation change) {
+    return change instanceof Write write && write.flush();
+  }
+
+  private ClusterException outOfOrder() {
+    return new ClusterException(
+        Code.OUT_OF_ORDER,
+        "change %d of extent %d has not come; send it and the later ones again"
+            .formatted(received + 1, replica.pid));
+  }
+}
