@@ -20,8 +20,11 @@ public sealed interface Command {
   record ChangeVolumes(String id, VolumeChange change, Instant at) implements Command {}
 
   /// The space scan: flips extents between thin and thick, computes shared and unique sizes, and
-  /// forgets extents that nothing refers to.
+  /// forgets extents that nothing refers to. It also moves extents that were never opened off
+  /// datanodes that are down or leaving. Its work is bounded: see [ClusterState#scanIsUnfinished].
   record Scan() implements Command {}
+
+  record SetProfile(SpaceProfile profile) implements Command {}
 
   // Nodes
 
@@ -33,7 +36,14 @@ public sealed interface Command {
       implements Command {}
 
   /// What a replica holds, and which provisioning it has obeyed.
-  record Usage(long pid, int heldBlocks, boolean thin, long provisioned) {}
+  ///
+  /// @param sharedBlocks of the held ones, those that a younger extent shares, and would inherit
+  record Usage(long pid, int heldBlocks, boolean thin, long provisioned, int sharedBlocks) {
+    /// Of a replica that shares nothing with a younger one.
+    public Usage(long pid, int heldBlocks, boolean thin, long provisioned) {
+      this(pid, heldBlocks, thin, provisioned, 0);
+    }
+  }
 
   record SetLiveness(String node, boolean up) implements Command {}
 
@@ -76,6 +86,11 @@ public sealed interface Command {
   record CommitOpen(
       String volume, long epoch, int slot, long pid, long generation, List<String> current)
       implements Command {}
+
+  /// Does to one extent of this version what [EndLease] does to all: its pending generation is
+  /// void, a child being made is dropped, and if it is open it is to be recovered. Until then
+  /// [BeginOpen] is refused with `BUSY`.
+  record AbandonOpen(long pid, long version) implements Command {}
 
   /// Closes the extents that are open under this lease in these generations, with none pending.
   record CloseExtents(String volume, long epoch, List<Long> pids, List<Long> generations)

@@ -16,6 +16,7 @@ public record Explanation(
     List<DiskLoss> diskLosses) {
   /// The extents of one kind.
   ///
+  /// @param replicas of all these extents together
   /// @param heldBlocks over all replicas
   public record Part(
       boolean thin, boolean shared, int extents, int replicas, long heldBlocks, long costBytes) {}
@@ -23,7 +24,7 @@ public record Explanation(
   /// By how much the cluster's allocated bytes would change.
   ///
   /// @param settledBytes in all, after the next scan and the datanodes' reports
-  /// @param firstWriteBytes further, at the first write to each extent that it makes shared
+  /// @param firstWriteBytes further, in all, when each extent that it makes shared is first written
   /// @param refusal why it would be refused, or null
   public record Effect(
       long atOnceBytes, long settledBytes, long firstWriteBytes, @Nullable String refusal) {}

@@ -1,0 +1,129 @@
+package io.lumeo.cluster.metadata;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Chooses the replicas to take from a datanode: those that are surplus, and those to be moved.
+final class Balance {
+  /// Datanodes whose fullness differs by no more than this are even.
+  private static final double TOLERANCE = 0.05;
+
+  /// The most extents of one datanode that are considered for a move.
+  private static final int CANDIDATES = 4096;
+
+  private final Tables tables;
+
+  Balance(Tables tables) {
+    this.tables = tables;
+  }
+
+  @Nullable NodeRow surplus(ExtentRow extent) {
+    int wanted = extent.lineage.replicas;
+    if (extent.places.length <= wanted || tables.ledger.soundReplicas(extent) < wanted) {
+      return null;
+    }
+    var located = tables.located(extent);
+    for (var node : located) {
+      if (!node.keepsReplicas() || !extent.isCurrentOn(node)) {
+        return tables.repair.rebalancing() && node.takesReplicas() ? null : node;
+      }
+    }
+    return Collections.max(
+        located,
+        Comparator.<NodeRow, Boolean>comparing(node -> !node.up)
+            .thenComparing(node -> !isOnlyLocal(node, extent, located))
+            .thenComparingInt(node -> Placement.crowding(node, located))
+            .thenComparing(node -> !Placement.holdsParent(node, extent))
+            .thenComparingDouble(node -> node.space.fullness(0)));
+  }
+
+  Optional<Move> nextMove() {
+    var emptiestFirst =
+        tables.nodes.values().stream()
+            .filter(node -> node.takesReplicas() && node.space.validBytes() > 0)
+            .sorted(Comparator.comparingDouble(node -> node.space.fullness(0)))
+            .toList();
+    for (var from : emptiestFirst.reversed()) {
+      var targets =
+          emptiestFirst.stream()
+              .filter(to -> from.space.fullness(0) - to.space.fullness(0) > TOLERANCE)
+              .toList();
+      var move = targets.isEmpty() ? Optional.<Move>empty() : moveOff(from, targets);
+      if (move.isPresent()) {
+        return move;
+      }
+    }
+    return Optional.empty();
+  }
+
+  /// The candidates begin at another pid with each decision, so that none is overlooked for good.
+  private Optional<Move> moveOff(NodeRow from, List<NodeRow> targets) {
+    long afterPid = Math.floorMod(tables.decision * CANDIDATES, tables.lastPid + 1);
+    var candidates = new LinkedHashSet<>(tables.rows(from.located, afterPid, CANDIDATES));
+    candidates.addAll(tables.rows(from.located, 0, CANDIDATES - candidates.size()));
+    for (var root : candidates) {
+      if (!Placement.holdsParent(from, root)) {
+        var family = family(root, from);
+        for (var to : targets) {
+          if (helps(family, from, to)) {
+            var pids = family.stream().map(extent -> extent.pid).toList();
+            return Optional.of(new Move(pids, from.id(), to.id()));
+          }
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  /// An extent and its descendants on a datanode, which share blocks there.
+  private static List<ExtentRow> family(ExtentRow root, NodeRow node) {
+    var family = new ArrayList<>(List.of(root));
+    for (int at = 0; at < family.size(); at++) {
+      for (var child : family.get(at).children) {
+        if (child.placeOf(node) >= 0) {
+          family.add(child);
+        }
+      }
+    }
+    return family;
+  }
+
+  /// The target must not end up fuller than the source, or the move would be made back.
+  private boolean helps(List<ExtentRow> family, NodeRow from, NodeRow to) {
+    var placement = new Placement(tables);
+    long bytes = 0;
+    int pinned = 0;
+    for (var extent : family) {
+      if (!mayMove(extent, from, to)) {
+        return false;
+      }
+      bytes += placement.copyBytes(extent);
+      pinned += extent.admitted() == Provisioning.PINNED ? 1 : 0;
+    }
+    return bytes > 0
+        && to.space.hasRoom(bytes, false)
+        && (pinned == 0 || to.space.hasRoomToPin(pinned))
+        && to.space.fullness(bytes) <= from.space.fullness(-bytes);
+  }
+
+  private boolean mayMove(ExtentRow extent, NodeRow from, NodeRow to) {
+    var others = tables.located(extent);
+    others.remove(from);
+    return extent.referrers > 0
+        && extent.placeOf(to) < 0
+        && extent.places.length == extent.lineage.replicas
+        && tables.ledger.upReplicas(extent) == extent.places.length
+        && (!isOnlyLocal(from, extent, others) || to.isLocalTo(extent.lineage))
+        && Placement.crowding(to, others) <= Placement.crowding(from, others);
+  }
+
+  private static boolean isOnlyLocal(NodeRow node, ExtentRow extent, List<NodeRow> others) {
+    return node.isLocalTo(extent.lineage)
+        && others.stream().noneMatch(other -> other != node && other.isLocalTo(extent.lineage));
+  }
+}

@@ -1,0 +1,318 @@
+package io.lumeo.cluster.metadata;
+
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.Explanation;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.Slot;
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.VolumeInfo;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.function.BiFunction;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/// All that the masters agree on: a pure function of the commands that were applied.
+///
+/// Queries return values that later commands do not change, in an order that depends on the state
+/// alone: extents ascend by pid, volumes by uuid, datanodes by id. None visits all extents. A list
+/// that is asked of an unknown volume or datanode is empty. Not thread-safe.
+public final class ClusterState {
+  private Tables tables;
+
+  public ClusterState(Geometry geometry) {
+    tables = new Tables(geometry);
+  }
+
+  /// Applies a command or refuses it.
+  public Outcome apply(Command command) {
+    return new Decisions(tables).apply(command);
+  }
+
+  /// Writes the state. Equal states give equal bytes.
+  public void save(OutputStream out) throws IOException {
+    StateImage.write(tables, out);
+  }
+
+  /// Replaces the state by one that was saved.
+  ///
+  /// @throws ClusterException `DAMAGED` if it fails its checksums or is cut short, `INVALID` if it
+  ///   is of another format or geometry; the state is then as before
+  public void load(InputStream in) throws IOException {
+    tables = StateImage.read(tables.geometry, in);
+  }
+
+  /// What is wrong with the state: nothing, unless there is a bug. Visits everything.
+  public List<String> violations() {
+    return new Invariants(tables).violations();
+  }
+
+  public Geometry geometry() {
+    return tables.geometry;
+  }
+
+  /// The number of the last command that was applied.
+  public long lastDecision() {
+    return tables.decision;
+  }
+
+  // Volumes and leases
+
+  /// The volume or snapshot with this uuid, or else this name.
+  public Optional<Volume> volume(String uuidOrName) {
+    return Optional.ofNullable(tables.find(uuidOrName)).map(row -> row.volume);
+  }
+
+  /// As [#volume], with its figures.
+  public Optional<VolumeInfo> volumeInfo(String uuidOrName) {
+    return Optional.ofNullable(tables.find(uuidOrName)).map(views()::info);
+  }
+
+  /// A page of volumes and snapshots.
+  public List<VolumeInfo> volumes(@Nullable String afterUuid, int limit) {
+    var rest = afterUuid == null ? tables.volumes : tables.volumes.tailMap(afterUuid, false);
+    return rest.values().stream().limit(limit).map(views()::info).toList();
+  }
+
+  public int volumeCount() {
+    return tables.volumes.size();
+  }
+
+  /// How many [Command.ChangeVolumes] have been applied.
+  public long volumeChanges() {
+    return tables.volumeChanges;
+  }
+
+  /// Rows of a volume's table from `first` on.
+  public List<Slot> slots(String uuid, int first, int limit) {
+    return page(uuid, first, limit, views()::slot);
+  }
+
+  /// As [#slots], for people.
+  public List<AdminRequest.ExtentInfo> extentInfos(String uuid, int first, int limit) {
+    return page(uuid, first, limit, views()::extentInfo);
+  }
+
+  public Optional<Slot> slot(String uuid, int index) {
+    return slots(uuid, index, 1).stream().findFirst();
+  }
+
+  public Optional<Holder> lease(String uuid) {
+    return Optional.ofNullable(tables.leases.get(uuid));
+  }
+
+  public List<Holder> leases() {
+    return List.copyOf(tables.leases.values());
+  }
+
+  /// Whether a [Command.ChangeVolumes] with this id was applied lately.
+  public boolean wasApplied(String changeId) {
+    return tables.recentChanges.containsKey(changeId);
+  }
+
+  /// The uuids of the volumes whose content a change needs, so that they must be drained first.
+  public SortedSet<String> volumesToDrain(VolumeChange change) {
+    return VolumeChanges.sources(tables, change);
+  }
+
+  // Extents
+
+  public Optional<Extent> extent(long pid) {
+    return Optional.ofNullable(tables.extents.get(pid)).map(views()::extent);
+  }
+
+  public int extentCount() {
+    return tables.extents.size();
+  }
+
+  /// The extents of a volume that are open, recovering, or have a pending generation, children
+  /// being made among them. It is drained when there are none.
+  public List<Extent> activeExtents(String uuid) {
+    var row = tables.volumes.get(uuid);
+    return row == null ? List.of() : extents(row.active, 0, Integer.MAX_VALUE);
+  }
+
+  /// A page of the open extents of all volumes.
+  public List<Extent> openExtents(long afterPid, int limit) {
+    return extents(tables.ledger.open, afterPid, limit);
+  }
+
+  /// A page of the recovering extents of all volumes.
+  public List<Extent> recoveringExtents(long afterPid, int limit) {
+    return extents(tables.ledger.recovering, afterPid, limit);
+  }
+
+  /// A page of the extents that are located on a datanode.
+  public List<Extent> extentsOn(String node, long afterPid, int limit) {
+    var row = tables.nodes.get(node);
+    return row == null ? List.of() : extents(row.located, afterPid, limit);
+  }
+
+  /// A page of the extents whose current replica on a datanode has not reported that it obeys
+  /// [Extent#provisioned].
+  public List<Extent> extentsToProvision(String node, long afterPid, int limit) {
+    var row = tables.nodes.get(node);
+    return row == null ? List.of() : extents(row.disobedient, afterPid, limit);
+  }
+
+  /// Whether a datanode is to keep its replica. If not, it may be deleted with [#lastDecision]. A
+  /// pid that was never given out is kept: the datanode knows more than masters from a backup do.
+  public boolean isWanted(long pid, String node) {
+    var extent = tables.extents.get(pid);
+    var row = tables.nodes.get(node);
+    return extent == null ? pid > tables.lastPid : row != null && extent.placeOf(row) >= 0;
+  }
+
+  /// The nearest ancestor that still exists, with which an extent may share blocks.
+  public Optional<Extent> parent(long pid) {
+    return Optional.ofNullable(tables.extents.get(pid)).map(row -> row.parent).map(views()::extent);
+  }
+
+  /// The extents whose [#parent] this is.
+  public List<Extent> children(long pid) {
+    var row = tables.extents.get(pid);
+    return row == null ? List.of() : Arrays.stream(row.children).map(views()::extent).toList();
+  }
+
+  // Repair
+
+  /// The extents whose replicas are not as wanted, the most endangered first, and last those that
+  /// have no source. A replica is as wanted if it is current and its datanode is in service and up,
+  /// or in maintenance. Extents that were never opened hold nothing, and the scan moves them.
+  public List<Extent> extentsToRepair(int limit) {
+    var found = new ArrayList<Extent>();
+    for (int upReplicas : new int[] {1, 2, 3, 0}) {
+      found.addAll(extentsToRepair(upReplicas, 0, limit - found.size()));
+    }
+    return found;
+  }
+
+  /// A page of those extents to repair that have this many current replicas up.
+  ///
+  /// @param upReplicas 0 to 3, which stands for more too
+  public List<Extent> extentsToRepair(int upReplicas, long afterPid, int limit) {
+    return extents(tables.ledger.toRepair.get(upReplicas), afterPid, limit);
+  }
+
+  /// How many extents have fewer current replicas up than wanted.
+  public int degradedExtents() {
+    return tables.ledger.degraded;
+  }
+
+  /// How many of the degraded extents have none.
+  public int unavailableExtents() {
+    return tables.ledger.unavailable;
+  }
+
+  /// The best datanode for a further replica, among those where the extent is not located.
+  public Target placeReplica(long pid, Set<String> avoid) {
+    var row = tables.extents.get(pid);
+    return row == null
+        ? new Target.None("the extent has been deleted")
+        : new Placement(tables).further(row, avoid);
+  }
+
+  /// The replica to drop from an extent that has enough others as wanted. During a rebalance there
+  /// is none while a replica on a datanode in service is yet to be synced.
+  public Optional<String> surplusReplica(long pid) {
+    return Optional.ofNullable(tables.extents.get(pid))
+        .map(new Balance(tables)::surplus)
+        .map(NodeRow::id);
+  }
+
+  /// The next step of a rebalance, to be asked for when the last is done. Empty once the datanodes
+  /// are within 5 % of their capacity of one another, or no move would help.
+  public Optional<Move> nextMove() {
+    return new Balance(tables).nextMove();
+  }
+
+  public boolean rebalancing() {
+    return tables.repair.rebalancing();
+  }
+
+  /// The limit of repair per receiving datanode, or 0 for none.
+  public long repairBytesPerSecond() {
+    return tables.repair.bytesPerSecond();
+  }
+
+  // Datanodes and space
+
+  public Optional<Node> node(String id) {
+    return Optional.ofNullable(tables.nodes.get(id)).map(NodeRow::view);
+  }
+
+  public List<Node> nodes() {
+    return tables.nodes.values().stream().map(NodeRow::view).toList();
+  }
+
+  /// The datanodes with their space, for people.
+  public List<ClusterStatus.Datanode> datanodes() {
+    return tables.nodes.values().stream().map(views()::datanode).toList();
+  }
+
+  /// The space of all datanodes.
+  public ClusterStatus.Space space() {
+    return views().space(tables.nodes.values());
+  }
+
+  public Optional<ClusterStatus.Space> space(String node) {
+    return Optional.ofNullable(tables.nodes.get(node)).map(row -> views().space(List.of(row)));
+  }
+
+  public SpaceProfile profile() {
+    return tables.profile;
+  }
+
+  /// Whether a [Command.Scan] might change anything.
+  public boolean scanIsDue() {
+    return new SpaceScan(tables).isDue();
+  }
+
+  /// Whether the last [Command.Scan] stopped at its limit of work, so that another is to follow.
+  public boolean scanIsUnfinished() {
+    return tables.scanUnfinished;
+  }
+
+  /// What a volume costs and why, and what would change that.
+  ///
+  /// @throws ClusterException `NOT_FOUND`
+  public Explanation explain(String uuidOrName) throws ClusterException {
+    return new Forecast(tables).explain(uuidOrName);
+  }
+
+  /// What a change would do to space, once its volumes are drained.
+  ///
+  /// @throws ClusterException as the change would be refused
+  public Explanation.Effect preview(VolumeChange change) throws ClusterException {
+    return new Forecast(tables).preview(change);
+  }
+
+  private Views views() {
+    return new Views(tables);
+  }
+
+  private List<Extent> extents(PidSet pids, long afterPid, int limit) {
+    return tables.rows(pids, afterPid, limit).stream().map(views()::extent).toList();
+  }
+
+  private <T> List<T> page(
+      String uuid, int first, int limit, BiFunction<VolumeRow, Integer, T> view) {
+    var row = tables.volumes.get(uuid);
+    if (row == null || first < 0) {
+      return List.of();
+    }
+    return IntStream.range(first, row.slots.length)
+        .limit(limit)
+        .mapToObj(index -> view.apply(row, index))
+        .toList();
+  }
+}

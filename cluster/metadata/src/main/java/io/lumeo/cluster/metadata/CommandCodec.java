@@ -1,0 +1,143 @@
+package io.lumeo.cluster.metadata;
+
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.Peer;
+
+/// Commands as entries of the log: a number for the kind, then the components in their order. The
+/// log outlives a release, so a number keeps its meaning and its components. Thread-safe.
+public final class CommandCodec {
+  /// A command with so many reports or extents stays below [ReplicatedLog#MAX_COMMAND_BYTES].
+  public static final int MAX_LIST = 1000;
+
+  private CommandCodec() {}
+
+  public static byte[] encode(Command command) {
+    var out = new Encoder();
+    write(out, command);
+    return out.take();
+  }
+
+  /// Reads what [#encode] gave.
+  ///
+  /// @throws IllegalArgumentException if it is no command of this release
+  public static Command decode(byte[] entry) {
+    var in = new Decoder(entry);
+    try {
+      var command = read(in);
+      Decoder.require(in.isAtEnd(), "goes on after its end");
+      return command;
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException(
+          "an entry of the masters' log cannot be read: " + e.getMessage(), e);
+    }
+  }
+
+  private static void write(Encoder out, Command command) {
+    switch (command) {
+      case Command.ChangeVolumes c ->
+          ProtocolCodec.write(out.number(1).text(c.id()), c.change()).instant(c.at());
+      case Command.Scan _ -> out.number(2);
+      case Command.SetProfile c -> out.number(3).constant(c.profile());
+      case Command.Report c ->
+          ProtocolCodec.write(out.number(4), c.status())
+              .number(c.seenDecision())
+              .list(c.replicas(), each -> write(out, each));
+      case Command.SetLiveness c -> out.number(5).text(c.node()).flag(c.up());
+      case Command.SetMode c -> out.number(6).text(c.node()).constant(c.mode());
+      case Command.RemoveNode c -> out.number(7).text(c.node());
+      case Command.SetRepair c -> out.number(8).flag(c.rebalancing()).number(c.bytesPerSecond());
+      case Command.AddToken c ->
+          out.number(9).text(c.secretHash()).constant(c.role()).instant(c.expires());
+      case Command.SpendToken c ->
+          out.number(10)
+              .text(c.secretHash())
+              .constant(c.node().role())
+              .text(c.node().id())
+              .text(c.keyHash())
+              .instant(c.at());
+      case Command.GrantLease c ->
+          out.number(11)
+              .text(c.volume())
+              .text(c.gateway())
+              .text(c.address())
+              .number(c.incarnation())
+              .number(c.attachment());
+      case Command.EndLease c -> out.number(12).text(c.volume()).number(c.epoch());
+      case Command.BeginOpen c ->
+          out.number(13).text(c.volume()).number(c.epoch()).number(c.slot());
+      case Command.CommitOpen c ->
+          out.number(14)
+              .text(c.volume())
+              .number(c.epoch())
+              .number(c.slot())
+              .number(c.pid())
+              .number(c.generation())
+              .texts(c.current());
+      case Command.CloseExtents c ->
+          out.number(15)
+              .text(c.volume())
+              .number(c.epoch())
+              .numbers(c.pids())
+              .numbers(c.generations());
+      case Command.BeginRecovery c -> out.number(16).numbers(c.pids());
+      case Command.CommitRecovery c ->
+          out.number(17)
+              .number(c.generation())
+              .list(c.extents(), each -> out.number(each.pid()).texts(each.current()));
+      case Command.AddReplica c -> out.number(18).number(c.pid()).text(c.node());
+      case Command.ReplicaSynced c ->
+          out.number(19).number(c.pid()).number(c.version()).text(c.node());
+      case Command.DropReplica c ->
+          out.number(20).number(c.pid()).number(c.version()).text(c.node()).flag(c.keepPlace());
+      case Command.Batch c -> out.number(21).list(c.commands(), each -> write(out, each));
+      case Command.AbandonOpen c -> out.number(22).number(c.pid()).number(c.version());
+    }
+  }
+
+  private static Command read(Decoder in) {
+    int kind = in.integer();
+    return switch (kind) {
+      case 1 -> new Command.ChangeVolumes(in.text(), ProtocolCodec.change(in), in.instant());
+      case 2 -> new Command.Scan();
+      case 3 -> new Command.SetProfile(in.constant(SpaceProfile.values()));
+      case 4 -> new Command.Report(ProtocolCodec.status(in), in.number(), in.list(() -> usage(in)));
+      case 5 -> new Command.SetLiveness(in.text(), in.flag());
+      case 6 -> new Command.SetMode(in.text(), in.constant(NodeMode.values()));
+      case 7 -> new Command.RemoveNode(in.text());
+      case 8 -> new Command.SetRepair(in.flag(), in.number());
+      case 9 -> new Command.AddToken(in.text(), in.constant(Peer.Role.values()), in.instant());
+      case 10 ->
+          new Command.SpendToken(
+              in.text(),
+              new Peer(in.constant(Peer.Role.values()), in.text()),
+              in.text(),
+              in.instant());
+      case 11 -> new Command.GrantLease(in.text(), in.text(), in.text(), in.number(), in.number());
+      case 12 -> new Command.EndLease(in.text(), in.number());
+      case 13 -> new Command.BeginOpen(in.text(), in.number(), in.integer());
+      case 14 ->
+          new Command.CommitOpen(
+              in.text(), in.number(), in.integer(), in.number(), in.number(), in.texts());
+      case 15 -> new Command.CloseExtents(in.text(), in.number(), in.numbers(), in.numbers());
+      case 16 -> new Command.BeginRecovery(in.numbers());
+      case 17 ->
+          new Command.CommitRecovery(
+              in.number(), in.list(() -> new Command.Recovered(in.number(), in.texts())));
+      case 18 -> new Command.AddReplica(in.number(), in.text());
+      case 19 -> new Command.ReplicaSynced(in.number(), in.number(), in.text());
+      case 20 -> new Command.DropReplica(in.number(), in.number(), in.text(), in.flag());
+      case 21 -> new Command.Batch(in.list(() -> read(in)));
+      case 22 -> new Command.AbandonOpen(in.number(), in.number());
+      default -> throw new IllegalArgumentException("it has the unknown command " + kind);
+    };
+  }
+
+  private static void write(Encoder out, Command.Usage usage) {
+    out.number(usage.pid()).number(usage.heldBlocks()).flag(usage.thin());
+    out.number(usage.provisioned()).number(usage.sharedBlocks());
+  }
+
+  private static Command.Usage usage(Decoder in) {
+    return new Command.Usage(in.number(), in.integer(), in.flag(), in.number(), in.integer());
+  }
+}

@@ -1,0 +1,180 @@
+package io.lumeo.cluster.metadata;
+
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// An [Extent] as it is kept. Once it is in the [Tables], it changes only in [Tables#change].
+final class ExtentRow {
+  static final ExtentRow[] NONE = {};
+  static final long[] NOWHERE = {};
+
+  final long pid;
+  final long origin;
+  final Lineage lineage;
+
+  long generation;
+  long pending;
+  long version;
+  long provisioned;
+  Provisioning provisioning;
+  Extent.Phase phase = Extent.Phase.CLOSED;
+
+  /// Whether it is thin because its reservation failed at a copy-on-write.
+  boolean debt;
+
+  /// Each a [Place].
+  long[] places = NOWHERE;
+
+  /// Not null while it is not closed or has a pending generation.
+  @Nullable VolumeRow writer;
+
+  /// The nearest ancestor that still exists.
+  @Nullable ExtentRow parent;
+
+  /// Ascending by pid.
+  ExtentRow[] children = NONE;
+
+  int referrers;
+  private int thickClaims;
+  private int pinnedClaims;
+
+  ExtentRow(long pid, long origin, Lineage lineage, Provisioning provisioning) {
+    this.pid = pid;
+    this.origin = origin;
+    this.lineage = lineage;
+    this.provisioning = provisioning;
+  }
+
+  boolean isThin() {
+    return provisioning == Provisioning.THIN;
+  }
+
+  /// Whether it is closed and no generation is being prepared.
+  boolean isQuiet() {
+    return phase == Extent.Phase.CLOSED && pending == 0;
+  }
+
+  /// The most that a referrer claims.
+  Provisioning wanted() {
+    if (pinnedClaims > 0) {
+      return Provisioning.PINNED;
+    }
+    return thickClaims > 0 ? Provisioning.THICK : Provisioning.THIN;
+  }
+
+  /// What it will be after the next scan.
+  Provisioning admitted() {
+    return debt ? Provisioning.THIN : wanted();
+  }
+
+  /// Counts a referrer, or with a negative `sign` forgets one.
+  void refer(Provisioning claim, int sign) {
+    referrers += sign;
+    thickClaims += claim == Provisioning.THICK ? sign : 0;
+    pinnedClaims += claim == Provisioning.PINNED ? sign : 0;
+  }
+
+  /// The index in [#places], or -1.
+  int placeOf(NodeRow node) {
+    for (int at = 0; at < places.length; at++) {
+      if (Place.node(places[at]) == node.index) {
+        return at;
+      }
+    }
+    return -1;
+  }
+
+  boolean isCurrentOn(NodeRow node) {
+    int at = placeOf(node);
+    return at >= 0 && Place.is(places[at], Place.CURRENT);
+  }
+
+  int currentReplicas() {
+    int count = 0;
+    for (long place : places) {
+      count += Place.is(place, Place.CURRENT) ? 1 : 0;
+    }
+    return count;
+  }
+
+  /// Over all replicas.
+  long heldBlocks() {
+    long sum = 0;
+    for (long place : places) {
+      sum += Place.heldBlocks(place);
+    }
+    return sum;
+  }
+
+  /// Of the replica that holds the most.
+  int mostHeldBlocks() {
+    int most = 0;
+    for (long place : places) {
+      most = Math.max(most, Place.heldBlocks(place));
+    }
+    return most;
+  }
+
+  /// Makes these its places; those that it had keep what is known of them.
+  void locate(List<NodeRow> nodes) {
+    var next = new long[nodes.size()];
+    for (int at = 0; at < next.length; at++) {
+      var node = nodes.get(at);
+      int old = placeOf(node);
+      next[at] =
+          old >= 0 ? places[old] : Place.with(Place.on(node), Place.DISOBEDIENT, provisioned > 0);
+    }
+    places = next;
+  }
+
+  void flag(NodeRow node, long flags, boolean set) {
+    int at = placeOf(node);
+    places[at] = Place.with(places[at], flags, set);
+  }
+
+  void flagAll(long flags, boolean set) {
+    for (int at = 0; at < places.length; at++) {
+      places[at] = Place.with(places[at], flags, set);
+    }
+  }
+
+  void close() {
+    phase = Extent.Phase.CLOSED;
+    pending = 0;
+    writer = null;
+  }
+
+  void adopt(ExtentRow child) {
+    int at = children.length;
+    var next = Arrays.copyOf(children, at + 1);
+    for (; at > 0 && next[at - 1].pid > child.pid; at--) {
+      next[at] = next[at - 1];
+    }
+    next[at] = child;
+    children = next;
+    child.parent = this;
+  }
+
+  /// Leaves its family; its children go to its parent.
+  void unlink() {
+    var elder = parent;
+    for (var child : children) {
+      child.parent = elder;
+    }
+    if (elder != null) {
+      elder.children =
+          Stream.concat(Arrays.stream(elder.children), Arrays.stream(children))
+              .filter(member -> member.pid != pid)
+              .sorted(Comparator.comparingLong(member -> member.pid))
+              .toArray(ExtentRow[]::new);
+    }
+  }
+
+  @Override
+  public String toString() {
+    return "extent " + pid;
+  }
+}

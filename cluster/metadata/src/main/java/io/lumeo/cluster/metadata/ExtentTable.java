@@ -1,0 +1,91 @@
+package io.lumeo.cluster.metadata;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// All extents by pid. Pids only rise, so two sorted arrays do the work of a tree in a third of its
+/// memory.
+final class ExtentTable {
+  private static final int FIRST_CAPACITY = 16;
+
+  private long[] pids = new long[FIRST_CAPACITY];
+  private @Nullable ExtentRow[] rows = new ExtentRow[FIRST_CAPACITY];
+  private int end;
+  private int size;
+
+  int size() {
+    return size;
+  }
+
+  @Nullable ExtentRow get(long pid) {
+    int at = indexOf(pid);
+    return at < 0 ? null : rows[at];
+  }
+
+  /// An extent that must be there.
+  ExtentRow at(long pid) {
+    var row = get(pid);
+    if (row == null) {
+      throw new AssertionError("extent " + pid + " is referred to, but not in the table");
+    }
+    return row;
+  }
+
+  /// Adds an extent whose pid is above all others.
+  void add(ExtentRow row) {
+    if (end == pids.length) {
+      resize(end + end / 4);
+    }
+    pids[end] = row.pid;
+    rows[end++] = row;
+    size++;
+  }
+
+  void remove(ExtentRow row) {
+    rows[indexOf(row.pid)] = null;
+    size--;
+    // The pid of an extent whose creation was undone is given out again.
+    while (end > 0 && rows[end - 1] == null) {
+      end--;
+    }
+    if (size < pids.length / 2 - FIRST_CAPACITY) {
+      compact();
+    }
+  }
+
+  List<ExtentRow> all() {
+    var all = new ArrayList<ExtentRow>(size);
+    for (int at = 0; at < end; at++) {
+      var row = rows[at];
+      if (row != null) {
+        all.add(row);
+      }
+    }
+    return all;
+  }
+
+  private int indexOf(long pid) {
+    return Arrays.binarySearch(pids, 0, end, pid);
+  }
+
+  private void compact() {
+    int kept = 0;
+    for (int at = 0; at < end; at++) {
+      var row = rows[at];
+      rows[at] = null;
+      if (row != null) {
+        pids[kept] = row.pid;
+        rows[kept++] = row;
+      }
+    }
+    end = kept;
+    resize(end + end / 4 + FIRST_CAPACITY);
+  }
+
+  private void resize(int capacity) {
+    pids = Arrays.copyOf(pids, capacity);
+    rows = Arrays.copyOf(rows, capacity);
+  }
+}

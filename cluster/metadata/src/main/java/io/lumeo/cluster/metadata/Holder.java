@@ -1,0 +1,7 @@
+package io.lumeo.cluster.metadata;
+
+import io.lumeo.cluster.protocol.Lease;
+
+/// The gateway that holds a lease, as [Command.GrantLease] named it.
+public record Holder(
+    Lease lease, String gateway, String address, long incarnation, long attachment) {}

@@ -1,0 +1,94 @@
+package io.lumeo.cluster.metadata;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.Lease;
+
+/// The rules of leases: a volume has at most one, and gets it only when all its extents are closed.
+final class Leases {
+  private final Tables tables;
+
+  Leases(Tables tables) {
+    this.tables = tables;
+  }
+
+  void grant(Command.GrantLease command) throws ClusterException {
+    var row = tables.volume(command.volume());
+    if (row.volume.trashed()) {
+      throw new ClusterException(Code.NOT_FOUND, row + " is in the trash; restore it to use it");
+    }
+    if (row.volume.snapshot()) {
+      throw new ClusterException(
+          Code.INVALID, row + " never changes, so it is read without a lease");
+    }
+    requireUnused(row);
+    if (!row.active.isEmpty()) {
+      throw new ClusterException(
+          Code.BUSY, row + " is being recovered after its last gateway; try again in a moment");
+    }
+    var lease = new Lease(row.uuid(), tables.nextDecision());
+    tables.leases.put(
+        row.uuid(),
+        new Holder(
+            lease,
+            command.gateway(),
+            command.address(),
+            command.incarnation(),
+            command.attachment()));
+  }
+
+  void end(Command.EndLease command) throws ClusterException {
+    var row = leased(command.volume(), command.epoch());
+    tables.leases.remove(row.uuid());
+    tables.rows(row.active).forEach(this::abandon);
+  }
+
+  /// Answers with the pid.
+  long abandon(Command.AbandonOpen command) throws ClusterException {
+    var extent = tables.extent(command.pid(), command.version());
+    abandon(extent);
+    return extent.pid;
+  }
+
+  /// The volume, if this is its lease.
+  VolumeRow leased(String uuid, long epoch) throws ClusterException {
+    var holder = tables.leases.get(uuid);
+    if (holder == null || holder.lease().epoch() != epoch) {
+      throw new ClusterException(
+          Code.LEASE_LOST, "lease " + epoch + " of volume " + uuid + " has ended; attach it again");
+    }
+    return tables.volume(uuid);
+  }
+
+  void requireUnused(VolumeRow row) throws ClusterException {
+    var holder = tables.leases.get(row.uuid());
+    if (holder != null) {
+      throw new ClusterException(
+          Code.BUSY,
+          row
+              + " is in use through gateway "
+              + holder.gateway()
+              + "; disconnect its clients first");
+    }
+  }
+
+  /// A recovery that has begun goes on.
+  private void abandon(ExtentRow extent) {
+    var writer = extent.writer;
+    if (writer == null || extent.phase == Extent.Phase.RECOVERING) {
+      return;
+    }
+    if (writer.unborn.values().remove(extent)) {
+      tables.forget(extent);
+    } else if (extent.phase == Extent.Phase.OPEN) {
+      tables.revise(
+          extent,
+          () -> {
+            extent.phase = Extent.Phase.RECOVERING;
+            extent.pending = 0;
+          });
+    } else {
+      tables.revise(extent, extent::close);
+    }
+  }
+}

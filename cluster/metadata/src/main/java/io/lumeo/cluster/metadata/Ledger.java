@@ -1,0 +1,162 @@
+package io.lumeo.cluster.metadata;
+
+import io.lumeo.cluster.protocol.Geometry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// The indexes and sums over all extents. An extent is taken out of them before it changes and put
+/// back afterwards, both by [#count], so no command has to know which of them it affects.
+final class Ledger {
+  final PidSet open = new PidSet();
+  final PidSet recovering = new PidSet();
+
+  /// By the number of current replicas that are up.
+  final List<PidSet> toRepair = List.of(new PidSet(), new PidSet(), new PidSet(), new PidSet());
+
+  /// Garbage, and extents to be flipped between thin and thick: the next scan does it.
+  final PidSet unsettled = new PidSet();
+
+  /// Debts, and extents never opened that lack a place: the scan does it if there is room.
+  final PidSet waiting = new PidSet();
+
+  int degraded;
+  int unavailable;
+
+  /// What all extents will cost after the next scan.
+  long settledBytes;
+
+  private final Geometry geometry;
+  private final List<@Nullable NodeRow> nodes = new ArrayList<>();
+
+  Ledger(Geometry geometry) {
+    this.geometry = geometry;
+  }
+
+  /// The lowest index that no datanode has.
+  int freeIndex() {
+    int free = nodes.indexOf(null);
+    return free < 0 ? nodes.size() : free;
+  }
+
+  void setNode(int index, @Nullable NodeRow node) {
+    while (nodes.size() <= index) {
+      nodes.add(null);
+    }
+    nodes.set(index, node);
+  }
+
+  NodeRow nodeOf(long place) {
+    return Objects.requireNonNull(nodes.get(Place.node(place)), "a replica on no datanode");
+  }
+
+  /// The current replicas whose datanodes are up.
+  int upReplicas(ExtentRow extent) {
+    int count = 0;
+    for (long place : extent.places) {
+      count += Place.is(place, Place.CURRENT) && nodeOf(place).up ? 1 : 0;
+    }
+    return count;
+  }
+
+  /// The replicas that are as wanted, or of an extent that was never opened the places.
+  int soundReplicas(ExtentRow extent) {
+    int count = 0;
+    for (long place : extent.places) {
+      boolean complete = extent.generation == 0 || Place.is(place, Place.CURRENT);
+      count += complete && nodeOf(place).keepsReplicas() ? 1 : 0;
+    }
+    return count;
+  }
+
+  long costBytes(ExtentRow extent) {
+    return costBytes(extent, extent.provisioning);
+  }
+
+  /// Puts an extent in, or with a negative `sign` takes it out.
+  void count(ExtentRow extent, int sign) {
+    int up = upReplicas(extent);
+    for (long place : extent.places) {
+      countReplica(extent, place, up, sign);
+    }
+    countPhase(extent, sign);
+    if (extent.referrers == 0) {
+      unsettled.count(extent.pid, sign);
+      return;
+    }
+    countProvisioning(extent, sign);
+    if (extent.generation > 0) {
+      countHealth(extent, up, sign);
+    }
+  }
+
+  /// All that is derived, for [Invariants].
+  @Override
+  public String toString() {
+    return List.of(
+            open, recovering, toRepair, unsettled, waiting, degraded, unavailable, settledBytes)
+        .toString();
+  }
+
+  private void countReplica(ExtentRow extent, long place, int up, int sign) {
+    var node = nodeOf(place);
+    node.space.count(extent, place, sign);
+    node.located.count(extent.pid, sign);
+    if (Place.is(place, Place.UNREPORTED)) {
+      node.unreported.count(extent.pid, sign);
+    }
+    if (Place.is(place, Place.CURRENT) && extent.referrers > 0) {
+      node.soleReplicas += up == (node.up ? 1 : 0) ? sign : 0;
+      if (Place.is(place, Place.DISOBEDIENT)) {
+        node.disobedient.count(extent.pid, sign);
+      }
+    }
+  }
+
+  private void countPhase(ExtentRow extent, int sign) {
+    if (extent.writer != null) {
+      extent.writer.active.count(extent.pid, sign);
+    }
+    switch (extent.phase) {
+      case OPEN -> open.count(extent.pid, sign);
+      case RECOVERING -> recovering.count(extent.pid, sign);
+      case CLOSED -> {}
+    }
+  }
+
+  private void countProvisioning(ExtentRow extent, int sign) {
+    settledBytes += sign * costBytes(extent, extent.admitted());
+    boolean wantedThin = extent.wanted() == Provisioning.THIN;
+    if (extent.admitted() != extent.provisioning || (extent.debt && wantedThin)) {
+      unsettled.count(extent.pid, sign);
+    }
+    if ((extent.debt && !wantedThin) || lacksPlace(extent)) {
+      waiting.count(extent.pid, sign);
+    }
+  }
+
+  /// Whether an extent that was never opened is to be placed again.
+  boolean lacksPlace(ExtentRow extent) {
+    if (extent.generation > 0 || extent.pending > 0) {
+      return false;
+    }
+    boolean thin = extent.wanted() == Provisioning.THIN;
+    return soundReplicas(extent) < (thin ? extent.places.length : extent.lineage.replicas);
+  }
+
+  private void countHealth(ExtentRow extent, int up, int sign) {
+    int wanted = extent.lineage.replicas;
+    degraded += up < wanted ? sign : 0;
+    unavailable += up == 0 ? sign : 0;
+    if (extent.places.length != wanted || soundReplicas(extent) != wanted) {
+      toRepair.get(Math.min(up, toRepair.size() - 1)).count(extent.pid, sign);
+    }
+  }
+
+  private long costBytes(ExtentRow extent, Provisioning provisioning) {
+    return provisioning == Provisioning.THIN
+        ? extent.heldBlocks() * geometry.blockBytes()
+        : extent.places.length * geometry.extentBytes();
+  }
+}

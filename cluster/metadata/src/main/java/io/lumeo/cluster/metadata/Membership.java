@@ -1,0 +1,129 @@
+package io.lumeo.cluster.metadata;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeStatus;
+import java.util.Locale;
+
+/// The rules by which nodes join, report and leave.
+final class Membership {
+  private final Tables tables;
+
+  Membership(Tables tables) {
+    this.tables = tables;
+  }
+
+  void report(Command.Report command) throws ClusterException {
+    var status = command.status();
+    var known = tables.nodes.get(status.node());
+    var node = known == null ? register(status) : known;
+    for (var usage : command.replicas()) {
+      var extent = tables.extents.get(usage.pid());
+      if (extent != null && extent.generation + extent.pending > 0 && extent.placeOf(node) >= 0) {
+        tables.change(extent, () -> take(usage, extent, extent.placeOf(node)));
+      }
+    }
+    // Proposals may overtake one another.
+    var last = node.status();
+    if (status.incarnation() == last.incarnation() && status.version() < last.version()) {
+      return;
+    }
+    node.space.report(status);
+    for (var extent : tables.rows(node.unreported)) {
+      if (extent.version <= command.seenDecision()) {
+        tables.change(extent, () -> extent.flag(node, Place.UNREPORTED, false));
+      }
+    }
+    var tier = node.space.tier();
+    node.throttled = tier != null && tier.throttles(node.throttled);
+  }
+
+  void setLiveness(Command.SetLiveness command) throws ClusterException {
+    var node = tables.node(command.node());
+    if (node.up != command.up()) {
+      tables.change(node, () -> node.up = command.up());
+    }
+  }
+
+  void setMode(Command.SetMode command) throws ClusterException {
+    var node = tables.node(command.node());
+    if (node.mode != command.mode()) {
+      tables.change(node, () -> node.mode = command.mode());
+    }
+  }
+
+  void remove(Command.RemoveNode command) throws ClusterException {
+    var node = tables.node(command.node());
+    var repairs = new Repairs(tables);
+    var extents = tables.rows(node.located);
+    for (var extent : extents) {
+      if (extent.referrers > 0) {
+        repairs.requireDispensable(extent, node);
+      }
+    }
+    for (var extent : extents) {
+      if (extent.referrers > 0) {
+        repairs.displace(extent, node);
+      } else {
+        tables.forget(extent);
+      }
+    }
+    tables.nodes.remove(node.id());
+    tables.ledger.setNode(node.index, null);
+  }
+
+  /// A repeat does not make a spent token new.
+  void addToken(Command.AddToken command) {
+    tables.tokens.putIfAbsent(
+        command.secretHash(), new Tables.Token(command.role(), command.expires(), null));
+  }
+
+  void spendToken(Command.SpendToken command) throws ClusterException {
+    var token = tables.tokens.get(command.secretHash());
+    var spender = command.node().id() + "/" + command.keyHash();
+    if (token == null || !command.at().isBefore(token.expires())) {
+      throw denied("is unknown or has expired");
+    }
+    if (token.role() != command.node().role()) {
+      throw denied("is for the role " + token.role().name().toLowerCase(Locale.ROOT));
+    }
+    if (token.spentBy() != null && !token.spentBy().equals(spender)) {
+      throw denied("has been used already");
+    }
+    tables.tokens.values().removeIf(other -> !command.at().isBefore(other.expires()));
+    tables.tokens.put(
+        command.secretHash(), new Tables.Token(token.role(), token.expires(), spender));
+  }
+
+  private NodeRow register(DatanodeStatus status) throws ClusterException {
+    int index = tables.ledger.freeIndex();
+    if (index >= Place.MAX_NODES) {
+      throw new ClusterException(
+          Code.REFUSED,
+          "a cluster has at most " + Place.MAX_NODES + " datanodes; remove one first");
+    }
+    var node = new NodeRow(index, tables.geometry, status);
+    tables.add(node);
+    return node;
+  }
+
+  private void take(Command.Usage usage, ExtentRow extent, int at) {
+    int held = Math.clamp(usage.heldBlocks(), 0, tables.geometry.extentBlocks());
+    long place = Place.holding(extent.places[at], held, Math.clamp(usage.sharedBlocks(), 0, held));
+    place = Place.with(place, Place.REPORTED_THIN, usage.thin());
+    boolean obeyed =
+        extent.provisioned == 0
+            || (usage.provisioned() >= extent.provisioned && usage.thin() == extent.isThin());
+    if (obeyed) {
+      place = Place.with(place, Place.DISOBEDIENT | Place.RELEASING, false);
+    } else {
+      place |= Place.DISOBEDIENT | (extent.isThin() && !usage.thin() ? Place.RELEASING : 0);
+    }
+    extent.places[at] = place;
+  }
+
+  private static ClusterException denied(String why) {
+    return new ClusterException(
+        Code.DENIED, "the join token " + why + "; make a new one with lumeo cluster token");
+  }
+}

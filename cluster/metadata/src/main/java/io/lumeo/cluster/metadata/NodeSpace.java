@@ -1,0 +1,170 @@
+package io.lumeo.cluster.metadata;
+
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.DatanodeStatus;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.TierSpace;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The books of one datanode: its last report, and sums over the replicas located on it.
+final class NodeSpace {
+  /// The part of a datanode that new extents leave to repair and copy-on-write.
+  static final int RESERVE_PERCENT = 20;
+
+  private final Geometry geometry;
+  private DatanodeStatus status;
+  private long validBytes;
+  private long failedBytes;
+  private long usedBytes;
+
+  // Replicas that count in full.
+  private int thick;
+  private int unreported;
+  private int releasing;
+
+  /// Of the unreported, those that will stay thin.
+  private int overstated;
+
+  /// The blocks of replicas that count in full, but are in the reported thin use too.
+  private long twiceCountedBlocks;
+
+  /// The blocks of the other replicas.
+  private long thinBlocks;
+
+  private long promisedBlocks;
+  private int pinned;
+  private int pinnedOrPlanned;
+
+  NodeSpace(Geometry geometry, DatanodeStatus status) {
+    this.geometry = geometry;
+    this.status = status;
+    report(status);
+  }
+
+  DatanodeStatus status() {
+    return status;
+  }
+
+  void report(DatanodeStatus newStatus) {
+    status = newStatus;
+    validBytes = 0;
+    failedBytes = 0;
+    usedBytes = 0;
+    for (var disk : status.disks()) {
+      if (disk.failure() == null) {
+        validBytes += disk.capacityBytes();
+        usedBytes += disk.usedBytes();
+      } else {
+        failedBytes += disk.capacityBytes();
+      }
+    }
+  }
+
+  /// Adds a replica to the sums, or with a negative `sign` takes it out.
+  void count(ExtentRow extent, long place, int sign) {
+    var admitted = extent.admitted();
+    long held = Place.heldBlocks(place);
+    boolean inFull = true;
+    if (!extent.isThin()) {
+      thick += sign;
+    } else if (Place.is(place, Place.UNREPORTED)
+        || (extent.generation == 0 && extent.pending > 0)) {
+      unreported += sign;
+      overstated += admitted == Provisioning.THIN ? sign : 0;
+    } else if (Place.is(place, Place.RELEASING)) {
+      releasing += sign;
+    } else {
+      inFull = false;
+      thinBlocks += sign * held;
+      promisedBlocks += admitted == Provisioning.THIN ? 0 : sign * (geometry.extentBlocks() - held);
+    }
+    twiceCountedBlocks += inFull && Place.is(place, Place.REPORTED_THIN) ? sign * held : 0;
+    boolean isPinned = extent.provisioning == Provisioning.PINNED;
+    pinned += isPinned ? sign : 0;
+    pinnedOrPlanned += isPinned || admitted == Provisioning.PINNED ? sign : 0;
+  }
+
+  long validBytes() {
+    return validBytes;
+  }
+
+  long reserveBytes() {
+    return validBytes * RESERVE_PERCENT / 100;
+  }
+
+  /// Strictly, never less than its disks hold, which includes garbage that it has yet to delete.
+  long allocatedBytes(SpaceProfile profile) {
+    return switch (profile) {
+      case STRICT -> Math.max(bookedBytes(), usedBytes);
+      case REPLAY -> (thick + unreported) * geometry.extentBytes() + status.thinUsedBytes();
+    };
+  }
+
+  /// What is allocated or promised, but for the guess that new thin extents are full: nobody is
+  /// told "no space" because of a guess.
+  long committedBytes() {
+    long firmBytes = bookedBytes() - overstated * geometry.extentBytes();
+    return Math.max(firmBytes + promisedBlocks * geometry.blockBytes(), usedBytes);
+  }
+
+  /// The share of it that is committed, with the guess, which spreads a burst of new extents.
+  double load() {
+    return (committedBytes() + overstated * geometry.extentBytes())
+        / (double) Math.max(1, validBytes);
+  }
+
+  /// The share of it that would be committed with so much more.
+  double fullness(long moreBytes) {
+    return (committedBytes() + moreBytes) / (double) Math.max(1, validBytes);
+  }
+
+  boolean hasRoom(long bytes, boolean mayUseReserve) {
+    return committedBytes() + bytes <= validBytes - (mayUseReserve ? 0 : reserveBytes());
+  }
+
+  int pinnedExtents() {
+    return pinnedOrPlanned;
+  }
+
+  /// Whether so many further extents may be pinned here.
+  boolean hasRoomToPin(int extents) {
+    var tier = tier();
+    return tier != null && tier.admitsPinned(extents * geometry.extentBytes());
+  }
+
+  /// Null without a performance tier.
+  @Nullable TierSpace tier() {
+    var report = status.performance();
+    long extentBytes = geometry.extentBytes();
+    return report == null
+        ? null
+        : new TierSpace(report, pinned * extentBytes, pinnedOrPlanned * extentBytes, 0);
+  }
+
+  ClusterStatus.Space view(SpaceProfile profile) {
+    return new ClusterStatus.Space(
+        validBytes,
+        failedBytes,
+        allocatedBytes(profile),
+        profile == SpaceProfile.STRICT ? promisedBlocks * geometry.blockBytes() : 0,
+        status.thinUsedBytes(),
+        usedBytes,
+        reserveBytes());
+  }
+
+  /// All sums, for [Invariants].
+  @Override
+  public String toString() {
+    return List.of(thick, unreported, releasing, overstated, pinned, pinnedOrPlanned)
+        + " replicas, "
+        + List.of(twiceCountedBlocks, thinBlocks, promisedBlocks)
+        + " blocks";
+  }
+
+  private long bookedBytes() {
+    long reportedBytes = status.thinUsedBytes() - twiceCountedBlocks * geometry.blockBytes();
+    return (thick + unreported + releasing) * geometry.extentBytes()
+        + Math.max(reportedBytes, thinBlocks * geometry.blockBytes());
+  }
+}

@@ -1,0 +1,9 @@
+package io.lumeo.cluster.metadata;
+
+/// What is reserved for an extent, from the least to the most.
+enum Provisioning {
+  THIN,
+  THICK,
+  /// Thick, and in the performance tier.
+  PINNED
+}

@@ -1,0 +1,182 @@
+package io.lumeo.cluster.metadata;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/// The steps of which volume changes are made, each with its undoing. So a batch is all or nothing,
+/// and a preview runs the very code that the change will.
+final class Transaction {
+  private final Tables tables;
+  private final Deque<Runnable> undo = new ArrayDeque<>();
+
+  /// The volumes that have given up their tables.
+  private final List<VolumeRow> emptied = new ArrayList<>();
+
+  private final Set<ExtentRow> released = new LinkedHashSet<>();
+
+  /// For each writable volume, the slots that were not shared before.
+  private final Map<VolumeRow, BitSet> newlyShared = new LinkedHashMap<>();
+
+  Transaction(Tables tables) {
+    this.tables = tables;
+  }
+
+  /// Extents that were left open and have lost their volume need no recovery.
+  void commit() {
+    for (var row : emptied) {
+      for (var extent : tables.rows(row.active)) {
+        tables.revise(extent, extent::close);
+      }
+    }
+    undo.clear();
+  }
+
+  /// Undoes all that has not been committed.
+  void rollBack() {
+    while (!undo.isEmpty()) {
+      undo.pop().run();
+    }
+  }
+
+  /// The extents that have lost a referrer.
+  Set<ExtentRow> released() {
+    return released;
+  }
+
+  Map<VolumeRow, BitSet> newlyShared() {
+    return newlyShared;
+  }
+
+  /// Adds a volume with an empty table.
+  VolumeRow add(Volume volume, Lineage lineage) {
+    var row = new VolumeRow(volume, lineage);
+    remember(row);
+    tables.add(row);
+    undo.push(() -> tables.remove(row));
+    return row;
+  }
+
+  void remove(VolumeRow row) {
+    empty(row);
+    tables.remove(row);
+    undo.push(() -> tables.add(row));
+  }
+
+  /// Changes all of a volume but its table.
+  void redefine(VolumeRow row, Volume volume) {
+    remember(row);
+    var before = row.volume;
+    if (before.claim() != volume.claim()) {
+      refer(row.slots, volume.claim(), 1);
+      refer(row.slots, before.claim(), -1);
+    }
+    define(row, volume);
+    undo.push(() -> define(row, before));
+  }
+
+  /// Adds new extents up to the volume's size.
+  void extend(VolumeRow row) {
+    remember(row);
+    int first = row.slots.length;
+    var slots = Arrays.copyOf(row.slots, tables.geometry.slots(row.volume.sizeBytes()));
+    long lastPid = tables.lastPid;
+    for (int slot = first; slot < slots.length; slot++) {
+      slots[slot] = tables.allocate(row.lineage, null, row.volume.claim());
+    }
+    var added = Arrays.copyOfRange(slots, first, slots.length);
+    undo.push(() -> {
+      Arrays.asList(added).reversed().forEach(tables::forget);
+      tables.lastPid = lastPid;
+    });
+    refer(added, row.volume.claim(), 1);
+    row.slots = slots;
+  }
+
+  /// Gives `target` the table of `source`, and makes both copy on write.
+  void copyTable(VolumeRow source, VolumeRow target) {
+    empty(target);
+    refer(source.slots, target.volume.claim(), 1);
+    target.slots = source.slots.clone();
+    target.mappedBytes = source.mappedBytes;
+    share(source);
+    share(target);
+  }
+
+  /// Makes all slots copy on write.
+  void share(VolumeRow row) {
+    remember(row);
+    var all = new BitSet();
+    all.set(0, row.slots.length);
+    var fresh = newlyShared.computeIfAbsent(row, _ -> new BitSet());
+    var unshared = (BitSet) all.clone();
+    unshared.andNot(row.cow);
+    fresh.or(unshared);
+    row.cow = all;
+  }
+
+  /// Places an extent that has no place.
+  void place(ExtentRow extent, List<NodeRow> nodes) {
+    long version = extent.version;
+    tables.revise(extent, () -> extent.locate(nodes));
+    undo.push(() -> {
+      tables.change(extent, () -> extent.places = ExtentRow.NOWHERE);
+      extent.version = version;
+    });
+  }
+
+  private void empty(VolumeRow row) {
+    remember(row);
+    refer(row.slots, row.volume.claim(), -1);
+    released.addAll(Arrays.asList(row.slots));
+    emptied.add(row);
+    newlyShared.remove(row);
+    row.slots = ExtentRow.NONE;
+    row.cow = new BitSet();
+    row.sharedBytes = VolumeRow.NOT_COMPUTED;
+    row.uniqueBytes = VolumeRow.NOT_COMPUTED;
+  }
+
+  /// Comes before any change of a volume's table or sizes; tables are replaced, never changed.
+  private void remember(VolumeRow row) {
+    if (tables.staleLineages.add(row.lineage)) {
+      undo.push(() -> tables.staleLineages.remove(row.lineage));
+    }
+    var slots = row.slots;
+    var cow = row.cow;
+    long sharedBytes = row.sharedBytes;
+    long uniqueBytes = row.uniqueBytes;
+    long mappedBytes = row.mappedBytes;
+    undo.push(() -> {
+      row.slots = slots;
+      row.cow = cow;
+      row.sharedBytes = sharedBytes;
+      row.uniqueBytes = uniqueBytes;
+      row.mappedBytes = mappedBytes;
+    });
+  }
+
+  private void define(VolumeRow row, Volume volume) {
+    tables.remove(row);
+    row.volume = volume;
+    tables.add(row);
+  }
+
+  private void refer(ExtentRow[] extents, Provisioning claim, int sign) {
+    count(extents, claim, sign);
+    undo.push(() -> count(extents, claim, -sign));
+  }
+
+  private void count(ExtentRow[] extents, Provisioning claim, int sign) {
+    for (var extent : extents) {
+      tables.change(extent, () -> extent.refer(claim, sign));
+    }
+  }
+}
