@@ -6,8 +6,10 @@ import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.store.ExtentStore;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
@@ -59,55 +61,69 @@ final class BlockCounts {
 
   /// The blocks that `pid` maps and shares with none of `elders`. Blocks the caller.
   static BitSet ownBlocks(ExtentStore store, long pid, List<Long> elders) throws IOException {
-    var own = store.mappedBlocks(pid);
-    for (int i = 0; i < elders.size() && !own.isEmpty(); i++) {
-      own.and(store.unsharedBlocks(pid, elders.get(i)));
-    }
-    return own;
+    return keepUnshared(store, pid, store.mappedBlocks(pid), elders);
   }
 
-  private record Count(LocalReplica replica, List<Long> elders) {}
+  /// The blocks of a replica, as its report has them.
+  record Counted(int held, int shared, int mapped) {}
+
+  private record Count(LocalReplica replica, List<Long> elders, List<Long> heirs) {}
+
+  private static BitSet keepUnshared(ExtentStore store, long pid, BitSet blocks, List<Long> others)
+      throws IOException {
+    for (int i = 0; i < others.size() && !blocks.isEmpty(); i++) {
+      blocks.and(store.unsharedBlocks(pid, others.get(i)));
+    }
+    return blocks;
+  }
 
   private CompletableFuture<Done> count(ActiveDisk disk, List<LocalReplica> due) {
     var counts =
         due.stream()
             .filter(replica -> replica.disk().equals(disk))
-            .map(replica -> new Count(replica, elders(replica)))
+            .map(replica -> new Count(replica, elders(replica), heirs(replica)))
             .toList();
     if (counts.isEmpty()) {
       return Steps.done();
     }
-    CompletableFuture<int[]> counted =
+    CompletableFuture<List<Optional<Counted>>> counted =
         disk.read(store -> {
-          var blocks = new int[counts.size()];
-          for (int i = 0; i < blocks.length; i++) {
-            blocks[i] = count(store, counts.get(i));
+          var blocks = new ArrayList<Optional<Counted>>();
+          for (var count : counts) {
+            blocks.add(count(store, count));
           }
           return blocks;
         });
     return Steps.recover(
         counted.thenApply(blocks -> {
-          for (int i = 0; i < blocks.length; i++) {
-            if (blocks[i] >= 0) {
-              table.setHeldBlocks(counts.get(i).replica(), blocks[i]);
-            }
+          for (int i = 0; i < blocks.size(); i++) {
+            var replica = counts.get(i).replica();
+            blocks.get(i).ifPresent(found -> table.setBlocks(replica, found));
           }
           return Done.DONE;
         }),
         _ -> Steps.done()); // the disk is out or stopped, and its replicas are not reported
   }
 
-  /// Negative if the last count has to do.
-  private static int count(ExtentStore store, Count count) throws IOException {
+  /// Empty if the last count has to do.
+  private static Optional<Counted> count(ExtentStore store, Count count) throws IOException {
     long pid = count.replica().pid;
     try {
-      return ownBlocks(store, pid, count.elders()).cardinality();
+      var blocks = store.mappedBlocks(pid);
+      int mapped = blocks.cardinality();
+      int held = keepUnshared(store, pid, blocks, count.elders()).cardinality();
+      int exclusive = keepUnshared(store, pid, blocks, count.heirs()).cardinality();
+      return Optional.of(new Counted(held, held - exclusive, mapped));
     } catch (StorageException.NotFound _) {
-      return -1; // it or an elder has just gone, which makes another count due
+      return Optional.empty(); // it or a relative has just gone, which makes another count due
     } catch (StorageException.Damaged e) {
       LOG.log(Level.ERROR, "error in the mappings of extent " + pid + ": " + e.getMessage());
-      return -1;
+      return Optional.empty();
     }
+  }
+
+  private List<Long> heirs(LocalReplica replica) {
+    return table.heirs(replica).limit(ELDERS).map(heir -> heir.pid).toList();
   }
 
   /// What a child shares with any elder it shares with its parent, as long as that is here.

@@ -42,6 +42,8 @@ final class LocalReplica {
 
   // These are changed by the table, which keeps its sums and versions in step.
   int heldBlocks;
+  int sharedBlocks;
+  int mappedBlocks;
   long reportVersion;
   private @Nullable ActiveDisk disk;
   private @Nullable ReplicaHeader header;
@@ -90,7 +92,7 @@ final class LocalReplica {
 
   ReplicaReport report() {
     if (!present) {
-      return new ReplicaReport(pid, ReplicaState.ABSENT, 0, tombstone, true, 0, 0);
+      return new ReplicaReport(pid, ReplicaState.ABSENT, 0, tombstone, true, 0, 0, 0, 0);
     }
     var now = header();
     return new ReplicaReport(
@@ -100,7 +102,9 @@ final class LocalReplica {
         now.decision(),
         now.thin(),
         now.provisioned(),
-        heldBlocks);
+        heldBlocks,
+        sharedBlocks,
+        mappedBlocks);
   }
 
   /// Reads, again if the replica has moved to another disk meanwhile.

@@ -18,6 +18,7 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The replicas and tombstones of a datanode, their disks, and what they add up to.
@@ -149,7 +150,7 @@ final class ReplicaTable {
       families
           .computeIfAbsent(header.lineage().family(), _ -> new TreeMap<>())
           .put(replica.pid, replica);
-      uncounted.add(replica);
+      recount(replica);
     }
   }
 
@@ -179,7 +180,7 @@ final class ReplicaTable {
   /// Takes note that a range of a replica may have changed.
   void changed(LocalReplica replica, long offset, long lengthBytes) {
     replica.touchedNanos = loop.nanos();
-    uncounted.add(replica);
+    recount(replica);
     if (replica.changeLog != null) {
       replica.changeLog.note(
           (int) (offset / geometry.blockBytes()),
@@ -189,12 +190,16 @@ final class ReplicaTable {
 
   /// Has those counted again that may have shared blocks with this replica.
   void recountHeirs(LocalReplica replica) {
-    for (var younger : family(replica).tailMap(replica.pid, false).values()) {
-      var parent = parent(younger);
-      if (parent == null || parent.equals(replica)) {
-        uncounted.add(younger);
-      }
-    }
+    heirs(replica).forEach(uncounted::add);
+  }
+
+  /// The younger replicas that may share blocks with this one directly: its children, and orphans.
+  Stream<LocalReplica> heirs(LocalReplica replica) {
+    return family(replica).tailMap(replica.pid, false).values().stream()
+        .filter(younger -> {
+          var parent = parent(younger);
+          return parent == null || parent.equals(replica);
+        });
   }
 
   /// Hands out replicas whose blocks have to be counted, those first that have waited longest.
@@ -208,10 +213,14 @@ final class ReplicaTable {
     return uncounted.size();
   }
 
-  void setHeldBlocks(LocalReplica replica, int blocks) {
-    if (replica.isPresent() && replica.heldBlocks != blocks) {
+  void setBlocks(LocalReplica replica, BlockCounts.Counted blocks) {
+    var before =
+        new BlockCounts.Counted(replica.heldBlocks, replica.sharedBlocks, replica.mappedBlocks);
+    if (replica.isPresent() && !blocks.equals(before)) {
       account(replica, -1);
-      replica.heldBlocks = blocks;
+      replica.heldBlocks = blocks.held();
+      replica.sharedBlocks = blocks.shared();
+      replica.mappedBlocks = blocks.mapped();
       account(replica, 1);
       replica.reportVersion = ++version;
     }
@@ -253,7 +262,18 @@ final class ReplicaTable {
     replica.bury(decision);
   }
 
+  /// What it shares is part of its parent's count; if that has gone, of its nearest elder's.
+  private void recount(LocalReplica replica) {
+    uncounted.add(replica);
+    var parent = parent(replica);
+    var nearest = elders(replica).lastEntry();
+    if (nearest != null) {
+      uncounted.add(parent == null ? nearest.getValue() : parent);
+    }
+  }
+
   private void leaveFamily(LocalReplica replica) {
+    recount(replica);
     recountHeirs(replica);
     var family = family(replica);
     family.remove(replica.pid);

@@ -4,6 +4,7 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.ReplicaState;
+import io.lumeo.cluster.protocol.TierSpace;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;
@@ -45,9 +46,7 @@ final class Tiering {
     if (tier == null || moving) {
       return;
     }
-    double used = tier.thinUsedBytes();
-    long valid = tier.validBytes() - tier.thickReservedBytes();
-    hurried = used > 0.89 * valid || (hurried && used >= 0.85 * valid);
+    hurried = TierSpace.of(tier).sinksFaster(hurried);
     table.present().stream()
         .filter(replica -> target(replica).isPresent())
         .min(Comparator.comparingLong(replica -> replica.touchedNanos))

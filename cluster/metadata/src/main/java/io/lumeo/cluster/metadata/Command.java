@@ -1,5 +1,6 @@
 package io.lumeo.cluster.metadata;
 
+import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
@@ -35,13 +36,23 @@ public sealed interface Command {
   record Report(DatanodeStatus status, long seenDecision, List<Usage> replicas)
       implements Command {}
 
-  /// What a replica holds, and which provisioning it has obeyed.
-  ///
-  /// @param sharedBlocks of the held ones, those that a younger extent shares, and would inherit
-  record Usage(long pid, int heldBlocks, boolean thin, long provisioned, int sharedBlocks) {
-    /// Of a replica that shares nothing with a younger one.
-    public Usage(long pid, int heldBlocks, boolean thin, long provisioned) {
-      this(pid, heldBlocks, thin, provisioned, 0);
+  /// What a replica holds, and which provisioning it has obeyed. The components are those of its
+  /// report.
+  record Usage(
+      long pid,
+      int heldBlocks,
+      boolean thin,
+      long provisioned,
+      int sharedBlocks,
+      int mappedBlocks) {
+    public static Usage of(DatanodeRequest.ReplicaReport report) {
+      return new Usage(
+          report.pid(),
+          report.heldBlocks(),
+          report.thin(),
+          report.provisioned(),
+          report.sharedBlocks(),
+          report.mappedBlocks());
     }
   }
 

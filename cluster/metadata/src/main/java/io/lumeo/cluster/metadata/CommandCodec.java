@@ -134,10 +134,11 @@ public final class CommandCodec {
 
   private static void write(Encoder out, Command.Usage usage) {
     out.number(usage.pid()).number(usage.heldBlocks()).flag(usage.thin());
-    out.number(usage.provisioned()).number(usage.sharedBlocks());
+    out.number(usage.provisioned()).number(usage.sharedBlocks()).number(usage.mappedBlocks());
   }
 
   private static Command.Usage usage(Decoder in) {
-    return new Command.Usage(in.number(), in.integer(), in.flag(), in.number(), in.integer());
+    return new Command.Usage(
+        in.number(), in.integer(), in.flag(), in.number(), in.integer(), in.integer());
   }
 }

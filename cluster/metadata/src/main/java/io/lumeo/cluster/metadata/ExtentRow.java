@@ -118,6 +118,22 @@ final class ExtentRow {
     return most;
   }
 
+  /// Until a child has been reported, those of its parent.
+  int mappedBlocks() {
+    int most = 0;
+    for (long place : places) {
+      most = Math.max(most, Place.mappedBlocks(place));
+    }
+    return most;
+  }
+
+  /// A new child maps what its parent does, and holds nothing.
+  void startFrom(ExtentRow elder) {
+    for (int at = 0; at < places.length; at++) {
+      places[at] = Place.holding(places[at], 0, 0, elder.mappedBlocks());
+    }
+  }
+
   /// Makes these its places; those that it had keep what is known of them.
   void locate(List<NodeRow> nodes) {
     var next = new long[nodes.size()];

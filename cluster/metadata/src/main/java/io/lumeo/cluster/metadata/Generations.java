@@ -143,6 +143,7 @@ final class Generations {
         });
     row.unborn.put(slot, child);
     reserveGeneration(row, child, nodes);
+    tables.change(child, () -> child.startFrom(parent));
     return child;
   }
 

@@ -109,7 +109,9 @@ final class Membership {
 
   private void take(Command.Usage usage, ExtentRow extent, int at) {
     int held = Math.clamp(usage.heldBlocks(), 0, tables.geometry.extentBlocks());
-    long place = Place.holding(extent.places[at], held, Math.clamp(usage.sharedBlocks(), 0, held));
+    int mapped = Math.clamp(usage.mappedBlocks(), held, tables.geometry.extentBlocks());
+    long place =
+        Place.holding(extent.places[at], held, Math.clamp(usage.sharedBlocks(), 0, held), mapped);
     place = Place.with(place, Place.REPORTED_THIN, usage.thin());
     boolean obeyed =
         extent.provisioned == 0

@@ -1,6 +1,6 @@
 package io.lumeo.cluster.metadata;
 
-/// One located replica in 64 bits: five flags, the datanode's index, and two counts of blocks.
+/// One located replica in 64 bits: five flags, the datanode's index, and three counts of blocks.
 final class Place {
   static final long CURRENT = 1;
 
@@ -17,11 +17,12 @@ final class Place {
   static final long DISOBEDIENT = 16;
 
   static final int MAX_NODES = 1 << 16;
-  static final int MAX_BLOCKS = (1 << 20) - 1;
+  static final int MAX_BLOCKS = (1 << 14) - 1;
 
   private static final int NODE_SHIFT = 5;
   private static final int HELD_SHIFT = 21;
-  private static final int SHARED_SHIFT = 41;
+  private static final int SHARED_SHIFT = 35;
+  private static final int MAPPED_SHIFT = 49;
 
   private Place() {}
 
@@ -50,9 +51,14 @@ final class Place {
     return (int) (place >>> SHARED_SHIFT) & MAX_BLOCKS;
   }
 
-  static long holding(long place, int heldBlocks, int sharedBlocks) {
+  static int mappedBlocks(long place) {
+    return (int) (place >>> MAPPED_SHIFT) & MAX_BLOCKS;
+  }
+
+  static long holding(long place, int heldBlocks, int sharedBlocks, int mappedBlocks) {
     return (place & ((1L << HELD_SHIFT) - 1))
         | ((long) heldBlocks << HELD_SHIFT)
-        | ((long) sharedBlocks << SHARED_SHIFT);
+        | ((long) sharedBlocks << SHARED_SHIFT)
+        | ((long) mappedBlocks << MAPPED_SHIFT);
   }
 }

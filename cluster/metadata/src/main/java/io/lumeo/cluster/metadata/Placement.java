@@ -200,7 +200,7 @@ final class Placement {
     return new Need(copyBytes(extent), extent.admitted() == Provisioning.PINNED, true);
   }
 
-  /// What one more replica of an extent costs.
+  /// What one more replica of an extent costs beside its parent.
   long copyBytes(ExtentRow extent) {
     return extent.isThin() && extent.admitted() == Provisioning.THIN
         ? (long) extent.mostHeldBlocks() * tables.geometry.blockBytes()

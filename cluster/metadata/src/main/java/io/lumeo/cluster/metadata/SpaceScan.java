@@ -1,9 +1,6 @@
 package io.lumeo.cluster.metadata;
 
-import java.util.ArrayDeque;
-import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 
 /// One step of the space scan. It visits only what has changed, and only so much of that as holds
@@ -42,10 +39,7 @@ final class SpaceScan {
   private void settle(ExtentRow extent) {
     if (extent.referrers == 0) {
       tables.forget(extent);
-      // Its children now map its blocks as their own.
-      if (extent.children.length > 0) {
-        tables.staleLineages.add(extent.lineage);
-      }
+
     } else {
       provision(extent);
     }
@@ -106,7 +100,7 @@ final class SpaceScan {
 
   /// Answers how many slots it visited.
   private long computeSizes(Lineage lineage) {
-    var mapped = new IdentityHashMap<ExtentRow, Integer>();
+
     long slots = 0;
     for (var row : lineage.members.values()) {
       row.sharedBytes = 0;
@@ -118,30 +112,12 @@ final class SpaceScan {
         } else {
           row.uniqueBytes += ledger.costBytes(extent);
         }
-        mappedBlocks += mappedBlocks(extent, mapped);
+        mappedBlocks += extent.mappedBlocks();
       }
       row.mappedBytes =
           Math.min(mappedBlocks * tables.geometry.blockBytes(), row.volume.sizeBytes());
       slots += row.slots.length;
     }
     return slots;
-  }
-
-  /// At most what an extent and its ancestors hold. `known` spares long chains a second walk.
-  private int mappedBlocks(ExtentRow extent, Map<ExtentRow, Integer> known) {
-    if (extent.parent == null) {
-      return extent.mostHeldBlocks();
-    }
-    var chain = new ArrayDeque<ExtentRow>();
-    var elder = extent;
-    for (; elder.parent != null && !known.containsKey(elder); elder = elder.parent) {
-      chain.push(elder);
-    }
-    int blocks = known.getOrDefault(elder, elder.mostHeldBlocks());
-    for (var younger : chain) {
-      blocks = Math.min(blocks + younger.mostHeldBlocks(), tables.geometry.extentBlocks());
-      known.put(younger, blocks);
-    }
-    return blocks;
   }
 }

@@ -177,13 +177,13 @@ final class Tables {
 
   void change(ExtentRow extent, Runnable change) {
     long costBytes = ledger.costBytes(extent);
-    long heldBlocks = extent.heldBlocks();
+    int mappedBlocks = extent.mappedBlocks();
     int referrers = extent.referrers;
     ledger.count(extent, -1);
     change.run();
     ledger.count(extent, 1);
     if (referrers != extent.referrers
-        || heldBlocks != extent.heldBlocks()
+        || mappedBlocks != extent.mappedBlocks()
         || costBytes != ledger.costBytes(extent)) {
       staleLineages.add(extent.lineage);
     }

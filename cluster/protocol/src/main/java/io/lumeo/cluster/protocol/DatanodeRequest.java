@@ -215,6 +215,8 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   ///
   /// @param provisioned the decision of the last [Provision] that it obeyed, or 0
   /// @param heldBlocks its blocks that no older extent on its disk shares
+  /// @param sharedBlocks those of the held ones that a younger extent shares, and would inherit
+  /// @param mappedBlocks all its blocks that hold data
   record ReplicaReport(
       long pid,
       ReplicaState state,
@@ -222,7 +224,9 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
       long decision,
       boolean thin,
       long provisioned,
-      int heldBlocks) {}
+      int heldBlocks,
+      int sharedBlocks,
+      int mappedBlocks) {}
 
   /// Asks whether a datanode is alive.
   ///
