@@ -1,0 +1,113 @@
+package io.lumeo.cluster.master;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.metadata.SpaceProfile;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/// Answers operators. Questions are answered from the state once it is known to be the newest.
+final class Administration {
+  private static final int MAX_PAGE = 10_000;
+
+  private interface Question<R> {
+    R answer() throws ClusterException;
+  }
+
+  private final Term term;
+  private final ClusterState state;
+  private final Submissions submissions;
+  private final Membership membership;
+  private final Scans scans;
+  private final RepairScheduler repair;
+  private final Supplier<ClusterStatus> status;
+
+  Administration(
+      Term term,
+      Submissions submissions,
+      Membership membership,
+      Scans scans,
+      RepairScheduler repair,
+      Supplier<ClusterStatus> status) {
+    this.term = term;
+    this.state = term.state();
+    this.submissions = submissions;
+    this.membership = membership;
+    this.scans = scans;
+    this.repair = repair;
+    this.status = status;
+  }
+
+  CompletableFuture<? extends Record> handle(AdminRequest<?> request) {
+    return switch (request) {
+      case AdminRequest.Submit submit -> submissions.submit(submit);
+      case AdminRequest.ListVolumes list -> read(() -> volumes(state, list, false));
+      case AdminRequest.GetVolumes(var uuids) -> read(() -> volumes(uuids));
+      case AdminRequest.ListExtents list -> read(() -> extents(list));
+      case AdminRequest.Explain(var volume) -> read(() -> state.explain(volume));
+      case AdminRequest.Preview(var change) -> read(() -> state.preview(change));
+      case AdminRequest.Status _ -> read(status::get);
+      case AdminRequest.Scan _ -> scans.now();
+      case AdminRequest.SetSpaceProfile(var replay) ->
+          term.commit(new Command.SetProfile(replay ? SpaceProfile.REPLAY : SpaceProfile.STRICT));
+      case AdminRequest.ScrubNode(var node, var start) -> scrub(node, start);
+      case AdminRequest.SetMode(var node, var mode) -> membership.setMode(node, mode);
+      case AdminRequest.RemoveNode(var node) -> membership.removeNode(node);
+      case AdminRequest.AddMaster(var member) -> membership.addMaster(member);
+      case AdminRequest.RemoveMaster(var node) -> membership.removeMaster(node);
+      case AdminRequest.Rebalance(var running) -> repair.rebalance(running);
+      case AdminRequest.LimitRepair(var bytesPerSecond) -> repair.limit(bytesPerSecond);
+      case AdminRequest.AddToken(var secretHash, var role, var validFor) ->
+          term.commit(new Command.AddToken(secretHash, role, term.loop().now().plus(validFor)));
+    };
+  }
+
+  static AdminRequest.Volumes volumes(ClusterState state, AdminRequest.ListVolumes list, boolean stale) {
+    return new AdminRequest.Volumes(
+        state.volumes(list.after(), Math.clamp(list.limit(), 0, MAX_PAGE)), state.sequence(), stale);
+  }
+
+  private AdminRequest.Volumes volumes(List<String> uuids) {
+    var found = uuids.stream().flatMap(uuid -> state.volumeInfo(uuid).stream()).toList();
+    return new AdminRequest.Volumes(found, state.sequence(), false);
+  }
+
+  private AdminRequest.Extents extents(AdminRequest.ListExtents list) throws ClusterException {
+    var volume =
+        state
+            .volume(list.volume())
+            .orElseThrow(() -> new ClusterException(Code.NOT_FOUND, "there is no volume " + list.volume()));
+    return new AdminRequest.Extents(
+        state.extentInfos(volume.uuid(), list.first(), Math.clamp(list.limit(), 0, MAX_PAGE)));
+  }
+
+  /// `UNREACHABLE` would send the client on to the other masters.
+  private CompletableFuture<DatanodeRequest.ScrubProgress> scrub(String node, boolean start) {
+    return Futures.recover(
+        term.ask(node, new DatanodeRequest.Scrub(start), term.timings().replica()),
+        failure ->
+            failure.code() == Code.UNREACHABLE
+                ? ClusterException.failure(Code.REFUSED, "datanode " + node + " does not answer; start it")
+                : failedFuture(failure));
+  }
+
+  private <R> CompletableFuture<R> read(Question<R> question) {
+    return term.confirm()
+        .thenCompose(_ -> {
+          try {
+            return completedFuture(question.answer());
+          } catch (ClusterException refusal) {
+            return failedFuture(refusal);
+          }
+        });
+  }
+}

@@ -1,0 +1,56 @@
+package io.lumeo.cluster.master;
+
+
+import io.lumeo.cluster.metadata.Extent;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/// What the current replicas of an extent say of themselves. They were asked after the extent was
+/// read, so one that is behind it is not merely late.
+///
+/// @param verdicts of those that answered
+record Inspection(Extent extent, Map<String, Verdict> verdicts) {
+  /// The state of a replica that ought to be current.
+  enum Verdict {
+    SOUND,
+    /// Some blocks fail their checksum; the others are good.
+    DAMAGED,
+    /// Absent, incomplete, or of an older generation, as after a disk was put back from a backup.
+    LOST
+  }
+
+  static CompletableFuture<Inspection> of(Term term, Extent extent, List<String> nodes) {
+    var verdicts = new TreeMap<String, Verdict>();
+    var request = new DatanodeRequest.Inspect(List.of(extent.pid()));
+    return Futures.failures(
+            nodes,
+            node ->
+                term.ask(node, request, term.timings().replica())
+                    .thenAccept(reports -> verdicts.put(node, judge(extent, reports.replicas().getFirst()))))
+        .thenApply(_ -> new Inspection(extent, verdicts));
+  }
+
+  static Verdict judge(Extent extent, DatanodeRequest.ReplicaReport report) {
+    if (report.generation() < extent.generation()) {
+      return Verdict.LOST;
+    }
+    return switch (report.state()) {
+      case COMPLETE -> Verdict.SOUND;
+      case DAMAGED -> Verdict.DAMAGED;
+      case SYNCING, ABSENT -> Verdict.LOST;
+    };
+  }
+
+  List<String> nodes(Verdict verdict) {
+    return verdicts.keySet().stream().filter(node -> verdicts.get(node) == verdict).toList();
+  }
+
+  /// Those that can be copied from, the sound ones first.
+  List<String> sources() {
+    return Stream.concat(nodes(Verdict.SOUND).stream(), nodes(Verdict.DAMAGED).stream()).toList();
+  }
+}

@@ -1,0 +1,119 @@
+package io.lumeo.cluster.master;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.lumeo.cluster.metadata.Node;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.DatanodeStatus;
+import io.lumeo.cluster.protocol.GatewayRequest;
+import io.lumeo.cluster.protocol.JoinRequest;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.cluster.protocol.Request;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+
+/// All that a master does while it leads, for one [Term]: it puts the parts together, and hands
+/// each request to the one that answers it.
+final class Leader {
+  private final Term term;
+  private final FailureDetector detector;
+  private final Inventories inventories;
+  private final Gateways gateways;
+  private final Leases leases;
+  private final Openings openings;
+  private final Administration administration;
+
+  Leader(Term term, Master.Settings settings) {
+    this.term = term;
+    detector = new FailureDetector(term);
+    gateways = new Gateways(term);
+    leases = new Leases(term, gateways);
+    var holds = new Holds(term);
+    var fencing = new Fencing(term, detector);
+    var syncs = new Syncs(term);
+    openings = new Openings(term, holds, fencing);
+    var drains = new Drains(term, holds, leases, openings);
+    var recovery = new Recovery(term, fencing, syncs);
+    var mending = new Mending(term, detector, drains, syncs);
+    inventories = new Inventories(term, mending);
+    var repair = new RepairScheduler(term, detector, drains, syncs, mending);
+    administration =
+        new Administration(
+            term,
+            new Submissions(term, drains, leases),
+            new Membership(term, gateways),
+            new Scans(term, inventories),
+            repair,
+            () ->
+                new StatusReport(settings, term.state(), term.log().status())
+                    .current(gateways, detector, recovery, mending, repair));
+  }
+
+  Term term() {
+    return term;
+  }
+
+  double heartbeatFailureRatio() {
+    return detector.failureRatio();
+  }
+
+  CompletableFuture<? extends Record> handle(Peer from, Request<?> request) {
+    return switch (request) {
+      case MasterRequest<?> ofNode -> handleNode(from, ofNode);
+      case AdminRequest<?> ofAdmin -> administration.handle(ofAdmin);
+      case DatanodeRequest<?> _, GatewayRequest<?> _, JoinRequest _ ->
+          ClusterException.failure(
+              Code.INVALID,
+              "this is a master, and takes no %s; check the address"
+                  .formatted(request.getClass().getSimpleName()));
+    };
+  }
+
+  private CompletableFuture<? extends Record> handleNode(Peer from, MasterRequest<?> request) {
+    return switch (request) {
+      case MasterRequest.Heartbeat(var status) -> heartbeat(from, status);
+      case MasterRequest.Renew renew -> renew(renew);
+      case MasterRequest.Acquire acquire -> leases.acquire(acquire);
+      case MasterRequest.Release(var lease) -> leases.release(lease);
+      case MasterRequest.ReadTable read -> leases.readTable(read);
+      case MasterRequest.Open open ->
+          leases.require(open.lease()).thenCompose(_ -> openings.open(open));
+      case MasterRequest.Close close -> openings.close(close);
+    };
+  }
+
+  private CompletableFuture<MasterRequest.Members> heartbeat(Peer from, DatanodeStatus status) {
+    if (!from.id().equals(status.node())) {
+      return ClusterException.failure(
+          Code.DENIED,
+          "the heartbeat of datanode %s came with the certificate of %s; correct its node_id"
+              .formatted(status.node(), from.id()));
+    }
+    detector.heartbeat(status);
+    inventories.heartbeat(status);
+    return completedFuture(new MasterRequest.Members(masters()));
+  }
+
+  private CompletableFuture<MasterRequest.Renewed> renew(MasterRequest.Renew request) {
+    gateways.heartbeat(request.status());
+    return leases
+        .renew(request.leases())
+        .thenApply(renewed ->
+            new MasterRequest.Renewed(
+                renewed, masters(), datanodes(node -> !node.up()), datanodes(Node::throttled)));
+  }
+
+  private List<String> masters() {
+    return term.log().status().members().stream().map(ReplicatedLog.Member::address).toList();
+  }
+
+  private List<String> datanodes(Predicate<Node> which) {
+    return term.state().nodes().stream().filter(which).map(Node::id).toList();
+  }
+}

@@ -1,0 +1,224 @@
+package io.lumeo.cluster.master;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.Network;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.Service;
+import io.lumeo.cluster.protocol.Timings;
+import java.lang.System.Logger.Level;
+import java.lang.System.Logger;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// A master of a cluster. While it leads it decides, through a [Leader]; otherwise it names the one
+/// that does, and answers those who accept metadata that may be old.
+///
+/// For use on its event loop, except where a method says otherwise.
+public final class Master implements Service {
+  private static final Logger LOG = System.getLogger(Master.class.getName());
+  private static final Duration TICK = Duration.ofMillis(100);
+
+  /// How a master is set up.
+  public record Settings(String clusterUuid, Timings timings) {}
+
+  /// Figures to watch.
+  ///
+  /// @param metadataCount volumes, snapshots and extents
+  /// @param requests answered since the start
+  /// @param apiLatencyMillis a moving average of the time to a successful answer
+  /// @param heartbeatFailureRatio a moving average of the share of heartbeats that were due from
+  ///   datanodes that are up, and did not come; 0 on a follower
+  public record Metrics(
+      long term,
+      boolean leader,
+      long metadataCount,
+      long requests,
+      double apiLatencyMillis,
+      double heartbeatFailureRatio) {}
+
+  private final EventLoop loop;
+  private final Network network;
+  private final ReplicatedLog log;
+  private final MasterStateMachine machine;
+  private final Settings settings;
+  private final Set<CompletableFuture<?>> unanswered = new LinkedHashSet<>();
+  private final MovingAverage latencyMillis = new MovingAverage();
+  private @Nullable Leader leader;
+  private long term;
+  private long loggedTerm;
+  private long requests;
+  private volatile Metrics metrics = new Metrics(0, false, 0, 0, 0, 0);
+
+  /// Creates a master.
+  ///
+  /// @param machine what `log` is applied to
+  public Master(
+      EventLoop loop,
+      Network network,
+      ReplicatedLog log,
+      MasterStateMachine machine,
+      Settings settings) {
+    this.loop = loop;
+    this.network = network;
+    this.log = log;
+    this.machine = machine;
+    this.settings = settings;
+  }
+
+  /// Runs it until its loop ends. May be called from any thread.
+  public void start() {
+    loop.execute(this::tick);
+  }
+
+  @Override
+  public CompletableFuture<? extends Record> handle(Peer from, Request<?> request) {
+    long start = loop.nanos();
+    var reply = Futures.recover(ask(it -> it.handle(from, request)), why -> stale(request, why));
+    loop.when(
+        reply,
+        _ -> {
+          requests++;
+          latencyMillis.add((loop.nanos() - start) / 1e6);
+        },
+        _ -> requests++);
+    return reply;
+  }
+
+  /// Uses up a join token; the same node and key may repeat that. Fails with `NOT_LEADER` on a
+  /// follower, and with `DENIED` if the token is unknown, spent, too old, or for another role.
+  public CompletableFuture<Done> spendToken(String secretHash, Peer node, String keyHash) {
+    var command = new Command.SpendToken(secretHash, node, keyHash, loop.now());
+    return ask(it -> it.term().commit(command)).thenApply(_ -> Done.DONE);
+  }
+
+  /// At most a tenth of a second old. May be called from any thread.
+  public Metrics metrics() {
+    return metrics;
+  }
+
+  private CompletableFuture<Record> ask(
+      Function<Leader, CompletableFuture<? extends Record>> question) {
+    followLog();
+    if (leader == null) {
+      return failedFuture(notLeader());
+    }
+    var reply = new CompletableFuture<Record>();
+    unanswered.add(reply);
+    loop.when(
+        question.apply(leader),
+        answer -> {
+          unanswered.remove(reply);
+          reply.complete(answer);
+        },
+        failure -> {
+          unanswered.remove(reply);
+          reply.completeExceptionally(failure);
+        });
+    return reply;
+  }
+
+  private CompletableFuture<Record> stale(Request<?> request, ClusterException failure) {
+    var state = machine.state();
+    if (failure.code() != Code.NOT_LEADER) {
+      return failedFuture(failure);
+    }
+    return switch (request) {
+      case AdminRequest.ListVolumes list when list.stale() ->
+          completedFuture(Administration.volumes(state, list, true));
+      case AdminRequest.Status status when status.stale() ->
+          completedFuture(new StatusReport(settings, state, log.status()).stale());
+      default -> failedFuture(failure);
+    };
+  }
+
+  private void tick() {
+    loop.schedule(TICK, this::tick);
+    followLog();
+    var status = log.status();
+    if (status.leader() != null && status.term() != loggedTerm) {
+      loggedTerm = status.term();
+      LOG.log(
+          Level.INFO,
+          () -> "election: master " + status.leader() + " is the leader of term " + status.term());
+    }
+    metrics =
+        new Metrics(
+            status.term(),
+            term != 0,
+            (long) machine.state().volumeCount() + machine.state().extentCount(),
+            requests,
+            latencyMillis.value(),
+            leader == null ? 0 : leader.heartbeatFailureRatio());
+  }
+
+  private void followLog() {
+    long leading = log.leadingTerm();
+    if (leading == term && (leader == null || leader.term().tenure() == machine.tenure())) {
+      return;
+    }
+    stepDown();
+    term = leading;
+    if (leading != 0) {
+      loop.when(
+          log.propose(MasterStateMachine.emptyEntry()),
+          tenure -> {
+            if (term == leading && leader == null) {
+              var begun =
+                  new Term(loop, network, log, machine.state(), settings.timings(), (Long) tenure);
+              leader = new Leader(begun, settings);
+            }
+          },
+          _ -> {
+            // The next tick tries again, if this master still leads.
+            if (term == leading && leader == null) {
+              term = 0;
+            }
+          });
+    }
+  }
+
+  private void stepDown() {
+    if (leader == null) {
+      return;
+    }
+    LOG.log(Level.INFO, () -> "master " + log.status().self() + " is no longer the leader");
+    leader.term().end();
+    leader = null;
+    var failure = notLeader();
+    for (var reply : unanswered) {
+      loop.execute(() -> reply.completeExceptionally(failure));
+    }
+    unanswered.clear();
+  }
+
+  private ClusterException notLeader() {
+    var status = log.status();
+    for (var member : status.members()) {
+      if (member.node().equals(status.leader())) {
+        return new ClusterException(
+            Code.NOT_LEADER,
+            "master " + status.self() + " does not lead now; ask " + member.address(),
+            member.address());
+      }
+    }
+    return new ClusterException(
+        Code.NOT_LEADER,
+        "master "
+            + status.self()
+            + " knows no leader: a majority of the masters must run and reach one another");
+  }
+}

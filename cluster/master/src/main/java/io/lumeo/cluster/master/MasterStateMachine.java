@@ -1,0 +1,84 @@
+package io.lumeo.cluster.master;
+
+
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.metadata.CommandCodec;
+import io.lumeo.cluster.metadata.Outcome;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+
+/// What the masters' log is applied to: the [ClusterState], behind a fence against late proposals.
+///
+/// A leader begins by committing an empty entry, which starts a new *tenure*, and stamps its other
+/// entries with that number. Entries of an earlier tenure are refused. Raft alone would allow a
+/// master that leads for the second time to commit what it had queued the first time, such as the
+/// end of a lease that another leader has renewed in between.
+///
+/// For use on the master's event loop.
+public final class MasterStateMachine implements ReplicatedLog.StateMachine {
+  private final ClusterState state;
+  private long tenure;
+
+  public MasterStateMachine(Geometry geometry) {
+    state = new ClusterState(geometry);
+  }
+
+  /// For queries only. It may be behind the leader's.
+  public ClusterState state() {
+    return state;
+  }
+
+  /// Gives the new tenure for an empty entry, and an [Outcome] for any other.
+  @Override
+  public Object apply(byte[] entry) {
+    if (entry.length == Long.BYTES) {
+      return ++tenure;
+    }
+    if (ByteBuffer.wrap(entry).getLong() != tenure) {
+      return new Outcome.Refused(Code.NOT_LEADER, "the master that proposed this no longer leads");
+    }
+    return state.apply(CommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length)));
+  }
+
+  @Override
+  public void save(OutputStream snapshot) throws IOException {
+    var out = new DataOutputStream(snapshot);
+    out.writeLong(tenure);
+    out.writeLong(~tenure);
+    state.save(snapshot);
+  }
+
+  @Override
+  public void load(InputStream snapshot) throws IOException {
+    var in = new DataInputStream(snapshot);
+    long saved = in.readLong();
+    if (in.readLong() != ~saved) {
+      throw new ClusterException(Code.DAMAGED, "the header of the masters' snapshot is damaged");
+    }
+    state.load(snapshot);
+    tenure = saved;
+  }
+
+  long tenure() {
+    return tenure;
+  }
+
+  static byte[] emptyEntry() {
+    return new byte[Long.BYTES];
+  }
+
+  static byte[] entry(long tenure, Command command) {
+    var bytes = CommandCodec.encode(command);
+    return ByteBuffer.allocate(Long.BYTES + bytes.length).putLong(tenure).put(bytes).array();
+  }
+}

@@ -1,0 +1,204 @@
+package io.lumeo.cluster.master;
+
+
+import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.metadata.Extent;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Done;
+import java.lang.System.Logger.Level;
+import java.lang.System.Logger;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Deals with current replicas that are not what they should be. A damaged one is mended in place
+/// from the others. A lost one is struck, so that repair copies it again; but never unless another
+/// has just answered, since its disk may yet come back with the only copy.
+final class Mending {
+  private static final Logger LOG = System.getLogger(Mending.class.getName());
+  private static final int MAX_RUNNING = 16;
+
+  /// An extent with replicas in doubt.
+  private static final class Case {
+    final Set<String> suspects = new TreeSet<>();
+    @Nullable Inspection inspection;
+    @Nullable String waitsFor;
+    @Nullable Long failedNanos;
+    boolean running;
+  }
+
+  private final Term term;
+  private final FailureDetector detector;
+  private final Drains drains;
+  private final Syncs syncs;
+  private final Map<Long, Case> cases = new LinkedHashMap<>();
+  private int running;
+  private long mendedReplicas;
+
+  Mending(Term term, FailureDetector detector, Drains drains, Syncs syncs) {
+    this.term = term;
+    this.detector = detector;
+    this.drains = drains;
+    this.syncs = syncs;
+    term.every(term.timings().heartbeat(), this::startMore);
+  }
+
+  /// A report may be older than the state, so nothing is done before the replica is asked again.
+  void suspect(long pid, String node) {
+    cases.computeIfAbsent(pid, _ -> new Case()).suspects.add(node);
+  }
+
+  long mendedReplicas() {
+    return mendedReplicas;
+  }
+
+  int damagedExtents() {
+    return count(found -> !found.nodes(Inspection.Verdict.DAMAGED).isEmpty());
+  }
+
+  /// Extents whose datanodes are up, but none has its replica.
+  int lostExtents() {
+    return count(found -> found.sources().isEmpty() && !found.verdicts().isEmpty());
+  }
+
+  Stream<String> waits() {
+    return cases.values().stream().flatMap(it -> Stream.ofNullable(it.waitsFor));
+  }
+
+  private int count(Predicate<Inspection> which) {
+    return (int) cases.values().stream().flatMap(it -> Stream.ofNullable(it.inspection)).filter(which).count();
+  }
+
+  private void startMore() {
+    var due = new ArrayList<Long>();
+    for (var entry : cases.entrySet()) {
+      var it = entry.getValue();
+      if (running + due.size() >= MAX_RUNNING) {
+        break;
+      }
+      if (!it.running && (it.failedNanos == null || term.hasPassed(term.timings().down(), it.failedNanos))) {
+        due.add(entry.getKey());
+      }
+    }
+    due.forEach(this::start);
+  }
+
+  private void start(long pid) {
+    // To the end of the queue, so that cases that cannot be closed keep no others waiting.
+    var it = Objects.requireNonNull(cases.remove(pid));
+    var extent = term.state().extent(pid).orElse(null);
+    if (extent == null) {
+      return;
+    }
+    cases.put(pid, it);
+    it.running = true;
+    running++;
+    var work =
+        inspect(extent, it)
+            .thenCompose(found ->
+                step(found).isEmpty()
+                    ? leave(found, it)
+                    : drains.withExtentClosed(
+                        pid,
+                        closed ->
+                            inspect(closed, it)
+                                .thenCompose(again -> step(again).map(Supplier::get).orElseGet(Futures::done))));
+    term.when(work, _ -> finish(pid, it, null), failure -> finish(pid, it, failure.getMessage()));
+  }
+
+  private void finish(long pid, Case it, @Nullable String failure) {
+    running--;
+    it.running = false;
+    it.waitsFor = failure;
+    it.failedNanos = failure == null ? null : term.nanos();
+    if (it.suspects.isEmpty()) {
+      cases.remove(pid);
+    }
+    term.after(failure == null ? Duration.ofMillis(10) : term.timings().heartbeat(), this::startMore);
+  }
+
+  private CompletableFuture<Inspection> inspect(Extent extent, Case it) {
+    var doubted = List.copyOf(it.suspects);
+    it.suspects.clear();
+    return Inspection.of(term, extent, extent.current().stream().filter(detector::answers).toList())
+        .thenApply(found -> {
+          for (var node : extent.current()) {
+            var verdict = found.verdicts().get(node);
+            if (verdict == null ? doubted.contains(node) : verdict != Inspection.Verdict.SOUND) {
+              it.suspects.add(node);
+            }
+          }
+          it.inspection = found;
+          return found;
+        });
+  }
+
+  /// What can be done next.
+  private Optional<Supplier<CompletableFuture<Done>>> step(Inspection found) {
+    var lost = found.nodes(Inspection.Verdict.LOST);
+    var damaged = found.nodes(Inspection.Verdict.DAMAGED);
+    if (!lost.isEmpty() && !found.sources().isEmpty()) {
+      return Optional.of(() -> strike(found.extent(), lost.getFirst()));
+    }
+    if (!damaged.isEmpty() && found.sources().size() > 1) {
+      return Optional.of(() -> mend(found.extent(), damaged.getFirst(), found.sources()));
+    }
+    return Optional.empty();
+  }
+
+  private static CompletableFuture<Done> leave(Inspection found, Case it) {
+    if (it.suspects.isEmpty()) {
+      return Futures.done();
+    }
+    var nodes = String.join(", ", it.suspects);
+    var why =
+        !found.nodes(Inspection.Verdict.DAMAGED).isEmpty()
+            ? "the replica on %s is damaged, and no other answers; bring one back, or restore from a copy"
+            : !found.nodes(Inspection.Verdict.LOST).isEmpty()
+                ? "the replica on %s is gone, and no other answers; bring back its disk or another replica"
+                : "datanode %s does not say whether its replica is sound";
+    return ClusterException.failure(Code.BUSY, why.formatted(nodes));
+  }
+
+  private CompletableFuture<Done> strike(Extent extent, String node) {
+    LOG.log(Level.WARNING, () -> "datanode %s has lost its replica of extent %d".formatted(node, extent.pid()));
+    return term.commit(new Command.DropReplica(extent.pid(), extent.version(), node, true));
+  }
+
+  /// The decision is older than any generation to come, so a late copy of this changes nothing.
+  private CompletableFuture<Done> mend(Extent extent, String node, List<String> sources) {
+    if (term.state().extent(extent.pid()).filter(now -> now.version() == extent.version()).isEmpty()) {
+      return Futures.done();
+    }
+    var others = sources.stream().filter(source -> !source.equals(node)).toList();
+    var selfFirst = Stream.concat(Stream.of(node), others.stream()).toList();
+    return syncs
+        .reconcile(extent, node, term.state().lastDecision(), extent.generation(), selfFirst)
+        .thenCompose(_ -> Inspection.of(term, extent, List.of(node)))
+        .thenCompose(after -> {
+          if (after.nodes(Inspection.Verdict.SOUND).isEmpty()) {
+            return ClusterException.failure(
+                Code.DAMAGED, "the replica on %s is still damaged after mending; check its disk".formatted(node));
+          }
+          mendedReplicas++;
+          LOG.log(
+              Level.WARNING,
+              () ->
+                  "checksum error in extent %d on datanode %s: mended from %s"
+                      .formatted(extent.pid(), node, String.join(", ", others)));
+          return Futures.done();
+        });
+  }
+}

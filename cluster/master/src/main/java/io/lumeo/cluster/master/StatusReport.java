@@ -1,0 +1,140 @@
+package io.lumeo.cluster.master;
+
+
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// Puts the state of the cluster into words: its figures, and what needs an operator.
+final class StatusReport {
+  private static final int FULL_PERCENT = 90;
+
+  private final Master.Settings settings;
+  private final ClusterState state;
+  private final ReplicatedLog.Status masters;
+  private final List<ClusterStatus.Datanode> datanodes;
+  private final List<String> attention = new ArrayList<>();
+
+  StatusReport(Master.Settings settings, ClusterState state, ReplicatedLog.Status masters) {
+    this.settings = settings;
+    this.state = state;
+    this.masters = masters;
+    this.datanodes = state.datanodes();
+  }
+
+  /// What any master can say.
+  ClusterStatus stale() {
+    if (masters.leader() == null || masters.leader().equals(masters.self())) {
+      attention.add(
+          "no majority of the masters answers, so nothing can be decided; start the others, or mend the network");
+    }
+    unavailable(state.unavailableExtents());
+    datanodes.forEach(this::datanode);
+    return status(true, List.of(), healing(0, 0, 0, List.of(), List.of()));
+  }
+
+  ClusterStatus current(
+      Gateways gateways, FailureDetector detector, Recovery recovery, Mending mending, RepairScheduler repair) {
+    unavailable(state.unavailableExtents() + mending.lostExtents());
+    if (recovery.stuckExtents() > 0) {
+      attention.add(
+          "%s left open by a gateway cannot be recovered, so no gateway can serve the volume; start a datanode with a replica"
+              .formatted(extents(recovery.stuckExtents())));
+    }
+    masters.silent().forEach(node -> attention.add("master " + node + " does not answer; start it, or replace it"));
+    for (var wait : tally(Stream.concat(mending.waits(), repair.obstacles()))) {
+      attention.add("%s cannot be healed now: %s".formatted(extents(wait.extents()), wait.reason()));
+    }
+    datanodes.forEach(this::datanode);
+    for (var datanode : datanodes) {
+      if (detector.isSuspected(datanode.status().node())) {
+        attention.add(
+            "the heartbeats of datanode %s do not reach master %s; check the node and the network between them"
+                .formatted(datanode.status().node(), masters.self()));
+      }
+    }
+    var listed = gateways.list();
+    listed.stream()
+        .filter(gateway -> !gateway.up())
+        .forEach(gateway -> attention.add("gateway " + gateway.node() + " is down; start it, or remove it"));
+    var waiting = tally(Stream.concat(mending.waits(), repair.waits()));
+    return status(
+        false,
+        listed,
+        healing(mending.lostExtents(), mending.damagedExtents(), mending.mendedReplicas(), repair.copies(), waiting));
+  }
+
+  private void unavailable(int count) {
+    if (count > 0) {
+      attention.add(
+          "%s cannot be read: no current replica is up; start the datanodes that are down, or bring back their disks"
+              .formatted(extents(count)));
+    }
+  }
+
+  private void datanode(ClusterStatus.Datanode datanode) {
+    var node = datanode.status().node();
+    if (datanode.mode() == NodeMode.DECOMMISSIONING && datanode.remainingExtents() == 0) {
+      attention.add("datanode " + node + " is decommissioned; stop it and remove it");
+      return;
+    }
+    if (!datanode.up()) {
+      if (datanode.mode() != NodeMode.MAINTENANCE) {
+        attention.add("datanode " + node + " is down; start it, or remove it");
+      }
+      return;
+    }
+    for (var disk : datanode.status().disks()) {
+      if (disk.failure() != null) {
+        attention.add("disk %s of datanode %s has failed (%s); replace it".formatted(disk.name(), node, disk.failure()));
+      } else if (!disk.performance() && disk.usedBytes() * 100 > disk.capacityBytes() * FULL_PERCENT) {
+        attention.add(
+            "disk %s of datanode %s is more than %d %% full; delete snapshots, rebalance, or add a disk or a datanode"
+                .formatted(disk.name(), node, FULL_PERCENT));
+      }
+    }
+  }
+
+  private ClusterStatus.Healing healing(
+      int lost, int damaged, long mended, List<ClusterStatus.Copy> copies, List<ClusterStatus.Wait> waiting) {
+    return new ClusterStatus.Healing(
+        state.extentCount(),
+        Math.max(state.degradedExtents(), state.unavailableExtents() + lost),
+        state.unavailableExtents() + lost,
+        damaged,
+        mended,
+        state.rebalancing(),
+        state.repairBytesPerSecond(),
+        copies,
+        waiting);
+  }
+
+  private ClusterStatus status(boolean stale, List<ClusterStatus.Gateway> gateways, ClusterStatus.Healing healing) {
+    return new ClusterStatus(
+        settings.clusterUuid(),
+        state.geometry(),
+        settings.timings(),
+        stale,
+        masters,
+        datanodes,
+        gateways,
+        state.space(),
+        healing,
+        List.copyOf(attention));
+  }
+
+  private static List<ClusterStatus.Wait> tally(Stream<String> reasons) {
+    var counts = new LinkedHashMap<String, Integer>();
+    reasons.forEach(reason -> counts.merge(reason, 1, Integer::sum));
+    return counts.entrySet().stream().map(it -> new ClusterStatus.Wait(it.getValue(), it.getKey())).toList();
+  }
+
+  private static String extents(int count) {
+    return count == 1 ? "1 extent" : count + " extents";
+  }
+}

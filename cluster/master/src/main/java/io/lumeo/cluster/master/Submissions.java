@@ -1,0 +1,109 @@
+package io.lumeo.cluster.master;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.metadata.Holder;
+import io.lumeo.cluster.metadata.Volume;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.VolumeChange;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/// Makes the changes to volumes that an operator asks for, after getting gateways out of their way.
+final class Submissions {
+  private final Term term;
+  private final ClusterState state;
+  private final Drains drains;
+  private final Leases leases;
+
+  Submissions(Term term, Drains drains, Leases leases) {
+    this.term = term;
+    this.state = term.state();
+    this.drains = drains;
+    this.leases = leases;
+  }
+
+  /// The change is first proposed as things are: one that is wrong, a repeat, or needs nothing of a
+  /// gateway disturbs no writer.
+  CompletableFuture<Done> submit(AdminRequest.Submit request) {
+    return attempt(request, term.nanos(), () -> commit(request));
+  }
+
+  private CompletableFuture<Done> attempt(
+      AdminRequest.Submit request, long startNanos, Supplier<CompletableFuture<Done>> how) {
+    return Futures.recover(
+        how.get(),
+        failure -> {
+          if (failure.code() != Code.BUSY || term.hasPassed(term.timings().down().multipliedBy(2), startNanos)) {
+            return failedFuture(failure);
+          }
+          return recall(request.change(), startNanos)
+              .thenCompose(_ -> attempt(request, startNanos, () -> commitDrained(request)));
+        });
+  }
+
+  private CompletableFuture<Done> commitDrained(AdminRequest.Submit request) {
+    var replaced = replaced(request.change()).map(state::volume).flatMap(Optional::stream).map(Volume::uuid);
+    var volumes = new TreeSet<>(state.volumesToDrain(request.change()));
+    // Those that are replaced have no lease by now, but may still be being recovered.
+    replaced.filter(uuid -> state.lease(uuid).isEmpty()).forEach(volumes::add);
+    return drains.withVolumesClosed(volumes, () -> commit(request));
+  }
+
+  private CompletableFuture<Done> commit(AdminRequest.Submit request) {
+    return term.commit(new Command.ChangeVolumes(request.id(), request.change(), term.loop().now()));
+  }
+
+  private CompletableFuture<Done> recall(VolumeChange change, long startNanos) {
+    return Futures.all(
+        replaced(change)
+            .flatMap(name -> state.volume(name).stream())
+            .flatMap(volume ->
+                state.lease(volume.uuid()).map(holder -> recall(volume, holder, startNanos)).stream())
+            .toList());
+  }
+
+  private CompletableFuture<Boolean> recall(Volume volume, Holder holder, long startNanos) {
+    return leases
+        .recall(holder)
+        .thenCompose(inUse -> {
+          // A client that has just disconnected may not have been noticed yet.
+          if (inUse && term.hasPassed(term.timings().heartbeat(), startNanos)) {
+            return ClusterException.failure(
+                Code.REFUSED,
+                "volume %s is in use at gateway %s; disconnect its clients first"
+                    .formatted(volume.name(), holder.gateway()));
+          }
+          return term.until(
+              () -> state.lease(volume.uuid()).filter(holder::equals).isEmpty(),
+              term.timings().heartbeat().dividedBy(2));
+        });
+  }
+
+  /// The volumes that must have no lease.
+  private static Stream<String> replaced(VolumeChange change) {
+    return switch (change) {
+      case VolumeChange.Rollback rollback -> Stream.of(rollback.volume());
+      case VolumeChange.Delete delete -> Stream.of(delete.volume());
+      case VolumeChange.Update update ->
+          Boolean.TRUE.equals(update.trashed()) || Boolean.TRUE.equals(update.frozen())
+              ? Stream.of(update.volume())
+              : Stream.of();
+      case VolumeChange.Batch batch -> batch.changes().stream().flatMap(Submissions::replaced);
+      case VolumeChange.Create _,
+          VolumeChange.Grow _,
+          VolumeChange.Snapshot _,
+          VolumeChange.Clone _,
+          VolumeChange.RequireTags _ ->
+          Stream.of();
+    };
+  }
+}
