@@ -1,0 +1,111 @@
+package io.lumeo.cluster.master;
+
+
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.metadata.Move;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Done;
+import java.lang.System.Logger.Level;
+import java.lang.System.Logger;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Moves replicas from full datanodes to empty ones, one family of extents at a time and only while
+/// repair is idle, until [ClusterState#nextMove] finds no more. It also keeps the operator's
+/// settings for both.
+final class Rebalancer {
+  private static final Logger LOG = System.getLogger(Rebalancer.class.getName());
+
+  private final Term term;
+  private final ClusterState state;
+  private final Relocations relocations;
+  private final RepairScheduler repair;
+  private final Inventories inventories;
+  private CompletableFuture<Done> setting = Futures.done();
+  private boolean moving;
+  private @Nullable Setback setback;
+
+  Rebalancer(Term term, Relocations relocations, RepairScheduler repair, Inventories inventories) {
+    this.term = term;
+    this.state = term.state();
+    this.relocations = relocations;
+    this.repair = repair;
+    this.inventories = inventories;
+    term.every(term.timings().heartbeat(), this::moveNext);
+  }
+
+  CompletableFuture<Done> setRunning(boolean running) {
+    return set(() -> new Command.SetRepair(running, state.repairBytesPerSecond()));
+  }
+
+  CompletableFuture<Done> setLimit(long bytesPerSecond) {
+    return set(() -> new Command.SetRepair(state.rebalancing(), bytesPerSecond));
+  }
+
+  /// Why it waits, if it does.
+  Stream<String> waits() {
+    if (!state.rebalancing() || moving) {
+      return Stream.of();
+    }
+    return repair.isIdle()
+        ? Stream.ofNullable(setback).flatMap(last -> Stream.ofNullable(last.reason()))
+        : Stream.of("the rebalance waits until repair has finished");
+  }
+
+  /// In turn, because each command carries both settings.
+  private CompletableFuture<Done> set(Supplier<Command> command) {
+    setting = Futures.recover(setting, _ -> Futures.done()).thenCompose(_ -> term.commit(command.get()));
+    return setting;
+  }
+
+  private void moveNext() {
+    if (!state.rebalancing()
+        || moving
+        || !setting.isDone()
+        || !repair.isIdle()
+        || (setback != null && setback.pauses(term))) {
+      return;
+    }
+    var move = state.nextMove().orElse(null);
+    if (move == null) {
+      LOG.log(Level.INFO, "the rebalance is finished");
+      setback = null;
+      term.background(setRunning(false));
+      return;
+    }
+    moving = true;
+    term.when(
+        relocations.claim(move.pids(), () -> make(move)),
+        _ -> {
+          moving = false;
+          setback = null;
+          term.after(Duration.ZERO, this::moveNext);
+        },
+        failure -> {
+          moving = false;
+          setback = Setback.of(term.nanos(), move.to(), failure, null);
+        });
+  }
+
+  /// The next move must be chosen on what this one has left, so it ends with the source's report.
+  private CompletableFuture<Done> make(Move move) {
+    var steps = Futures.done();
+    for (long pid : move.pids()) {
+      steps = steps.thenCompose(_ -> relocations.copy(pid, move.to(), "rebalance", state::rebalancing));
+    }
+    for (long pid : move.pids()) {
+      steps = steps.thenCompose(_ -> relocations.drop(pid, move.from()));
+    }
+    return steps
+        .thenCompose(_ -> {
+          var garbage = move.pids().stream().filter(pid -> !state.isWanted(pid, move.from())).toList();
+          var request = new DatanodeRequest.Delete(state.lastDecision(), garbage);
+          return term.ask(move.from(), request, term.timings().down());
+        })
+        .thenCompose(_ -> inventories.refresh());
+  }
+}
