@@ -7,8 +7,8 @@ import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.SpaceProfile;
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import java.util.List;
@@ -28,7 +28,7 @@ final class Administration {
   private final Submissions submissions;
   private final Membership membership;
   private final Scans scans;
-  private final RepairScheduler repair;
+  private final Rebalancer rebalancer;
   private final Supplier<ClusterStatus> status;
 
   Administration(
@@ -36,14 +36,14 @@ final class Administration {
       Submissions submissions,
       Membership membership,
       Scans scans,
-      RepairScheduler repair,
+      Rebalancer rebalancer,
       Supplier<ClusterStatus> status) {
     this.term = term;
     this.state = term.state();
     this.submissions = submissions;
     this.membership = membership;
     this.scans = scans;
-    this.repair = repair;
+    this.rebalancer = rebalancer;
     this.status = status;
   }
 
@@ -64,28 +64,32 @@ final class Administration {
       case AdminRequest.RemoveNode(var node) -> membership.removeNode(node);
       case AdminRequest.AddMaster(var member) -> membership.addMaster(member);
       case AdminRequest.RemoveMaster(var node) -> membership.removeMaster(node);
-      case AdminRequest.Rebalance(var running) -> repair.rebalance(running);
-      case AdminRequest.LimitRepair(var bytesPerSecond) -> repair.limit(bytesPerSecond);
+      case AdminRequest.Rebalance(var running) -> rebalancer.setRunning(running);
+      case AdminRequest.LimitRepair(var bytesPerSecond) -> rebalancer.setLimit(bytesPerSecond);
       case AdminRequest.AddToken(var secretHash, var role, var validFor) ->
           term.commit(new Command.AddToken(secretHash, role, term.loop().now().plus(validFor)));
     };
   }
 
-  static AdminRequest.Volumes volumes(ClusterState state, AdminRequest.ListVolumes list, boolean stale) {
+  static AdminRequest.Volumes volumes(
+      ClusterState state, AdminRequest.ListVolumes list, boolean stale) {
     return new AdminRequest.Volumes(
-        state.volumes(list.after(), Math.clamp(list.limit(), 0, MAX_PAGE)), state.sequence(), stale);
+        state.volumes(list.after(), Math.clamp(list.limit(), 0, MAX_PAGE)),
+        state.volumeChanges(),
+        stale);
   }
 
   private AdminRequest.Volumes volumes(List<String> uuids) {
     var found = uuids.stream().flatMap(uuid -> state.volumeInfo(uuid).stream()).toList();
-    return new AdminRequest.Volumes(found, state.sequence(), false);
+    return new AdminRequest.Volumes(found, state.volumeChanges(), false);
   }
 
   private AdminRequest.Extents extents(AdminRequest.ListExtents list) throws ClusterException {
     var volume =
         state
             .volume(list.volume())
-            .orElseThrow(() -> new ClusterException(Code.NOT_FOUND, "there is no volume " + list.volume()));
+            .orElseThrow(
+                () -> new ClusterException(Code.NOT_FOUND, "there is no volume " + list.volume()));
     return new AdminRequest.Extents(
         state.extentInfos(volume.uuid(), list.first(), Math.clamp(list.limit(), 0, MAX_PAGE)));
   }
@@ -96,7 +100,8 @@ final class Administration {
         term.ask(node, new DatanodeRequest.Scrub(start), term.timings().replica()),
         failure ->
             failure.code() == Code.UNREACHABLE
-                ? ClusterException.failure(Code.REFUSED, "datanode " + node + " does not answer; start it")
+                ? ClusterException.failure(
+                    Code.REFUSED, "datanode " + node + " does not answer; start it")
                 : failedFuture(failure));
   }
 

@@ -1,6 +1,5 @@
 package io.lumeo.cluster.master;
 
-
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
@@ -104,7 +103,8 @@ final class Audit {
       return Futures.done();
     }
     garbageDecision = -1;
-    return term.ask(node, new DatanodeRequest.Delete(state.lastDecision(), garbage), term.timings().down());
+    return term.ask(
+        node, new DatanodeRequest.Delete(state.lastDecision(), garbage), term.timings().down());
   }
 
   private CompletableFuture<Done> provision() {
@@ -116,7 +116,8 @@ final class Audit {
     }
     var calls = new ArrayList<CompletableFuture<Done>>();
     byKind.forEach((kind, pids) -> {
-      var request = new DatanodeRequest.Provision(kind.decision(), pids, kind.thin(), kind.pinned());
+      var request =
+          new DatanodeRequest.Provision(kind.decision(), pids, kind.thin(), kind.pinned());
       calls.add(term.ask(node, request, term.timings().down()));
     });
     return Futures.all(calls);

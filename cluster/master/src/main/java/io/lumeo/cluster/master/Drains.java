@@ -1,12 +1,11 @@
 package io.lumeo.cluster.master;
 
-
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.metadata.Holder;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import java.util.ArrayList;
@@ -40,15 +39,18 @@ final class Drains {
     return extent.phase() == Extent.Phase.CLOSED && extent.pending() == 0;
   }
 
-  /// Runs `action` when all extents of these volumes are closed. Fails with `BUSY` if they cannot be.
-  <T> CompletableFuture<T> withVolumesClosed(Set<String> uuids, Supplier<CompletableFuture<T>> action) {
+  /// Runs `action` when all extents of these volumes are closed. Fails with `BUSY` if they cannot
+  /// be.
+  <T> CompletableFuture<T> withVolumesClosed(
+      Set<String> uuids, Supplier<CompletableFuture<T>> action) {
     Supplier<List<Extent>> active =
         () -> uuids.stream().flatMap(uuid -> state.activeExtents(uuid).stream()).toList();
     return holds.ofVolumes(uuids, () -> drain(active, term.nanos()).thenCompose(_ -> action.get()));
   }
 
   /// As [#withVolumesClosed], for one extent. Fails with `NOT_FOUND` if it has been deleted.
-  <T> CompletableFuture<T> withExtentClosed(long pid, Function<Extent, CompletableFuture<T>> action) {
+  <T> CompletableFuture<T> withExtentClosed(
+      long pid, Function<Extent, CompletableFuture<T>> action) {
     Supplier<List<Extent>> active =
         () -> state.extent(pid).stream().filter(extent -> !isQuiet(extent)).toList();
     return holds.ofExtent(
@@ -60,7 +62,8 @@ final class Drains {
                         .extent(pid)
                         .map(action)
                         .orElseGet(() ->
-                            ClusterException.failure(Code.NOT_FOUND, "the extent has been deleted"))));
+                            ClusterException.failure(
+                                Code.NOT_FOUND, "the extent has been deleted"))));
   }
 
   private CompletableFuture<Done> drain(Supplier<List<Extent>> active, long startNanos) {
@@ -69,25 +72,29 @@ final class Drains {
       return Futures.done();
     }
     // Long enough for a silent gateway to lose its lease, and for what it left to be recovered.
-    if (term.hasPassed(term.timings().lease().multipliedBy(2).plus(term.timings().down()), startNanos)) {
+    if (term.hasPassed(
+        term.timings().lease().multipliedBy(2).plus(term.timings().down()), startNanos)) {
       return ClusterException.failure(Code.BUSY, whyNotClosed(extents.getFirst()));
     }
     var open = new TreeMap<String, List<Extent>>();
     for (var extent : extents) {
       if (extent.phase() == Extent.Phase.OPEN) {
-        open.computeIfAbsent(Objects.requireNonNull(extent.writer()), _ -> new ArrayList<>()).add(extent);
+        open.computeIfAbsent(Objects.requireNonNull(extent.writer()), _ -> new ArrayList<>())
+            .add(extent);
       } else if (extent.phase() == Extent.Phase.CLOSED) {
         abandonIfOrphaned(extent);
       }
     }
-    open.forEach((volume, ofVolume) -> state.lease(volume).ifPresent(holder -> ask(holder, ofVolume)));
+    open.forEach(
+        (volume, ofVolume) -> state.lease(volume).ifPresent(holder -> ask(holder, ofVolume)));
     // An extent that was being opened has to be asked for as soon as it is open.
     var seen = new HashSet<>(extents);
     return term.until(
             () -> {
               var now = active.get();
               return now.isEmpty()
-                  || now.stream().anyMatch(it -> it.phase() == Extent.Phase.OPEN && !seen.contains(it));
+                  || now.stream()
+                      .anyMatch(it -> it.phase() == Extent.Phase.OPEN && !seen.contains(it));
             },
             term.timings().heartbeat().dividedBy(2))
         .thenCompose(_ -> drain(active, startNanos));
@@ -109,7 +116,10 @@ final class Drains {
   /// its gateway knowing. Then nobody else would ever close it.
   private void abandonIfOrphaned(Extent extent) {
     if (!openings.isAtWork(extent.pid())
-        && state.extent(extent.pid()).filter(now -> now.version() == extent.version()).isPresent()) {
+        && state
+            .extent(extent.pid())
+            .filter(now -> now.version() == extent.version())
+            .isPresent()) {
       term.background(term.propose(new Command.AbandonOpen(extent.pid(), extent.version())));
     }
   }
@@ -123,6 +133,8 @@ final class Drains {
         .map(holder ->
             "gateway %s has not flushed %s; check that it reaches the datanodes"
                 .formatted(holder.gateway(), name))
-        .orElse("%s waits for the datanodes %s; start one of them".formatted(name, String.join(", ", extent.located())));
+        .orElse(
+            "%s waits for the datanodes %s; start one of them"
+                .formatted(name, String.join(", ", extent.located())));
   }
 }

@@ -1,13 +1,12 @@
 package io.lumeo.cluster.master;
 
-
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.Node;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.Timings;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -106,8 +105,7 @@ final class FailureDetector {
     }
     long alive = contact.aliveNanos;
     var limit = timings.down().minus(timings.suspect()).dividedBy(2);
-    var others =
-        term.state().nodes().stream().map(Node::id).filter(this::answers).toList();
+    var others = term.state().nodes().stream().map(Node::id).filter(this::answers).toList();
     var asked = new ArrayList<>(List.of(node.id()));
     if (!others.isEmpty()) {
       asked.add(others.get(term.loop().random().nextInt(others.size())));
@@ -118,7 +116,8 @@ final class FailureDetector {
             asked,
             via ->
                 via.equals(node.id())
-                    ? term.ask(via, new DatanodeRequest.Ping(null), limit).thenRun(() -> heard(contact))
+                    ? term.ask(via, new DatanodeRequest.Ping(null), limit)
+                        .thenRun(() -> heard(contact))
                     : term.ask(via, new DatanodeRequest.Ping(node.address()), limit)
                         .thenRun(() -> contact.aliveNanos = term.nanos()));
     term.background(
@@ -141,9 +140,13 @@ final class FailureDetector {
     contact.deciding = true;
     LOG.log(
         up ? Level.INFO : Level.WARNING,
-        () -> "datanode " + node + (up ? " is up again" : " is down: no heartbeat, and no answer to probes"));
+        () ->
+            "datanode "
+                + node
+                + (up ? " is up again" : " is down: no heartbeat, and no answer to probes"));
     term.background(
-        Futures.andFinally(term.propose(new Command.SetLiveness(node, up)), () -> contact.deciding = false));
+        Futures.andFinally(
+            term.propose(new Command.SetLiveness(node, up)), () -> contact.deciding = false));
   }
 
   private Contact contact(String node) {

@@ -1,6 +1,5 @@
 package io.lumeo.cluster.master;
 
-
 import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
@@ -26,7 +25,9 @@ final class Fencing {
   /// The replicas to ask: the promising ones, or all if those are too few.
   List<String> choose(List<String> candidates, Collection<String> doubted, int atLeast) {
     var promising =
-        candidates.stream().filter(node -> !doubted.contains(node) && detector.answers(node)).toList();
+        candidates.stream()
+            .filter(node -> !doubted.contains(node) && detector.answers(node))
+            .toList();
     return promising.size() >= atLeast ? promising : candidates;
   }
 
@@ -37,7 +38,8 @@ final class Fencing {
 
   /// Prepares the pending generation of an extent. A replica may take long while the others do too;
   /// one that is overtaken gets [Timings#replica] more.
-  CompletableFuture<Result> prepare(Extent extent, List<String> nodes, DatanodeRequest.Session session) {
+  CompletableFuture<Result> prepare(
+      Extent extent, List<String> nodes, DatanodeRequest.Session session) {
     var request = new DatanodeRequest.Prepare(List.of(preparation(extent, session)));
     var prepared = new TreeMap<String, DatanodeRequest.PrepareResult>();
     var failed = new TreeMap<String, Code>();

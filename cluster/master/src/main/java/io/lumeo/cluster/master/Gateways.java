@@ -1,16 +1,16 @@
 package io.lumeo.cluster.master;
 
-
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.MasterRequest;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// The gateways that this leader has heard from. They hold no data, so the state does not list them.
+/// The gateways that this leader has heard from. They hold no data, so the state does not list
+/// them.
 final class Gateways {
   private static final Logger LOG = System.getLogger(Gateways.class.getName());
 
@@ -26,7 +26,8 @@ final class Gateways {
   void heartbeat(MasterRequest.GatewayStatus status) {
     boolean ofACommand = status.uri().isEmpty();
     if (!ofACommand && heard.put(status.node(), new Heard(status, term.nanos())) == null) {
-      LOG.log(Level.INFO, () -> "heartbeat from gateway " + status.node() + " at " + status.address());
+      LOG.log(
+          Level.INFO, () -> "heartbeat from gateway " + status.node() + " at " + status.address());
     }
   }
 

@@ -1,6 +1,5 @@
 package io.lumeo.cluster.master;
 
-
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;

@@ -1,6 +1,5 @@
 package io.lumeo.cluster.master;
 
-
 import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import java.util.List;
@@ -30,7 +29,8 @@ record Inspection(Extent extent, Map<String, Verdict> verdicts) {
             nodes,
             node ->
                 term.ask(node, request, term.timings().replica())
-                    .thenAccept(reports -> verdicts.put(node, judge(extent, reports.replicas().getFirst()))))
+                    .thenAccept(reports ->
+                        verdicts.put(node, judge(extent, reports.replicas().getFirst()))))
         .thenApply(_ -> new Inspection(extent, verdicts));
   }
 

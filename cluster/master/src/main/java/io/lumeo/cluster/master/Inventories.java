@@ -1,6 +1,5 @@
 package io.lumeo.cluster.master;
 
-
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.Done;
 import java.util.Map;

@@ -6,16 +6,17 @@ import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.CommandCodec;
 import io.lumeo.cluster.metadata.Node;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.ReplicaState;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// What one datanode holds, as its reports say. The leader fetches what has changed when a heartbeat
-/// shows that something has, and commits the use of space. An [Audit] acts on the rest.
+/// What one datanode holds, as its reports say. The leader fetches what has changed when a
+/// heartbeat shows that something has, and commits the use of space. An [Audit] acts on the rest.
 final class Inventory {
   private final Term term;
   private final ClusterState state;
@@ -91,7 +92,8 @@ final class Inventory {
     });
   }
 
-  /// Gives the status of the first page: what changes while later ones are read is listed next time.
+  /// Gives the status of the first page: what changes while later ones are read is listed next
+  /// time.
   private void page(
       DatanodeRequest.ListReplicas request,
       long decision,
@@ -123,7 +125,8 @@ final class Inventory {
       DatanodeRequest.ListReplicas request, long decision, DatanodeRequest.Reports reports) {
     if (!reports.status().node().equals(node)) {
       return ClusterException.failure(
-          Code.INVALID, "%s is the address of datanode %s".formatted(heard.address(), reports.status().node()));
+          Code.INVALID,
+          "%s is the address of datanode %s".formatted(heard.address(), reports.status().node()));
     }
     if (request.sinceVersion() == 0 && request.afterPid() == 0) {
       audit.forgetAll();
@@ -131,8 +134,9 @@ final class Inventory {
     reports.replicas().forEach(audit::take);
     var usages =
         reports.replicas().stream()
+            .filter(report -> report.state() != ReplicaState.ABSENT)
             .filter(report -> state.isWanted(report.pid(), node))
-            .map(Inventory::usage)
+            .map(Command.Usage::of)
             .toList();
     boolean last = reports.replicas().size() < request.limit();
     boolean news =
@@ -144,9 +148,5 @@ final class Inventory {
     return news
         ? term.commit(new Command.Report(reports.status(), last ? decision : 0, usages))
         : Futures.done();
-  }
-
-  private static Command.Usage usage(DatanodeRequest.ReplicaReport report) {
-    return new Command.Usage(report.pid(), report.heldBlocks(), report.thin(), report.provisioned());
   }
 }

@@ -4,8 +4,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.metadata.Node;
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.GatewayRequest;
@@ -42,17 +42,20 @@ final class Leader {
     var recovery = new Recovery(term, fencing, syncs);
     var mending = new Mending(term, detector, drains, syncs);
     inventories = new Inventories(term, mending);
-    var repair = new RepairScheduler(term, detector, drains, syncs, mending);
+    var relocations = new Relocations(term, detector, drains, syncs, mending);
+    var repair = new RepairScheduler(term, detector, relocations);
+    var rebalancer = new Rebalancer(term, relocations, repair, inventories);
+    var sources =
+        new StatusReport.Sources(
+            gateways, detector, recovery, mending, relocations, repair, rebalancer);
     administration =
         new Administration(
             term,
             new Submissions(term, drains, leases),
             new Membership(term, gateways),
             new Scans(term, inventories),
-            repair,
-            () ->
-                new StatusReport(settings, term.state(), term.log().status())
-                    .current(gateways, detector, recovery, mending, repair));
+            rebalancer,
+            () -> new StatusReport(settings, term.state(), term.log().status()).current(sources));
   }
 
   Term term() {

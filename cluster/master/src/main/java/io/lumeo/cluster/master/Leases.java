@@ -7,14 +7,14 @@ import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.Holder;
 import io.lumeo.cluster.metadata.Volume;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.Lease;
 import io.lumeo.cluster.protocol.MasterRequest;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -62,7 +62,8 @@ final class Leases {
     return term.confirm().thenCompose(_ -> acquireConfirmed(request));
   }
 
-  private CompletableFuture<MasterRequest.Attachment> acquireConfirmed(MasterRequest.Acquire request) {
+  private CompletableFuture<MasterRequest.Attachment> acquireConfirmed(
+      MasterRequest.Acquire request) {
     var volume = state.volume(request.volume()).filter(found -> !found.trashed()).orElse(null);
     if (volume == null) {
       return ClusterException.failure(Code.NOT_FOUND, "there is no volume " + request.volume());
@@ -86,10 +87,12 @@ final class Leases {
     return request.attachment() == holder.attachment()
         ? attach(volume, holder.lease())
         : ClusterException.failure(
-            Code.STALE, "gateway %s has attached %s again since".formatted(gateway.node(), volume.name()));
+            Code.STALE,
+            "gateway %s has attached %s again since".formatted(gateway.node(), volume.name()));
   }
 
-  private CompletableFuture<MasterRequest.Attachment> grant(Volume volume, MasterRequest.Acquire request) {
+  private CompletableFuture<MasterRequest.Attachment> grant(
+      Volume volume, MasterRequest.Acquire request) {
     var uuid = volume.uuid();
     var gateway = request.gateway();
     var command =
@@ -100,7 +103,8 @@ final class Leases {
             term.timings().heartbeat())
         .thenCompose(free -> free ? term.propose(command) : failedFuture(busy(volume)))
         .thenCompose(granted -> {
-          LOG.log(Level.INFO, () -> "gateway " + gateway.node() + " has the lease of " + volume.name());
+          LOG.log(
+              Level.INFO, () -> "gateway " + gateway.node() + " has the lease of " + volume.name());
           return attach(volume, new Lease(uuid, granted.decision()));
         });
   }
@@ -115,8 +119,10 @@ final class Leases {
         Code.BUSY,
         state
             .lease(volume.uuid())
-            .map(holder -> "volume %s is in use at gateway %s".formatted(volume.name(), holder.gateway()))
-            .orElse("volume %s is being recovered after its last gateway".formatted(volume.name())));
+            .map(holder ->
+                "volume %s is in use at gateway %s".formatted(volume.name(), holder.gateway()))
+            .orElse(
+                "volume %s is being recovered after its last gateway".formatted(volume.name())));
   }
 
   /// Gives those that are renewed.
@@ -154,7 +160,8 @@ final class Leases {
     int limit = Math.clamp(request.limit(), 0, MAX_SLOTS);
     return term.confirm()
         .thenCompose(_ -> isHeld(lease) ? Futures.done() : lost())
-        .thenApply(_ -> new MasterRequest.Table(state.slots(lease.volume(), request.first(), limit)));
+        .thenApply(
+            _ -> new MasterRequest.Table(state.slots(lease.volume(), request.first(), limit)));
   }
 
   /// Fails with `LEASE_LOST` if it is, which a deposed leader cannot know.
@@ -164,8 +171,8 @@ final class Leases {
         : term.confirm().thenCompose(_ -> isHeld(lease) ? Futures.done() : lost());
   }
 
-  /// Asks a gateway to give a lease back, and tells whether a client of it uses the volume. A gateway
-  /// that goes on renewing but never answers loses the lease.
+  /// Asks a gateway to give a lease back, and tells whether a client of it uses the volume. A
+  /// gateway that goes on renewing but never answers loses the lease.
   CompletableFuture<Boolean> recall(Holder holder) {
     var lease = track(holder.lease());
     if (lease.revoked) {
@@ -194,8 +201,11 @@ final class Leases {
     if (lease.silentSinceNanos == null
         || term.hasPassed(expiry.multipliedBy(3), lease.silentSinceNanos)) {
       lease.silentSinceNanos = sent;
-    } else if (term.hasPassed(expiry, lease.silentSinceNanos) && gateways.listens(holder.gateway())) {
-      LOG.log(Level.WARNING, () -> "gateway " + holder.gateway() + " does not answer at " + holder.address());
+    } else if (term.hasPassed(expiry, lease.silentSinceNanos)
+        && gateways.listens(holder.gateway())) {
+      LOG.log(
+          Level.WARNING,
+          () -> "gateway " + holder.gateway() + " does not answer at " + holder.address());
       lease.revoked = true;
     }
     return false;
@@ -240,6 +250,7 @@ final class Leases {
   }
 
   private static <T> CompletableFuture<T> lost() {
-    return ClusterException.failure(Code.LEASE_LOST, "the lease has ended; attach the volume again");
+    return ClusterException.failure(
+        Code.LEASE_LOST, "the lease has ended; attach the volume again");
   }
 }

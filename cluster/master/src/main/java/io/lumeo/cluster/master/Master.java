@@ -5,8 +5,8 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Network;
@@ -15,11 +15,11 @@ import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Service;
 import io.lumeo.cluster.protocol.Timings;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.LinkedHashSet;
-import java.util.Set;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -55,11 +55,12 @@ public final class Master implements Service {
   private final ReplicatedLog log;
   private final MasterStateMachine machine;
   private final Settings settings;
-  private final Set<CompletableFuture<?>> unanswered = new LinkedHashSet<>();
+  private final Map<Long, CompletableFuture<?>> unanswered = new LinkedHashMap<>();
   private final MovingAverage latencyMillis = new MovingAverage();
   private @Nullable Leader leader;
   private long term;
   private long loggedTerm;
+  private long asked;
   private long requests;
   private volatile Metrics metrics = new Metrics(0, false, 0, 0, 0, 0);
 
@@ -117,15 +118,16 @@ public final class Master implements Service {
       return failedFuture(notLeader());
     }
     var reply = new CompletableFuture<Record>();
-    unanswered.add(reply);
+    long number = ++asked;
+    unanswered.put(number, reply);
     loop.when(
         question.apply(leader),
         answer -> {
-          unanswered.remove(reply);
+          unanswered.remove(number);
           reply.complete(answer);
         },
         failure -> {
-          unanswered.remove(reply);
+          unanswered.remove(number);
           reply.completeExceptionally(failure);
         });
     return reply;
@@ -199,7 +201,7 @@ public final class Master implements Service {
     leader.term().end();
     leader = null;
     var failure = notLeader();
-    for (var reply : unanswered) {
+    for (var reply : unanswered.values()) {
       loop.execute(() -> reply.completeExceptionally(failure));
     }
     unanswered.clear();

@@ -1,12 +1,11 @@
 package io.lumeo.cluster.master;
 
-
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.CommandCodec;
 import io.lumeo.cluster.metadata.Outcome;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.io.DataInputStream;

@@ -3,14 +3,14 @@ package io.lumeo.cluster.master;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.metadata.Command;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -45,7 +45,8 @@ final class Membership {
                     Code.REFUSED,
                     "datanode %s still runs, and would join again; decommission it and stop it first"
                         .formatted(node))
-                : logged(term.commit(new Command.RemoveNode(node)), "datanode " + node + " is removed"));
+                : logged(
+                    term.commit(new Command.RemoveNode(node)), "datanode " + node + " is removed"));
   }
 
   CompletableFuture<Done> addMaster(ReplicatedLog.Member added) {
@@ -76,7 +77,8 @@ final class Membership {
         return Futures.done();
       }
       if (members.isEmpty()) {
-        return ClusterException.failure(Code.REFUSED, node + " is the only master; add another first");
+        return ClusterException.failure(
+            Code.REFUSED, node + " is the only master; add another first");
       }
       if (!away.isEmpty() && !masters.silent().contains(node)) {
         return ClusterException.failure(
@@ -89,7 +91,8 @@ final class Membership {
   }
 
   /// One change at a time, each on the members that the one before has left.
-  private CompletableFuture<Done> inTurn(Function<ReplicatedLog.Status, CompletableFuture<Done>> change) {
+  private CompletableFuture<Done> inTurn(
+      Function<ReplicatedLog.Status, CompletableFuture<Done>> change) {
     reconfiguration =
         Futures.recover(reconfiguration, _ -> Futures.done())
             .thenCompose(_ -> term.confirm())

@@ -1,13 +1,12 @@
 package io.lumeo.cluster.master;
 
-
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.Extent;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -78,7 +77,11 @@ final class Mending {
   }
 
   private int count(Predicate<Inspection> which) {
-    return (int) cases.values().stream().flatMap(it -> Stream.ofNullable(it.inspection)).filter(which).count();
+    return (int)
+        cases.values().stream()
+            .flatMap(it -> Stream.ofNullable(it.inspection))
+            .filter(which)
+            .count();
   }
 
   private void startMore() {
@@ -88,7 +91,8 @@ final class Mending {
       if (running + due.size() >= MAX_RUNNING) {
         break;
       }
-      if (!it.running && (it.failedNanos == null || term.hasPassed(term.timings().down(), it.failedNanos))) {
+      if (!it.running
+          && (it.failedNanos == null || term.hasPassed(term.timings().down(), it.failedNanos))) {
         due.add(entry.getKey());
       }
     }
@@ -114,7 +118,8 @@ final class Mending {
                         pid,
                         closed ->
                             inspect(closed, it)
-                                .thenCompose(again -> step(again).map(Supplier::get).orElseGet(Futures::done))));
+                                .thenCompose(again ->
+                                    step(again).map(Supplier::get).orElseGet(Futures::done))));
     term.when(work, _ -> finish(pid, it, null), failure -> finish(pid, it, failure.getMessage()));
   }
 
@@ -126,7 +131,8 @@ final class Mending {
     if (it.suspects.isEmpty()) {
       cases.remove(pid);
     }
-    term.after(failure == null ? Duration.ofMillis(10) : term.timings().heartbeat(), this::startMore);
+    term.after(
+        failure == null ? Duration.ofMillis(10) : term.timings().heartbeat(), this::startMore);
   }
 
   private CompletableFuture<Inspection> inspect(Extent extent, Case it) {
@@ -173,13 +179,18 @@ final class Mending {
   }
 
   private CompletableFuture<Done> strike(Extent extent, String node) {
-    LOG.log(Level.WARNING, () -> "datanode %s has lost its replica of extent %d".formatted(node, extent.pid()));
+    LOG.log(
+        Level.WARNING,
+        () -> "datanode %s has lost its replica of extent %d".formatted(node, extent.pid()));
     return term.commit(new Command.DropReplica(extent.pid(), extent.version(), node, true));
   }
 
   /// The decision is older than any generation to come, so a late copy of this changes nothing.
   private CompletableFuture<Done> mend(Extent extent, String node, List<String> sources) {
-    if (term.state().extent(extent.pid()).filter(now -> now.version() == extent.version()).isEmpty()) {
+    if (term.state()
+        .extent(extent.pid())
+        .filter(now -> now.version() == extent.version())
+        .isEmpty()) {
       return Futures.done();
     }
     var others = sources.stream().filter(source -> !source.equals(node)).toList();
@@ -190,7 +201,8 @@ final class Mending {
         .thenCompose(after -> {
           if (after.nodes(Inspection.Verdict.SOUND).isEmpty()) {
             return ClusterException.failure(
-                Code.DAMAGED, "the replica on %s is still damaged after mending; check its disk".formatted(node));
+                Code.DAMAGED,
+                "the replica on %s is still damaged after mending; check its disk".formatted(node));
           }
           mendedReplicas++;
           LOG.log(

@@ -1,7 +1,5 @@
 package io.lumeo.cluster.master;
 
-
-
 /// An exponentially weighted average of about the last hundred samples.
 final class MovingAverage {
   private double value;

@@ -8,15 +8,15 @@ import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.CommandCodec;
 import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.metadata.Outcome;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.Lease;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.Slot;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -53,10 +53,12 @@ final class Openings {
 
   CompletableFuture<Slot> open(MasterRequest.Open request) {
     var place = new Place(request.lease().volume(), request.slot());
-    return term.until(() -> !atWork.containsKey(place) && !isHeld(place), term.timings().heartbeat())
+    return term.until(
+            () -> !atWork.containsKey(place) && !isHeld(place), term.timings().heartbeat())
         .thenCompose(free -> {
           if (!free) {
-            return ClusterException.failure(Code.BUSY, "the extent is being opened, copied or snapshotted");
+            return ClusterException.failure(
+                Code.BUSY, "the extent is being opened, copied or snapshotted");
           }
           atWork.put(place, 0L);
           return Futures.andFinally(
@@ -111,9 +113,10 @@ final class Openings {
     return attempt(place, request, Map.of());
   }
 
-  /// If a replica fails, it all begins again without that one, so that no replica stores a committed
-  /// generation of which it is no member.
-  private CompletableFuture<Slot> attempt(Place place, MasterRequest.Open request, Map<String, Code> failed) {
+  /// If a replica fails, it all begins again without that one, so that no replica stores a
+  /// committed generation of which it is no member.
+  private CompletableFuture<Slot> attempt(
+      Place place, MasterRequest.Open request, Map<String, Code> failed) {
     var lease = request.lease();
     return term.propose(new Command.BeginOpen(lease.volume(), lease.epoch(), place.slot()))
         .thenCompose(begun -> {
@@ -126,7 +129,8 @@ final class Openings {
           if (candidates.size() < minReplicas(place)) {
             return giveUp(place, extent, failed);
           }
-          var doubted = extent.generation() > request.seenGeneration() ? List.<String>of() : request.failed();
+          var doubted =
+              extent.generation() > request.seenGeneration() ? List.<String>of() : request.failed();
           var asked = fencing.choose(candidates, doubted, minReplicas(place));
           var session =
               extent.phase() == Extent.Phase.OPEN
@@ -147,7 +151,8 @@ final class Openings {
         });
   }
 
-  private CompletableFuture<Slot> commit(Place place, Lease lease, Extent extent, List<String> current) {
+  private CompletableFuture<Slot> commit(
+      Place place, Lease lease, Extent extent, List<String> current) {
     var command =
         new Command.CommitOpen(
             lease.volume(), lease.epoch(), place.slot(), extent.pid(), extent.pending(), current);
@@ -170,8 +175,8 @@ final class Openings {
         });
   }
 
-  /// Repair adds replicas only to a closed extent. So one that has too few is closed for the gateway,
-  /// which keeps its unflushed writes and sends them again when it can be opened.
+  /// Repair adds replicas only to a closed extent. So one that has too few is closed for the
+  /// gateway, which keeps its unflushed writes and sends them again when it can be opened.
   private CompletableFuture<Slot> giveUp(Place place, Extent extent, Map<String, Code> failed) {
     if (extent.phase() == Extent.Phase.OPEN && candidates(extent, failed).isEmpty()) {
       return waitFor(place, extent);
@@ -211,7 +216,10 @@ final class Openings {
   }
 
   private int minReplicas(Place place) {
-    return state.volume(place.volume()).map(it -> Math.max(1, it.options().minReplicas())).orElse(1);
+    return state
+        .volume(place.volume())
+        .map(it -> Math.max(1, it.options().minReplicas()))
+        .orElse(1);
   }
 
   private static <T> CompletableFuture<T> superseded() {

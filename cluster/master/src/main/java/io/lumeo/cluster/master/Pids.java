@@ -1,6 +1,5 @@
 package io.lumeo.cluster.master;
 
-
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -36,7 +35,9 @@ final class Pids {
     for (var chunk : chunks.tailMap(pid / CHUNK).entrySet()) {
       long base = chunk.getKey() * CHUNK;
       var bits = chunk.getValue();
-      for (int bit = bits.nextSetBit((int) Math.max(0, pid + 1 - base)); bit >= 0; bit = bits.nextSetBit(bit + 1)) {
+      for (int bit = bits.nextSetBit((int) Math.max(0, pid + 1 - base));
+          bit >= 0;
+          bit = bits.nextSetBit(bit + 1)) {
         if (found.size() == limit) {
           return found;
         }

@@ -1,14 +1,14 @@
 package io.lumeo.cluster.master;
 
-
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.Move;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -52,13 +52,14 @@ final class Rebalancer {
       return Stream.of();
     }
     return repair.isIdle()
-        ? Stream.ofNullable(setback).flatMap(last -> Stream.ofNullable(last.reason()))
+        ? Optional.ofNullable(setback).map(Setback::reason).stream()
         : Stream.of("the rebalance waits until repair has finished");
   }
 
   /// In turn, because each command carries both settings.
   private CompletableFuture<Done> set(Supplier<Command> command) {
-    setting = Futures.recover(setting, _ -> Futures.done()).thenCompose(_ -> term.commit(command.get()));
+    setting =
+        Futures.recover(setting, _ -> Futures.done()).thenCompose(_ -> term.commit(command.get()));
     return setting;
   }
 
@@ -95,14 +96,16 @@ final class Rebalancer {
   private CompletableFuture<Done> make(Move move) {
     var steps = Futures.done();
     for (long pid : move.pids()) {
-      steps = steps.thenCompose(_ -> relocations.copy(pid, move.to(), "rebalance", state::rebalancing));
+      steps =
+          steps.thenCompose(_ -> relocations.copy(pid, move.to(), "rebalance", state::rebalancing));
     }
     for (long pid : move.pids()) {
       steps = steps.thenCompose(_ -> relocations.drop(pid, move.from()));
     }
     return steps
         .thenCompose(_ -> {
-          var garbage = move.pids().stream().filter(pid -> !state.isWanted(pid, move.from())).toList();
+          var garbage =
+              move.pids().stream().filter(pid -> !state.isWanted(pid, move.from())).toList();
           var request = new DatanodeRequest.Delete(state.lastDecision(), garbage);
           return term.ask(move.from(), request, term.timings().down());
         })

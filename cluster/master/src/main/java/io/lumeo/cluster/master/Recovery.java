@@ -1,15 +1,14 @@
 package io.lumeo.cluster.master;
 
-
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.Extent;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -85,13 +84,15 @@ final class Recovery {
           if (extent == null) {
             return Futures.done();
           }
-          var candidates = extent.current().stream().filter(node -> !failed.contains(node)).toList();
+          var candidates =
+              extent.current().stream().filter(node -> !failed.contains(node)).toList();
           if (candidates.isEmpty()) {
             stuck.add(pid);
             return ClusterException.failure(Code.BUSY, "no replica of extent " + pid + " answers");
           }
           return fencing
-              .prepare(extent, fencing.choose(candidates, List.of(), 1), DatanodeRequest.Session.NONE)
+              .prepare(
+                  extent, fencing.choose(candidates, List.of(), 1), DatanodeRequest.Session.NONE)
               .thenCompose(result ->
                   result.failed().isEmpty()
                       ? reconcile(extent, result.prepared(), failed, syncFailed)
@@ -119,7 +120,8 @@ final class Recovery {
     var model = positions.get(nodes.getFirst());
     var differing =
         nodes.stream()
-            .filter(node -> nodes.size() > 1 && (model == null || !model.equals(positions.get(node))))
+            .filter(
+                node -> nodes.size() > 1 && (model == null || !model.equals(positions.get(node))))
             .toList();
     return Futures.failures(
             differing,

@@ -1,13 +1,12 @@
 package io.lumeo.cluster.master;
 
-
 import io.lumeo.cluster.metadata.Command;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.Done;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -17,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/// The two steps that repair, decommission and rebalance are made of: copy a replica, drop a replica.
-/// It knows which extents are being worked on, so that each has one procedure at a time.
+/// The two steps that repair, decommission and rebalance are made of: copy a replica, drop a
+/// replica. It knows which extents are being worked on, so that each has one procedure at a time.
 final class Relocations {
   private static final Logger LOG = System.getLogger(Relocations.class.getName());
 
@@ -62,8 +61,10 @@ final class Relocations {
 
   /// See [ReplicaCopy].
   CompletableFuture<Done> copy(long pid, String target, String purpose, BooleanSupplier wanted) {
-    LOG.log(Level.DEBUG, () -> "%s: copying extent %d to datanode %s".formatted(purpose, pid, target));
-    var what = new ClusterStatus.Copy(pid, target, purpose, 0, term.state().geometry().extentBytes());
+    LOG.log(
+        Level.DEBUG, () -> "%s: copying extent %d to datanode %s".formatted(purpose, pid, target));
+    var what =
+        new ClusterStatus.Copy(pid, target, purpose, 0, term.state().geometry().extentBytes());
     var copy = new ReplicaCopy(term, detector, drains, syncs, what, wanted);
     copies.put(pid, copy);
     return Futures.andFinally(copy.run(), () -> copies.remove(pid));

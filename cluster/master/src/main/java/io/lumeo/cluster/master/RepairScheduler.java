@@ -1,6 +1,5 @@
 package io.lumeo.cluster.master;
 
-
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.metadata.Node;
@@ -67,7 +66,9 @@ final class RepairScheduler {
   private void plan() {
     planning = false;
     waits.clear();
-    setbacks.values().removeIf(it -> term.hasPassed(term.timings().down().multipliedBy(12), it.nanos()));
+    setbacks
+        .values()
+        .removeIf(it -> term.hasPassed(term.timings().down().multipliedBy(12), it.nanos()));
     for (int upReplicas : new int[] {1, 2, 3, 0}) {
       var page = state.extentsToRepair(upReplicas, cursors[upReplicas], PAGE);
       boolean advancing = false;
@@ -91,7 +92,9 @@ final class RepairScheduler {
     if (!lacksReplica(extent)) {
       var paused = pause(extent);
       if (paused.isEmpty()) {
-        state.surplusReplica(pid).ifPresent(node -> run(pid, node, () -> relocations.drop(pid, node)));
+        state
+            .surplusReplica(pid)
+            .ifPresent(node -> run(pid, node, () -> relocations.drop(pid, node)));
       }
       return paused;
     }
@@ -103,7 +106,8 @@ final class RepairScheduler {
       ancestors.addFirst(parent.get());
     }
     for (var ancestor : ancestors) {
-      if (relocations.isClaimed(ancestor.pid()) || startCopy(ancestor).orElse(QUEUED).equals(QUEUED)) {
+      if (relocations.isClaimed(ancestor.pid())
+          || startCopy(ancestor).orElse(QUEUED).equals(QUEUED)) {
         return Optional.of(QUEUED);
       }
     }
@@ -117,7 +121,8 @@ final class RepairScheduler {
       return paused;
     }
     if (extent.current().stream().noneMatch(detector::answers)) {
-      return Optional.of("no current replica is up; start datanode " + String.join(" or ", extent.current()));
+      return Optional.of(
+          "no current replica is up; start datanode " + String.join(" or ", extent.current()));
     }
     var setback = setbacks.get(pid);
     var target = target(extent, setback == null ? Set.of() : setback.avoid());
@@ -127,7 +132,8 @@ final class RepairScheduler {
     }
     return switch (target) {
       case Target.None(var reason) -> Optional.of(reason);
-      case Target.Found(var node) when relocations.copiesTo(node) >= COPIES_PER_TARGET -> Optional.of(QUEUED);
+      case Target.Found(var node) when relocations.copiesTo(node) >= COPIES_PER_TARGET ->
+          Optional.of(QUEUED);
       case Target.Found(var node) -> {
         BooleanSupplier wanted = () -> state.extent(pid).filter(this::lacksReplica).isPresent();
         run(pid, node, () -> relocations.copy(pid, node, purpose(extent, node), wanted));
@@ -138,21 +144,29 @@ final class RepairScheduler {
 
   /// A datanode that has an old replica needs only what has changed, so it comes first.
   private Target target(Extent extent, Set<String> avoid) {
-    var behind = extent.located().stream().filter(node -> !extent.current().contains(node)).toList();
+    var behind =
+        extent.located().stream().filter(node -> !extent.current().contains(node)).toList();
     for (var node : behind) {
-      if (detector.answers(node) && mode(node) != NodeMode.DECOMMISSIONING && !avoid.contains(node)) {
+      if (detector.answers(node)
+          && mode(node) != NodeMode.DECOMMISSIONING
+          && !avoid.contains(node)) {
         return new Target.Found(node);
       }
     }
     var away =
-        behind.stream().filter(node -> mode(node) == NodeMode.MAINTENANCE && !avoid.contains(node)).toList();
+        behind.stream()
+            .filter(node -> mode(node) == NodeMode.MAINTENANCE && !avoid.contains(node))
+            .toList();
     if (keptReplicas(extent) + away.size() >= extent.replicas()) {
       return new Target.None(
           "datanode %s is away for maintenance; start it, or end its maintenance to have it replaced"
               .formatted(String.join(", ", away)));
     }
     var unfit = new TreeSet<>(avoid);
-    state.nodes().stream().map(Node::id).filter(node -> !detector.answers(node)).forEach(unfit::add);
+    state.nodes().stream()
+        .map(Node::id)
+        .filter(node -> !detector.answers(node))
+        .forEach(unfit::add);
     return state.placeReplica(extent.pid(), unfit);
   }
 

@@ -4,8 +4,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.Extent;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
@@ -56,9 +56,8 @@ final class ReplicaCopy {
     return new ClusterStatus.Copy(pid, target, purpose, earlierBytes + roundBytes, remainingBytes);
   }
 
-  /// Whether the state shows the new replica yet.
-  boolean isPlaced() {
-    return decision != 0;
+  String target() {
+    return target;
   }
 
   /// Fails with `STALE` if it is no longer wanted or possible.
@@ -91,7 +90,8 @@ final class ReplicaCopy {
     return extent()
         .thenCompose(extent ->
             Drains.isQuiet(extent)
-                ? round(extent, DatanodeRequest.SyncMode.FINAL, false).thenCompose(_ -> commit(extent))
+                ? round(extent, DatanodeRequest.SyncMode.FINAL, false)
+                    .thenCompose(_ -> commit(extent))
                 : obsolete());
   }
 
@@ -100,7 +100,8 @@ final class ReplicaCopy {
   }
 
   /// Gives the bytes that it copied.
-  private CompletableFuture<Long> round(Extent extent, DatanodeRequest.SyncMode mode, boolean limited) {
+  private CompletableFuture<Long> round(
+      Extent extent, DatanodeRequest.SyncMode mode, boolean limited) {
     var sources = extent.current().stream().filter(detector::answers).toList();
     if (sources.isEmpty()) {
       return obsolete();

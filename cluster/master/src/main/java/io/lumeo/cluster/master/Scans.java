@@ -1,6 +1,5 @@
 package io.lumeo.cluster.master;
 
-
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.protocol.Done;
 import java.util.concurrent.CompletableFuture;

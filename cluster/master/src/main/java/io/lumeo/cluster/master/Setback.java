@@ -1,10 +1,9 @@
 package io.lumeo.cluster.master;
 
-
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
-import java.lang.System.Logger.Level;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -23,24 +22,27 @@ record Setback(long nanos, @Nullable String reason, Set<String> avoid) {
     if (code == Code.STALE || code == Code.NOT_LEADER) {
       return new Setback(nanos, null, avoid);
     }
-    if (code == Code.BUSY) {
-      return new Setback(nanos, failure.getMessage(), avoid);
-    }
-    LOG.log(Level.WARNING, () -> "error in copying to datanode " + node + ": " + failure.getMessage());
     if (before != null || code == Code.NO_SPACE) {
       avoid.add(node);
     }
+    if (code == Code.BUSY) {
+      return new Setback(nanos, failure.getMessage(), avoid);
+    }
+    LOG.log(
+        Level.WARNING, () -> "error in copying to datanode " + node + ": " + failure.getMessage());
     var reason =
         switch (code) {
           case NO_SPACE -> "datanode %s is full; delete snapshots, or add a disk or a datanode";
-          case DAMAGED -> "datanode %s finds a block damaged in every replica; overwrite it or restore the volume";
+          case DAMAGED ->
+              "datanode %s finds a block damaged in every replica; overwrite it or restore the volume";
           default -> "copying to datanode %s fails; check its log and its network";
         };
     return new Setback(nanos, reason.formatted(node), avoid);
   }
 
   boolean pauses(Term term) {
-    return !term.hasPassed(reason == null ? term.timings().heartbeat() : term.timings().replica(), nanos);
+    return !term.hasPassed(
+        reason == null ? term.timings().heartbeat() : term.timings().replica(), nanos);
   }
 
   Setback forgiven() {

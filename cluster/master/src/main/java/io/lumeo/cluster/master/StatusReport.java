@@ -1,6 +1,5 @@
 package io.lumeo.cluster.master;
 
-
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.NodeMode;
@@ -13,6 +12,16 @@ import java.util.stream.Stream;
 /// Puts the state of the cluster into words: its figures, and what needs an operator.
 final class StatusReport {
   private static final int FULL_PERCENT = 90;
+
+  /// The parts of a leader that know what the state does not.
+  record Sources(
+      Gateways gateways,
+      FailureDetector detector,
+      Recovery recovery,
+      Mending mending,
+      Relocations relocations,
+      RepairScheduler repair,
+      Rebalancer rebalancer) {}
 
   private final Master.Settings settings;
   private final ClusterState state;
@@ -38,35 +47,50 @@ final class StatusReport {
     return status(true, List.of(), healing(0, 0, 0, List.of(), List.of()));
   }
 
-  ClusterStatus current(
-      Gateways gateways, FailureDetector detector, Recovery recovery, Mending mending, RepairScheduler repair) {
+  ClusterStatus current(Sources leader) {
+    var mending = leader.mending();
+    var repair = leader.repair();
+    int stuck = leader.recovery().stuckExtents();
     unavailable(state.unavailableExtents() + mending.lostExtents());
-    if (recovery.stuckExtents() > 0) {
+    if (stuck > 0) {
       attention.add(
           "%s left open by a gateway cannot be recovered, so no gateway can serve the volume; start a datanode with a replica"
-              .formatted(extents(recovery.stuckExtents())));
+              .formatted(extents(stuck)));
     }
-    masters.silent().forEach(node -> attention.add("master " + node + " does not answer; start it, or replace it"));
+    masters
+        .silent()
+        .forEach(
+            node -> attention.add("master " + node + " does not answer; start it, or replace it"));
     for (var wait : tally(Stream.concat(mending.waits(), repair.obstacles()))) {
-      attention.add("%s cannot be healed now: %s".formatted(extents(wait.extents()), wait.reason()));
+      attention.add(
+          "%s cannot be healed now: %s".formatted(extents(wait.extents()), wait.reason()));
     }
     datanodes.forEach(this::datanode);
     for (var datanode : datanodes) {
-      if (detector.isSuspected(datanode.status().node())) {
+      if (leader.detector().isSuspected(datanode.status().node())) {
         attention.add(
             "the heartbeats of datanode %s do not reach master %s; check the node and the network between them"
                 .formatted(datanode.status().node(), masters.self()));
       }
     }
-    var listed = gateways.list();
+    var listed = leader.gateways().list();
     listed.stream()
         .filter(gateway -> !gateway.up())
-        .forEach(gateway -> attention.add("gateway " + gateway.node() + " is down; start it, or remove it"));
-    var waiting = tally(Stream.concat(mending.waits(), repair.waits()));
+        .forEach(gateway ->
+            attention.add("gateway " + gateway.node() + " is down; start it, or remove it"));
+    var waiting =
+        tally(
+            Stream.of(mending.waits(), repair.waits(), leader.rebalancer().waits())
+                .flatMap(reasons -> reasons));
     return status(
         false,
         listed,
-        healing(mending.lostExtents(), mending.damagedExtents(), mending.mendedReplicas(), repair.copies(), waiting));
+        healing(
+            mending.lostExtents(),
+            mending.damagedExtents(),
+            mending.mendedReplicas(),
+            leader.relocations().copies(),
+            waiting));
   }
 
   private void unavailable(int count) {
@@ -91,8 +115,11 @@ final class StatusReport {
     }
     for (var disk : datanode.status().disks()) {
       if (disk.failure() != null) {
-        attention.add("disk %s of datanode %s has failed (%s); replace it".formatted(disk.name(), node, disk.failure()));
-      } else if (!disk.performance() && disk.usedBytes() * 100 > disk.capacityBytes() * FULL_PERCENT) {
+        attention.add(
+            "disk %s of datanode %s has failed (%s); replace it"
+                .formatted(disk.name(), node, disk.failure()));
+      } else if (!disk.performance()
+          && disk.usedBytes() * 100 > disk.capacityBytes() * FULL_PERCENT) {
         attention.add(
             "disk %s of datanode %s is more than %d %% full; delete snapshots, rebalance, or add a disk or a datanode"
                 .formatted(disk.name(), node, FULL_PERCENT));
@@ -101,7 +128,11 @@ final class StatusReport {
   }
 
   private ClusterStatus.Healing healing(
-      int lost, int damaged, long mended, List<ClusterStatus.Copy> copies, List<ClusterStatus.Wait> waiting) {
+      int lost,
+      int damaged,
+      long mended,
+      List<ClusterStatus.Copy> copies,
+      List<ClusterStatus.Wait> waiting) {
     return new ClusterStatus.Healing(
         state.extentCount(),
         Math.max(state.degradedExtents(), state.unavailableExtents() + lost),
@@ -114,12 +145,13 @@ final class StatusReport {
         waiting);
   }
 
-  private ClusterStatus status(boolean stale, List<ClusterStatus.Gateway> gateways, ClusterStatus.Healing healing) {
+  private ClusterStatus status(
+      boolean stale, List<ClusterStatus.Gateway> gateways, ClusterStatus.Healing healing) {
     return new ClusterStatus(
         settings.clusterUuid(),
+        stale,
         state.geometry(),
         settings.timings(),
-        stale,
         masters,
         datanodes,
         gateways,
@@ -131,7 +163,9 @@ final class StatusReport {
   private static List<ClusterStatus.Wait> tally(Stream<String> reasons) {
     var counts = new LinkedHashMap<String, Integer>();
     reasons.forEach(reason -> counts.merge(reason, 1, Integer::sum));
-    return counts.entrySet().stream().map(it -> new ClusterStatus.Wait(it.getValue(), it.getKey())).toList();
+    return counts.entrySet().stream()
+        .map(it -> new ClusterStatus.Wait(it.getValue(), it.getKey()))
+        .toList();
   }
 
   private static String extents(int count) {

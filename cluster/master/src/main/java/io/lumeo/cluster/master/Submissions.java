@@ -7,8 +7,8 @@ import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.Holder;
 import io.lumeo.cluster.metadata.Volume;
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.VolumeChange;
 import java.util.Optional;
@@ -42,7 +42,8 @@ final class Submissions {
     return Futures.recover(
         how.get(),
         failure -> {
-          if (failure.code() != Code.BUSY || term.hasPassed(term.timings().down().multipliedBy(2), startNanos)) {
+          if (failure.code() != Code.BUSY
+              || term.hasPassed(term.timings().down().multipliedBy(2), startNanos)) {
             return failedFuture(failure);
           }
           return recall(request.change(), startNanos)
@@ -51,7 +52,8 @@ final class Submissions {
   }
 
   private CompletableFuture<Done> commitDrained(AdminRequest.Submit request) {
-    var replaced = replaced(request.change()).map(state::volume).flatMap(Optional::stream).map(Volume::uuid);
+    var replaced =
+        replaced(request.change()).map(state::volume).flatMap(Optional::stream).map(Volume::uuid);
     var volumes = new TreeSet<>(state.volumesToDrain(request.change()));
     // Those that are replaced have no lease by now, but may still be being recovered.
     replaced.filter(uuid -> state.lease(uuid).isEmpty()).forEach(volumes::add);
@@ -59,7 +61,8 @@ final class Submissions {
   }
 
   private CompletableFuture<Done> commit(AdminRequest.Submit request) {
-    return term.commit(new Command.ChangeVolumes(request.id(), request.change(), term.loop().now()));
+    return term.commit(
+        new Command.ChangeVolumes(request.id(), request.change(), term.loop().now()));
   }
 
   private CompletableFuture<Done> recall(VolumeChange change, long startNanos) {
@@ -67,7 +70,10 @@ final class Submissions {
         replaced(change)
             .flatMap(name -> state.volume(name).stream())
             .flatMap(volume ->
-                state.lease(volume.uuid()).map(holder -> recall(volume, holder, startNanos)).stream())
+                state
+                    .lease(volume.uuid())
+                    .map(holder -> recall(volume, holder, startNanos))
+                    .stream())
             .toList());
   }
 

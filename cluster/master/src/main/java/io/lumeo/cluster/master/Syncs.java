@@ -1,6 +1,5 @@
 package io.lumeo.cluster.master;
 
-
 import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import java.util.List;
@@ -24,7 +23,8 @@ final class Syncs {
     this.round = term.tenure() << 32;
   }
 
-  /// Changes a current replica in place: each block becomes that of the first source that can read it.
+  /// Changes a current replica in place: each block becomes that of the first source that can read
+  /// it.
   CompletableFuture<DatanodeRequest.SyncProgress> reconcile(
       Extent extent, String node, long decision, long generation, List<String> sources) {
     var request =

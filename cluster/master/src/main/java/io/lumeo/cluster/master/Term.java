@@ -6,8 +6,8 @@ import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.Node;
 import io.lumeo.cluster.metadata.Outcome;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.EventLoop;
@@ -15,8 +15,8 @@ import io.lumeo.cluster.protocol.Network;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Timings;
-import java.lang.System.Logger.Level;
 import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -26,8 +26,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /// A leader's access to the log, the network and time. When the term ends, its futures never
-/// complete and its timers never fire, so every procedure stops where it is. The next leader derives
-/// from the state what is left to do.
+/// complete and its timers never fire, so every procedure stops where it is. The next leader
+/// derives from the state what is left to do.
 final class Term {
   private static final Logger LOG = System.getLogger(Term.class.getName());
 
@@ -116,7 +116,8 @@ final class Term {
   }
 
   /// Calls a datanode by its id.
-  <R extends Record> CompletableFuture<R> ask(String node, DatanodeRequest<R> request, Duration limit) {
+  <R extends Record> CompletableFuture<R> ask(
+      String node, DatanodeRequest<R> request, Duration limit) {
     return state
         .node(node)
         .map(found -> call(found.address(), request, limit))
@@ -192,7 +193,9 @@ final class Term {
 
   /// As [EventLoop#when], while the term lasts.
   <T> void when(
-      CompletableFuture<T> future, Consumer<? super T> success, Consumer<ClusterException> failure) {
+      CompletableFuture<T> future,
+      Consumer<? super T> success,
+      Consumer<ClusterException> failure) {
     loop.when(
         future,
         value -> {

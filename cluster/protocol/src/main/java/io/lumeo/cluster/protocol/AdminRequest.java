@@ -54,6 +54,12 @@ public sealed interface AdminRequest<R extends Record> extends Request<R> {
   /// Runs the space scan now, after fetching the datanodes' reports.
   record Scan() implements AdminRequest<Done> {}
 
+  /// Chooses how space is booked.
+  ///
+  /// @param replay false for the strict profile; the other exists to show what goes wrong without
+  ///   it
+  record SetSpaceProfile(boolean replay) implements AdminRequest<Done> {}
+
   /// Passes a [DatanodeRequest.Scrub] on to a datanode.
   record ScrubNode(String node, boolean start)
       implements AdminRequest<DatanodeRequest.ScrubProgress> {}
