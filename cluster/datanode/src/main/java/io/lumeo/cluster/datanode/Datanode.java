@@ -36,6 +36,7 @@ import io.lumeo.cluster.store.ExtentStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAdder;
 
 /// Keeps replicas on the disks of one machine, and answers every [DatanodeRequest].
 ///
@@ -119,7 +120,7 @@ public final class Datanode implements Service {
   private final Scrubber scrubber;
   private final Reads reads;
   private final Decisions decisions;
-  private final RateLimit syncLimit;
+  private final LongAdder syncedBytes = new LongAdder();
   private final Syncs syncs;
   private final Tiering tiering;
   private final Reporter reporter;
@@ -145,8 +146,8 @@ public final class Datanode implements Service {
     decisions =
         new Decisions(
             table, mover, new WriteSession.Context(loop, table, mover, scrubber, patience));
-    syncLimit = new RateLimit(loop);
-    syncs = new Syncs(new SyncRound.Context(loop, network, settings, table, mover, syncLimit));
+    var limit = new RateLimit(loop);
+    syncs = new Syncs(new SyncRound.Context(loop, network, settings, table, mover, limit, syncedBytes));
     tiering = new Tiering(loop, geometry, table, placement, mover, scrubber);
     reporter = new Reporter(loop, network, settings, table, placement);
   }
@@ -209,7 +210,7 @@ public final class Datanode implements Service {
             .count(),
         readBytes,
         writtenBytes,
-        syncLimit.takenBytes(),
+        syncedBytes.sum(),
         requests,
         requestNanos,
         reporter.heartbeats(),

@@ -13,7 +13,7 @@ final class RateLimit {
   private final EventLoop loop;
   private long bytesPerSecond;
   private long paidUntilNanos;
-  private long takenBytes;
+  
 
   RateLimit(EventLoop loop) {
     this.loop = loop;
@@ -30,7 +30,7 @@ final class RateLimit {
 
   /// Completes when these bytes, and all before, have had their time.
   CompletableFuture<Done> take(long bytes) {
-    takenBytes += bytes;
+    
     if (bytesPerSecond <= 0) {
       return Steps.done();
     }
@@ -46,7 +46,5 @@ final class RateLimit {
     return paid;
   }
 
-  long takenBytes() {
-    return takenBytes;
-  }
+  
 }

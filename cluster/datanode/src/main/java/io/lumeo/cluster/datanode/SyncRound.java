@@ -27,6 +27,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /// One pass over a replica that makes it equal to its sources. Each block that may differ is asked
@@ -50,6 +51,7 @@ final class SyncRound {
   private BitSet mappedThere = new BitSet();
   private CompletableFuture<SyncProgress> answer = new CompletableFuture<>();
   private boolean asked;
+private boolean limited;
   private long askedNanos;
   private long copiedBytes;
   private long remainingBytes;
@@ -65,7 +67,7 @@ final class SyncRound {
       Datanode.Settings settings,
       ReplicaTable table,
       Mover mover,
-      RateLimit limit) {}
+      RateLimit limit, LongAdder copiedBytes) {}
 
   SyncRound(Context context, LocalReplica replica, Sync order) {
     this.context = context;
@@ -97,7 +99,10 @@ final class SyncRound {
   /// next to ask begins the round again.
   CompletableFuture<SyncProgress> ask(Sync again) {
     askedNanos = context.loop().nanos();
-    context.limit().set(again.bytesPerSecond());
+    limited = again.bytesPerSecond() > 0;
+if (limited) {
+context.limit().set(again.bytesPerSecond());
+}
     var next = answer;
     if (ended) {
       tell();
@@ -299,7 +304,8 @@ final class SyncRound {
       return Steps.done();
     }
     copiedBytes += blockBytes;
-    var paid = context.limit().take(blockBytes);
+    context.copiedBytes().add(blockBytes);
+var paid = limited ? context.limit().take(blockBytes) : Steps.done();
     return change(block, store -> store.write(replica.pid, offset(block), bytes))
         .thenCompose(_ -> paid);
   }

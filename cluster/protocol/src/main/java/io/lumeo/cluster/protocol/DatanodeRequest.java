@@ -158,7 +158,7 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   /// @param origin if the replica is not here, but this extent is, it begins as its child
   /// @param sources addresses. With `RECONCILE` each block comes from the first that can read it,
   ///   and the receiver may be among them; with `FINAL` they are equal and all may be used at once
-  /// @param bytesPerSecond the limit of all syncs of this datanode together, or 0 for none
+  /// @param bytesPerSecond the limit of all syncs of this datanode that have one, or 0 for none
   record Sync(
       long pid,
       long decision,

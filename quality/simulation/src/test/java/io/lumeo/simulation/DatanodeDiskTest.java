@@ -1,0 +1,204 @@
+package io.lumeo.simulation;
+
+import static io.lumeo.simulation.DatanodeRig.BLOCK;
+import static io.lumeo.simulation.DatanodeRig.EXTENT;
+import static io.lumeo.simulation.DatanodeRig.child;
+import static io.lumeo.simulation.DatanodeRig.disk;
+import static io.lumeo.simulation.DatanodeRig.fill;
+import static io.lumeo.simulation.DatanodeRig.first;
+import static io.lumeo.simulation.DatanodeRig.next;
+import static io.lumeo.simulation.DatanodeRig.sync;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest.Difference;
+import io.lumeo.cluster.protocol.DatanodeRequest.Flush;
+import io.lumeo.cluster.protocol.DatanodeRequest.Preparation;
+import io.lumeo.cluster.protocol.DatanodeRequest.Prepare;
+import io.lumeo.cluster.protocol.DatanodeRequest.Provision;
+import io.lumeo.cluster.protocol.DatanodeRequest.Session;
+import io.lumeo.cluster.protocol.DatanodeRequest.SyncMode;
+import io.lumeo.cluster.protocol.DatanodeRequest.Zero;
+import io.lumeo.cluster.protocol.DatanodeStatus;
+import io.lumeo.cluster.protocol.ReplicaState;
+import io.lumeo.testing.SeededTest;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/// Several disks, two tiers, and disks that fill up or fail.
+class DatanodeDiskTest {
+  private static final int[] FULL = IntStream.rangeClosed(1, 16).toArray();
+
+  private final DatanodeRig rig = new DatanodeRig();
+
+  @Test
+  void newReplicasAreSpreadAndChildrenStayWithTheirParents() throws IOException {
+    var node = twoDisks(rig);
+    node.tell(new Prepare(LongStream.rangeClosed(1, 4).mapToObj(pid -> first(pid, 1)).toList()));
+    node.write(child(5, 2, 2));
+    node.write(child(6, 2, 2));
+    assertThat(node.store(0).headers()).containsOnlyKeys(1L, 3L);
+    assertThat(node.store(1).headers()).containsOnlyKeys(2L, 4L, 5L, 6L);
+  }
+
+  @Test
+  void aFailingDiskIsTakenOutAlone() {
+    var node = twoDisks(rig);
+    node.write(first(1, 1), 1);
+    node.write(first(2, 1), 2);
+    node.store(0).fail();
+    assertThat(node.refusal(fill(1, 1, 2, 0, 1, false))).isEqualTo(Code.FAILED);
+    assertThat(node.prepare(first(1, 1)).failure()).as("a late repeat").isEqualTo(Code.STALE);
+    for (long pid = 3; pid <= 4; pid++) {
+      assertThat(node.report(1).state()).isEqualTo(ReplicaState.ABSENT);
+      assertThat(node.status().disks()).map(disk -> disk.failure() != null).containsExactly(true, false);
+      assertThat(node.blocks(2)).containsExactly(2);
+      node.write(first(pid, 2), 3);
+      node.crash();
+    }
+    node.store(1).fail();
+    assertThat(node.prepare(first(5, 3)).failure()).isEqualTo(Code.FAILED);
+    assertThat(node.prepare(first(6, 3)).failure()).isEqualTo(Code.FAILED);
+  }
+
+  @SeededTest
+  void noFlushSucceedsAfterOneHasFailed(Random random) {
+    var rig = new DatanodeRig(random);
+    var node = rig.node("a");
+    node.write(first(1, 1));
+    node.write(first(2, 1));
+    node.tell(fill(1, 1, 1, 0, 1, false));
+    node.store().failNextFlush();
+    var flushes = List.of(node.send(fill(2, 1, 1, 0, 1, true)), node.send(new Flush(1, 1, 1)));
+    assertThat(flushes).allMatch(flush -> rig.outcome(flush) != null);
+    assertThat(node.refusal(new Flush(1, 1, 1))).isNotNull();
+  }
+
+  @Test
+  void aDiskThatComesBackDoesNotReplaceANewerCopy() throws IOException {
+    var node = twoDisks(rig);
+    node.write(first(1, 1), 1);
+    rig.node("b").write(first(1, 2), 2);
+    node.store(0).cutPowerAfter(0);
+    assertThat(node.refusal(fill(1, 1, 2, 0, 1, false))).isEqualTo(Code.FAILED);
+    node.finish(sync(1, 3, 1, SyncMode.FINAL, "b"));
+    node.crash();
+    assertThat(node.blocks(1)).containsExactly(2);
+    assertThat(node.store(0).headers()).isEmpty();
+  }
+
+  @Test
+  void aDiskOfAnUnknownFormatIsLeftAsItIs() throws IOException {
+    var foreign = disk("foreign", false, 1);
+    foreign.store().create(1, 0, new byte[] {9});
+    assertThat(rig.node("a", foreign).status().disks().getFirst().failure()).contains("unknown format");
+    assertThat(foreign.store().headers()).containsOnlyKeys(1L);
+  }
+
+  @Test
+  void aChildIsCopiedToAnotherDiskIfItsParentsIsFull() throws IOException {
+    var node = twoDisks(rig);
+    node.write(first(1, 1), 1, 0, 3);
+    node.store(0).fill();
+    node.write(child(2, 2, 1), 9);
+    node.crash();
+    assertThat(node.store(1).headers()).containsOnlyKeys(2L);
+    assertThat(node.blocks(2)).containsExactly(9, 0, 3);
+    assertThat(node.call(new Difference(1, 1, 2, 2)).toBitSet()).hasToString("{0, 2}");
+  }
+
+  @SeededTest(seeds = 10)
+  void aChildIsWholeOrMadeAgainAfterAPowerCutAtAnyStep(Random random) {
+    boolean finished = false;
+    for (int step = 0; !finished; step++) {
+      var node = twoDisks(new DatanodeRig(random));
+      node.write(first(1, 1), 1, 0, 3);
+      node.store(0).fill();
+      node.store(1).cutPowerAfter(step);
+      node.store(0).cutPowerAfter(0);
+      finished = node.prepare(child(2, 2, 1)).failure() == null;
+      node.crash();
+      assertThat(node.prepare(child(2, 3, 1)).failure()).isNull();
+      assertThat(node.blocks(2)).containsExactly(1, 0, 3);
+    }
+  }
+
+  @SeededTest(seeds = 10)
+  void aWriteToAFullDiskMovesItsReplicaWhereverThePowerIsCut(Random random) throws IOException {
+    for (int disk = 0; disk < 2; disk++) {
+      boolean finished = false;
+      for (int step = 0; !finished; step++) {
+        var node = twoDisks(new DatanodeRig(random));
+        node.write(first(1, 1), 1, 2);
+        node.store(0).fill();
+        node.store(disk).cutPowerAfter(step);
+        boolean answered = node.refusal(fill(1, 1, 3, 2, 3, true)) == null;
+        finished = !node.store(disk).isPowerCut();
+        node.crash();
+        assertThat(answered).isEqualTo(finished);
+        assertThat(node.blocks(1)).startsWith(answered ? new Integer[] {1, 2, 3} : new Integer[] {1, 2});
+        assertThat(node.store(0).headers().size() + node.store(1).headers().size()).isEqualTo(1);
+      }
+    }
+  }
+
+  @Test
+  void aSyncGoesOnOnAnotherDiskWhenItsOwnIsFull() {
+    var node = twoDisks(rig);
+    rig.node("b").write(first(1, 1), 1, 2, 3);
+    node.write(first(1, 1), 1);
+    node.store(0).fill();
+    node.finish(sync(1, 2, 1, SyncMode.FINAL, "b"));
+    assertThat(node.blocks(1)).containsExactly(1, 2, 3);
+  }
+
+  @Test
+  void newDataLandsInThePerformanceTierAndSinksWithItsSharingWhenCold() {
+    var node = twoTiers(8);
+    node.write(first(1, 1), 1, 2, 3);
+    node.write(child(2, 2, 1), 9);
+    node.tell(new Zero(2, 2, 2, BLOCK, BLOCK, true));
+    assertThat(node.status().performance()).isEqualTo(new DatanodeStatus.Tier(8 * EXTENT, 4 * BLOCK, 0, 0));
+    rig.pass(Duration.ofMinutes(11));
+    assertThat(node.store(0).usedBytes()).isZero();
+    assertThat(node.store(1).usedBytes()).isEqualTo(4 * BLOCK);
+    node.tell(fill(2, 2, 3, 3, 4, false));
+    assertThat(node.blocks(2)).containsExactly(9, 0, 3, 4);
+  }
+
+  @Test
+  void aNearlyFullPerformanceTierSinksTheColdestAtOnce() throws IOException {
+    var node = twoTiers(3);
+    LongStream.rangeClosed(1, 3).forEach(pid -> node.write(first(pid, 1), FULL));
+    rig.pass(Duration.ofSeconds(5));
+    assertThat(node.store(0).headers()).containsOnlyKeys(2L, 3L);
+  }
+
+  @Test
+  void pinnedReplicasRiseAndNeverSink() {
+    var node = twoTiers(8);
+    node.write(first(1, 1), 1, 2);
+    node.write(new Preparation(2, 1, 0, 0, 0, false, true, Session.FRESH), 3);
+    rig.pass(Duration.ofMinutes(11));
+    assertThat(node.status().performance()).isEqualTo(new DatanodeStatus.Tier(8 * EXTENT, 0, BLOCK, EXTENT));
+    node.write(new Preparation(3, 2, 0, 1, 1, false, true, Session.FRESH));
+    node.tell(new Provision(3, List.of(1L), true, true));
+    rig.pass(Duration.ofSeconds(5));
+    assertThat(node.store(1).usedBytes()).isZero();
+    assertThat(node.blocks(3)).containsExactly(1, 2);
+  }
+
+  private static DatanodeRig.Node twoDisks(DatanodeRig rig) {
+    return rig.node("a", disk("one", false, 8), disk("two", false, 8));
+  }
+
+  private DatanodeRig.Node twoTiers(int fastExtents) {
+    return rig.node("a", disk("fast", true, fastExtents), disk("large", false, 64));
+  }
+}
