@@ -1,14 +1,10 @@
 package io.lumeo.simulation;
 
 import static io.lumeo.simulation.DatanodeRig.BLOCK;
-import static io.lumeo.simulation.DatanodeRig.EXTENT;
 import static io.lumeo.simulation.DatanodeRig.child;
-import static io.lumeo.simulation.DatanodeRig.disk;
 import static io.lumeo.simulation.DatanodeRig.fill;
 import static io.lumeo.simulation.DatanodeRig.first;
 import static io.lumeo.simulation.DatanodeRig.next;
-import static io.lumeo.simulation.DatanodeRig.sync;
-
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -70,8 +66,10 @@ class DatanodeDecisionTest {
       }
       rig.pass(Duration.ofNanos(random.nextInt(300_000)));
     }
-    int applied = (int) requireNonNull(rig.await(fenced).extents().getFirst().position()).sequence();
-    assertThat(writes.stream().filter(write -> rig.outcome(write) == null).count()).isEqualTo(applied);
+    int applied =
+        (int) requireNonNull(rig.await(fenced).extents().getFirst().position()).sequence();
+    assertThat(writes.stream().filter(write -> rig.outcome(write) == null).count())
+        .isEqualTo(applied);
     node.crash();
     assertThat(node.blocks(1)).isEqualTo(Collections.nCopies(applied, 7));
   }
@@ -117,7 +115,9 @@ class DatanodeDecisionTest {
     node.write(first(1, 1));
     var behind = new Preparation(1, 9, 2, 0, 0, true, false, Session.FRESH);
     var childOfBehind = new Preparation(2, 9, 0, 1, 2, true, false, Session.FRESH);
-    var results = node.call(new Prepare(List.of(behind, childOfBehind, next(3, 9, Session.FRESH), first(4, 9))));
+    var results =
+        node.call(
+            new Prepare(List.of(behind, childOfBehind, next(3, 9, Session.FRESH), first(4, 9))));
     assertThat(results.extents().stream().map(result -> String.valueOf(result.failure())))
         .containsExactly("NOT_FOUND", "NOT_FOUND", "NOT_FOUND", "null");
   }
@@ -151,7 +151,8 @@ class DatanodeDecisionTest {
     node.tell(new Provision(7, List.of(1L, 2L), false, false));
     node.crash();
     node.tell(new Provision(6, List.of(1L), true, false));
-    assertThat(node.report(1)).isEqualTo(new ReplicaReport(1, ReplicaState.COMPLETE, 1, 1, false, 7, 2));
+    assertThat(node.report(1))
+        .isEqualTo(new ReplicaReport(1, ReplicaState.COMPLETE, 1, 1, false, 7, 2, 0, 2));
     assertThat(node.status().thinUsedBytes()).isZero();
   }
 
@@ -179,7 +180,9 @@ class DatanodeDecisionTest {
     for (long pid = 1; pid <= 20; pid++) {
       var values = random.ints(16, 0, 4).map(value -> value / 3).toArray();
       node.write(
-          living.isEmpty() ? first(pid, pid) : child(pid, pid, living.get(random.nextInt(living.size()))),
+          living.isEmpty()
+              ? first(pid, pid)
+              : child(pid, pid, living.get(random.nextInt(living.size()))),
           values);
       living.add(pid);
       if (random.nextInt(3) == 0) {

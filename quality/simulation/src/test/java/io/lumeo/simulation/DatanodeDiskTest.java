@@ -6,9 +6,7 @@ import static io.lumeo.simulation.DatanodeRig.child;
 import static io.lumeo.simulation.DatanodeRig.disk;
 import static io.lumeo.simulation.DatanodeRig.fill;
 import static io.lumeo.simulation.DatanodeRig.first;
-import static io.lumeo.simulation.DatanodeRig.next;
 import static io.lumeo.simulation.DatanodeRig.sync;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -57,7 +55,9 @@ class DatanodeDiskTest {
     assertThat(node.prepare(first(1, 1)).failure()).as("a late repeat").isEqualTo(Code.STALE);
     for (long pid = 3; pid <= 4; pid++) {
       assertThat(node.report(1).state()).isEqualTo(ReplicaState.ABSENT);
-      assertThat(node.status().disks()).map(disk -> disk.failure() != null).containsExactly(true, false);
+      assertThat(node.status().disks())
+          .map(disk -> disk.failure() != null)
+          .containsExactly(true, false);
       assertThat(node.blocks(2)).containsExactly(2);
       node.write(first(pid, 2), 3);
       node.crash();
@@ -65,6 +65,20 @@ class DatanodeDiskTest {
     node.store(1).fail();
     assertThat(node.prepare(first(5, 3)).failure()).isEqualTo(Code.FAILED);
     assertThat(node.prepare(first(6, 3)).failure()).isEqualTo(Code.FAILED);
+  }
+
+  @Test
+  void aDiskThatHangsIsTakenOutAndHoldsNothingUp() {
+    var node = twoDisks(rig);
+    node.write(first(1, 1), 1);
+    rig.pass(Duration.ofSeconds(1));
+    node.hangNextCall();
+    assertThat(node.refusal(fill(1, 1, 2, 0, 2, false))).isEqualTo(Code.UNREACHABLE);
+    assertThat(node.report(1).state()).isEqualTo(ReplicaState.COMPLETE);
+    rig.pass(Duration.ofMinutes(2));
+    assertThat(node.report(1).state()).isEqualTo(ReplicaState.ABSENT);
+    node.write(first(1, 2), 3);
+    rig.await(node.datanode().stop());
   }
 
   @SeededTest
@@ -97,7 +111,8 @@ class DatanodeDiskTest {
   void aDiskOfAnUnknownFormatIsLeftAsItIs() throws IOException {
     var foreign = disk("foreign", false, 1);
     foreign.store().create(1, 0, new byte[] {9});
-    assertThat(rig.node("a", foreign).status().disks().getFirst().failure()).contains("unknown format");
+    assertThat(rig.node("a", foreign).status().disks().getFirst().failure())
+        .contains("unknown format");
     assertThat(foreign.store().headers()).containsOnlyKeys(1L);
   }
 
@@ -142,7 +157,8 @@ class DatanodeDiskTest {
         finished = !node.store(disk).isPowerCut();
         node.crash();
         assertThat(answered).isEqualTo(finished);
-        assertThat(node.blocks(1)).startsWith(answered ? new Integer[] {1, 2, 3} : new Integer[] {1, 2});
+        assertThat(node.blocks(1))
+            .startsWith(answered ? new Integer[] {1, 2, 3} : new Integer[] {1, 2});
         assertThat(node.store(0).headers().size() + node.store(1).headers().size()).isEqualTo(1);
       }
     }
@@ -164,7 +180,8 @@ class DatanodeDiskTest {
     node.write(first(1, 1), 1, 2, 3);
     node.write(child(2, 2, 1), 9);
     node.tell(new Zero(2, 2, 2, BLOCK, BLOCK, true));
-    assertThat(node.status().performance()).isEqualTo(new DatanodeStatus.Tier(8 * EXTENT, 4 * BLOCK, 0, 0));
+    assertThat(node.status().performance())
+        .isEqualTo(new DatanodeStatus.Tier(8 * EXTENT, 4 * BLOCK, 0, 0));
     rig.pass(Duration.ofMinutes(11));
     assertThat(node.store(0).usedBytes()).isZero();
     assertThat(node.store(1).usedBytes()).isEqualTo(4 * BLOCK);
@@ -186,7 +203,8 @@ class DatanodeDiskTest {
     node.write(first(1, 1), 1, 2);
     node.write(new Preparation(2, 1, 0, 0, 0, false, true, Session.FRESH), 3);
     rig.pass(Duration.ofMinutes(11));
-    assertThat(node.status().performance()).isEqualTo(new DatanodeStatus.Tier(8 * EXTENT, 0, BLOCK, EXTENT));
+    assertThat(node.status().performance())
+        .isEqualTo(new DatanodeStatus.Tier(8 * EXTENT, 0, BLOCK, EXTENT));
     node.write(new Preparation(3, 2, 0, 1, 1, false, true, Session.FRESH));
     node.tell(new Provision(3, List.of(1L), true, true));
     rig.pass(Duration.ofSeconds(5));

@@ -18,6 +18,7 @@ import io.lumeo.cluster.protocol.DatanodeRequest.Sync;
 import io.lumeo.cluster.protocol.DatanodeRequest.SyncMode;
 import io.lumeo.cluster.protocol.DatanodeRequest.Write;
 import io.lumeo.cluster.protocol.DatanodeStatus;
+import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.Network;
@@ -30,11 +31,14 @@ import io.lumeo.testing.SimulatedNetwork;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -78,7 +82,8 @@ final class DatanodeRig {
   }
 
   static Datanode.Disk disk(String name, boolean performance, int extents) {
-    return new Datanode.Disk(name, performance, new MemoryExtentStore(GEOMETRY, (long) extents * EXTENT));
+    return new Datanode.Disk(
+        name, performance, new MemoryExtentStore(GEOMETRY, (long) extents * EXTENT));
   }
 
   static Preparation first(long pid, long generation) {
@@ -115,7 +120,9 @@ final class DatanodeRig {
   /// Null if it succeeds.
   @Nullable Code outcome(CompletableFuture<?> future) {
     settle(future);
-    return future.isCompletedExceptionally() ? ClusterException.of(future.exceptionNow()).code() : null;
+    return future.isCompletedExceptionally()
+        ? ClusterException.of(future.exceptionNow()).code()
+        : null;
   }
 
   private void settle(CompletableFuture<?> future) {
@@ -131,6 +138,7 @@ final class DatanodeRig {
     private final List<Datanode.Disk> disks;
     private SimulatedLoop loop;
     private Datanode datanode;
+    private boolean nextCallHangs;
 
     private Node(String name, List<Datanode.Disk> disks) {
       this.name = name;
@@ -149,6 +157,10 @@ final class DatanodeRig {
 
     MemoryExtentStore store(int disk) {
       return (MemoryExtentStore) disks.get(disk).store();
+    }
+
+    void hangNextCall() {
+      nextCallHangs = true;
     }
 
     void kill() {
@@ -189,7 +201,14 @@ final class DatanodeRig {
       long sequence = 0;
       for (int block = 0; block < values.length; block++) {
         if (values[block] != 0) {
-          tell(fill(preparation.pid(), preparation.generation(), ++sequence, block, values[block], true));
+          tell(
+              fill(
+                  preparation.pid(),
+                  preparation.generation(),
+                  ++sequence,
+                  block,
+                  values[block],
+                  true));
         }
       }
     }
@@ -204,7 +223,9 @@ final class DatanodeRig {
     }
 
     byte[] bytes(long pid) {
-      return call(new Read(pid, 1, DatanodeRequest.CLOSED, 0, EXTENT)).bytes().toArray(ValueLayout.JAVA_BYTE);
+      return call(new Read(pid, 1, DatanodeRequest.CLOSED, 0, EXTENT))
+          .bytes()
+          .toArray(ValueLayout.JAVA_BYTE);
     }
 
     /// What each block is filled with, up to the last that is not zero; -1 if it is mixed.
@@ -213,7 +234,7 @@ final class DatanodeRig {
       var values = new ArrayList<Integer>();
       for (int at = 0; at < EXTENT; at += BLOCK) {
         boolean even = Arrays.equals(bytes, at, at + BLOCK - 1, bytes, at + 1, at + BLOCK);
-        values.add(even ? bytes[at] : -1);
+        values.add(even ? (int) bytes[at] : -1);
       }
       while (!values.isEmpty() && values.getLast() == 0) {
         values.removeLast();
@@ -230,12 +251,64 @@ final class DatanodeRig {
     }
 
     private Datanode start() {
-      var settings = new Datanode.Settings(name, name, name, "zone", List.of("master"), GEOMETRY, Timings.STANDARD);
+      var settings =
+          new Datanode.Settings(
+              name, name, name, "zone", List.of("master"), GEOMETRY, Timings.STANDARD);
       var started =
-          new Datanode(loop, network.from(name, new Peer(Peer.Role.DATANODE, name), loop), settings, disks);
+          new Datanode(
+              new HangingLoop(loop),
+              network.from(name, new Peer(Peer.Role.DATANODE, name), loop),
+              settings,
+              disks);
       network.listen(name, loop, started);
       started.start();
       return started;
+    }
+
+    /// A loop on which a call to a disk may never return.
+    private final class HangingLoop implements EventLoop {
+      private final EventLoop real;
+
+      HangingLoop(EventLoop real) {
+        this.real = real;
+      }
+
+      @Override
+      public <T> CompletableFuture<T> blocking(Callable<T> task) {
+        boolean hangs = nextCallHangs;
+        nextCallHangs = false;
+        return hangs ? new CompletableFuture<>() : real.blocking(task);
+      }
+
+      @Override
+      public void execute(Runnable task) {
+        real.execute(task);
+      }
+
+      @Override
+      public long nanos() {
+        return real.nanos();
+      }
+
+      @Override
+      public Instant now() {
+        return real.now();
+      }
+
+      @Override
+      public RandomGenerator random() {
+        return real.random();
+      }
+
+      @Override
+      public Timer schedule(Duration delay, Runnable task) {
+        return real.schedule(delay, task);
+      }
+
+      @Override
+      public void fatal(Throwable bug) {
+        real.fatal(bug);
+      }
     }
   }
 }

@@ -3,12 +3,9 @@ package io.lumeo.simulation;
 import static io.lumeo.simulation.DatanodeRig.BLOCK;
 import static io.lumeo.simulation.DatanodeRig.EXTENT;
 import static io.lumeo.simulation.DatanodeRig.child;
-import static io.lumeo.simulation.DatanodeRig.disk;
 import static io.lumeo.simulation.DatanodeRig.fill;
 import static io.lumeo.simulation.DatanodeRig.first;
 import static io.lumeo.simulation.DatanodeRig.next;
-import static io.lumeo.simulation.DatanodeRig.sync;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -56,14 +53,18 @@ class DatanodeSessionTest {
         changes.add(new Zero(1, 1, sequence, offset, data.length, random.nextBoolean()));
       } else {
         random.nextBytes(data);
-        changes.add(new Write(1, 1, sequence, offset, MemorySegment.ofArray(data), random.nextBoolean()));
+        changes.add(
+            new Write(1, 1, sequence, offset, MemorySegment.ofArray(data), random.nextBoolean()));
       }
       System.arraycopy(data, 0, model, offset, data.length);
     }
     rig.network.setFaultRate(0.1);
     while (!changes.isEmpty()) {
       Collections.shuffle(changes, random);
-      var sent = changes.stream().map(change -> node.send(change).thenRun(() -> changes.remove(change))).toList();
+      var sent =
+          changes.stream()
+              .map(change -> node.send(change).thenRun(() -> changes.remove(change)))
+              .toList();
       sent.forEach(rig::outcome);
     }
     rig.network.setFaultRate(0);
@@ -81,7 +82,8 @@ class DatanodeSessionTest {
     for (int pid = 1; pid <= 2; pid++) {
       node.write(first(pid, 1));
     }
-    for (int sequence = 1; sequence <= 1 + random.nextInt(64) && sequence <= 16; sequence++) {
+    int last = 1 + random.nextInt(16);
+    for (int sequence = 1; sequence <= last; sequence++) {
       for (int pid = 1; pid <= 2; pid++) {
         boolean atOnce = random.nextBoolean();
         var written = node.send(fill(pid, 1, sequence, sequence - 1, 7, atOnce));
@@ -160,8 +162,10 @@ class DatanodeSessionTest {
   @Test
   void whatIsNotHereOrTooOldIsNotReadAsZeroes() {
     node.write(first(1, 1), 1);
-    assertThat(node.refusal(new Read(2, 1, DatanodeRequest.CLOSED, 0, 1))).isEqualTo(Code.NOT_FOUND);
-    assertThat(node.refusal(new Read(1, 2, DatanodeRequest.CLOSED, 0, 1))).isEqualTo(Code.NOT_FOUND);
+    assertThat(node.refusal(new Read(2, 1, DatanodeRequest.CLOSED, 0, 1)))
+        .isEqualTo(Code.NOT_FOUND);
+    assertThat(node.refusal(new Read(1, 2, DatanodeRequest.CLOSED, 0, 1)))
+        .isEqualTo(Code.NOT_FOUND);
     assertThat(node.refusal(fill(2, 1, 1, 0, 1, false))).isEqualTo(Code.NOT_FOUND);
   }
 
@@ -204,7 +208,12 @@ class DatanodeSessionTest {
     node.write(first(1, 1), 1, 2);
     node.tell(new Read(1, 1, 2, 0, 100));
     var counters = node.datanode().counters();
-    assertThat(List.of(counters.replicas(), counters.writtenBytes(), counters.readBytes(), counters.requests()))
+    assertThat(
+            List.of(
+                counters.replicas(),
+                counters.writtenBytes(),
+                counters.readBytes(),
+                counters.requests()))
         .containsExactly(1L, 2L * BLOCK, 100L, 3L);
     assertThat(counters.requestNanos()).isPositive();
   }

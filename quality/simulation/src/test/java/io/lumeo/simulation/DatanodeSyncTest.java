@@ -3,12 +3,10 @@ package io.lumeo.simulation;
 import static io.lumeo.simulation.DatanodeRig.BLOCK;
 import static io.lumeo.simulation.DatanodeRig.EXTENT;
 import static io.lumeo.simulation.DatanodeRig.child;
-import static io.lumeo.simulation.DatanodeRig.disk;
 import static io.lumeo.simulation.DatanodeRig.fill;
 import static io.lumeo.simulation.DatanodeRig.first;
 import static io.lumeo.simulation.DatanodeRig.next;
 import static io.lumeo.simulation.DatanodeRig.sync;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -41,10 +39,12 @@ class DatanodeSyncTest {
   void onlyBlocksThatDifferTravelAndHolesStayHoles() {
     a.write(first(1, 3), 1, 0, 9, 4);
     b.write(first(1, 1), 1, 2, 3);
-    assertThat(b.finish(new Sync(1, 4, 1, SyncMode.FINAL, 3, 0, true, false, List.of("a"), 0))).isEqualTo(2);
+    assertThat(b.finish(new Sync(1, 4, 1, SyncMode.FINAL, 3, 0, true, false, List.of("a"), 0)))
+        .isEqualTo(2);
     b.crash();
     assertThat(b.blocks(1)).containsExactly(1, 0, 9, 4);
-    assertThat(b.report(1)).isEqualTo(new ReplicaReport(1, ReplicaState.COMPLETE, 3, 4, true, 0, 3));
+    assertThat(b.report(1))
+        .isEqualTo(new ReplicaReport(1, ReplicaState.COMPLETE, 3, 4, true, 0, 3, 0, 3));
   }
 
   @Test
@@ -52,7 +52,8 @@ class DatanodeSyncTest {
     a.write(first(1, 1), 1, 2, 3);
     a.write(child(2, 2, 1), 0, 9);
     assertThat(b.finish(sync(1, 3, 1, SyncMode.FINAL, "a"))).isEqualTo(3);
-    assertThat(b.finish(new Sync(2, 4, 1, SyncMode.FINAL, 2, 1, true, false, List.of("a"), 0))).isEqualTo(1);
+    assertThat(b.finish(new Sync(2, 4, 1, SyncMode.FINAL, 2, 1, true, false, List.of("a"), 0)))
+        .isEqualTo(1);
     assertThat(b.blocks(2)).containsExactly(1, 9, 3);
     assertThat(b.store().usedBytes()).isEqualTo(4 * BLOCK);
   }
@@ -61,7 +62,12 @@ class DatanodeSyncTest {
   void sourcesStandInForEachOther() {
     a.write(first(1, 1), 1, 2, 3, 4);
     b.write(first(1, 1), 1, 2, 3, 4);
-    assertThat(a.store().flip(1, 0) && a.store().flip(1, 1) && b.store().flip(1, 2) && b.store().flip(1, 3)).isTrue();
+    assertThat(
+            a.store().flip(1, 0)
+                && a.store().flip(1, 1)
+                && b.store().flip(1, 2)
+                && b.store().flip(1, 3))
+        .isTrue();
     assertThat(c.finish(sync(1, 2, 1, SyncMode.FINAL, "gone", "a", "b", "gone too"))).isEqualTo(4);
     assertThat(c.blocks(1)).containsExactly(1, 2, 3, 4);
   }
@@ -172,10 +178,12 @@ class DatanodeSyncTest {
     a.write(first(2, 1), full);
     long began = rig.clock.nanos();
     var orders = List.of(slow(1, SyncMode.FINAL, 8), slow(2, SyncMode.FINAL, 8));
-    while (!orders.stream().map(b::send).toList().stream().allMatch(asked -> rig.await(asked).done())) {
+    while (!orders.stream().map(b::send).toList().stream()
+        .allMatch(asked -> rig.await(asked).done())) {
       assertThat(rig.clock.nanos() - began).isLessThan(Duration.ofSeconds(5).toNanos());
     }
-    assertThat(Duration.ofNanos(rig.clock.nanos() - began)).isBetween(Duration.ofMillis(3700), Duration.ofMillis(4500));
+    assertThat(Duration.ofNanos(rig.clock.nanos() - began))
+        .isBetween(Duration.ofMillis(3700), Duration.ofMillis(4500));
     assertThat(b.datanode().counters().syncedBytes()).isEqualTo(2 * EXTENT);
   }
 
@@ -205,7 +213,10 @@ class DatanodeSyncTest {
     c.write(first(1, 1), 3);
     assertThat(a.store().flip(1, 1)).isTrue();
     var nodes = List.of(a, b, c);
-    nodes.stream().map(node -> node.send(sync(1, 2, 1, SyncMode.RECONCILE, "a", "b", "c"))).toList().forEach(rig::await);
+    nodes.stream()
+        .map(node -> node.send(sync(1, 2, 1, SyncMode.RECONCILE, "a", "b", "c")))
+        .toList()
+        .forEach(rig::await);
     for (var node : nodes) {
       node.crash();
       assertThat(node.blocks(1)).containsExactly(1, 2);

@@ -11,6 +11,7 @@ import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.store.ExtentStore;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -30,13 +31,19 @@ final class ActiveDisk {
 
   private static final System.Logger LOG = System.getLogger(ActiveDisk.class.getName());
 
+  /// A call may take so many heartbeats. They are counted, not timed: a paused process has none.
+  private static final int PATIENCE_BEATS = 240;
+
   private final EventLoop loop;
   private final Datanode.Disk disk;
   private final Turns readers;
   private final Turns writers;
   private final Consumer<ActiveDisk> onFailure;
   private final CompletableFuture<Done> quiet = new CompletableFuture<>();
-  private int calls;
+  private final TreeMap<Long, CompletableFuture<?>> calls = new TreeMap<>();
+  private long callCount;
+  private long oldestCall;
+  private int stalledBeats;
   private boolean stopping;
   private @Nullable String failure;
 
@@ -156,6 +163,19 @@ final class ActiveDisk {
         _ -> works() ? loop.blocking(() -> flushed(disk.store())) : Steps.done());
   }
 
+  /// Takes the disk out if a call hangs, and fails all that wait for it. Called at each heartbeat.
+  void watch() {
+    long oldest = calls.isEmpty() ? 0 : calls.firstKey();
+    stalledBeats = oldest != 0 && oldest == oldestCall ? stalledBeats + 1 : 0;
+    oldestCall = oldest;
+    if (stalledBeats > PATIENCE_BEATS) {
+      takeOut("it does not answer");
+      while (!calls.isEmpty()) {
+        calls.pollFirstEntry().getValue().completeExceptionally(takenOut());
+      }
+    }
+  }
+
   void takeOut(String why) {
     if (failure == null) {
       failure = why;
@@ -202,14 +222,15 @@ final class ActiveDisk {
     } else if (stopping) {
       throw Datanode.stopping();
     }
-    calls++;
-    var ran =
-        loop.blocking(() -> call.on(disk.store()))
-            .whenComplete((_, _) -> {
-              calls--;
-              noteQuiet();
-            });
+    long number = ++callCount;
+    var ran = new CompletableFuture<T>();
+    calls.put(number, ran);
+    loop.when(
+        loop.blocking(() -> call.on(disk.store())).whenComplete((_, _) -> calls.remove(number)),
+        ran::complete,
+        ran::completeExceptionally);
     return Steps.recover(ran, this::failed)
+        .whenComplete((_, _) -> noteQuiet())
         .thenCompose(value -> works() ? completedFuture(value) : failedFuture(takenOut()));
   }
 
@@ -221,7 +242,7 @@ final class ActiveDisk {
   }
 
   private void noteQuiet() {
-    if (stopping && calls == 0) {
+    if (stopping && calls.isEmpty()) {
       quiet.complete(Done.DONE);
     }
   }

@@ -34,6 +34,8 @@ import io.lumeo.cluster.protocol.Service;
 import io.lumeo.cluster.protocol.Timings;
 import io.lumeo.cluster.store.ExtentStore;
 import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
@@ -43,7 +45,8 @@ import java.util.concurrent.atomic.LongAdder;
 /// It lives on its [EventLoop], and calls the stores beside it. Unless a method says otherwise it
 /// is for use on that loop.
 public final class Datanode implements Service {
-  private static final Duration SCRUB_PERIOD = Duration.ofDays(1);
+  /// The scrub begins within an hour of this local time, so that not all datanodes do at once.
+  private static final LocalTime NIGHT = LocalTime.of(2, 0);
 
   /// Who a datanode is, and where its masters are.
   ///
@@ -147,7 +150,8 @@ public final class Datanode implements Service {
         new Decisions(
             table, mover, new WriteSession.Context(loop, table, mover, scrubber, patience));
     var limit = new RateLimit(loop);
-    syncs = new Syncs(new SyncRound.Context(loop, network, settings, table, mover, limit, syncedBytes));
+    syncs =
+        new Syncs(new SyncRound.Context(loop, network, settings, table, mover, limit, syncedBytes));
     tiering = new Tiering(loop, geometry, table, placement, mover, scrubber);
     reporter = new Reporter(loop, network, settings, table, placement);
   }
@@ -157,6 +161,8 @@ public final class Datanode implements Service {
   public void start() {
     loop.execute(() -> {
       reporter.reincarnate();
+      var heartbeat = settings.timings().heartbeat();
+      every(heartbeat, heartbeat, () -> table.disks().forEach(ActiveDisk::watch));
       loop.when(Inventory.load(table, settings.geometry()), _ -> serve(), loop::fatal);
     });
   }
@@ -228,8 +234,11 @@ public final class Datanode implements Service {
       every(heartbeat, heartbeat, tiering::step);
     }
     every(ReplicaTable.MEMORY, ReplicaTable.MEMORY.dividedBy(10), table::forget);
-    // At an hour of its own, so that the datanodes do not all read at once.
-    every(Duration.ofHours(1 + loop.random().nextInt(24)), SCRUB_PERIOD, scrubber::startDaily);
+    var day = Duration.ofDays(1);
+    var now = LocalTime.ofInstant(loop.now(), ZoneId.systemDefault());
+    long untilNight = Math.floorMod(NIGHT.toSecondOfDay() - now.toSecondOfDay(), day.toSeconds());
+    every(
+        Duration.ofSeconds(untilNight + loop.random().nextInt(3600)), day, scrubber::startNightly);
     loaded.complete(Done.DONE);
   }
 

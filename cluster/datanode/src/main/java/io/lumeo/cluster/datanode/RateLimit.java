@@ -13,7 +13,6 @@ final class RateLimit {
   private final EventLoop loop;
   private long bytesPerSecond;
   private long paidUntilNanos;
-  
 
   RateLimit(EventLoop loop) {
     this.loop = loop;
@@ -30,7 +29,7 @@ final class RateLimit {
 
   /// Completes when these bytes, and all before, have had their time.
   CompletableFuture<Done> take(long bytes) {
-    
+
     if (bytesPerSecond <= 0) {
       return Steps.done();
     }
@@ -45,6 +44,4 @@ final class RateLimit {
     loop.schedule(Duration.ofNanos(wait), () -> paid.complete(Done.DONE));
     return paid;
   }
-
-  
 }

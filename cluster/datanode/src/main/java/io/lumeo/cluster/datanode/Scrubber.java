@@ -18,13 +18,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// Proves checksums: of all blocks once a day and on request, and of those that a read has stumbled
+/// Proves checksums: of all blocks each night and on request, and of those that a read has stumbled
 /// over. A damaged replica says so in its report, and the masters have it mended.
 final class Scrubber {
   private static final System.Logger LOG = System.getLogger(Scrubber.class.getName());
 
-  /// The pace of the daily scrub: 5 TiB a day. One that is asked for goes as fast as it can.
-  private static final long DAILY_BYTES_PER_SECOND = 64 << 20;
+  /// The pace of the nightly scrub: 5 TiB a day. One that is asked for goes as fast as it can.
+  private static final long NIGHTLY_BYTES_PER_SECOND = 64 << 20;
 
   private final EventLoop loop;
   private final Geometry geometry;
@@ -50,9 +50,9 @@ final class Scrubber {
     return new ScrubProgress(running, checkedBytes, damagedBlocks, lastFinished);
   }
 
-  void startDaily() {
+  void startNightly() {
     if (!running) {
-      limit.set(DAILY_BYTES_PER_SECOND);
+      limit.set(NIGHTLY_BYTES_PER_SECOND);
       start();
     }
   }

@@ -51,7 +51,7 @@ final class SyncRound {
   private BitSet mappedThere = new BitSet();
   private CompletableFuture<SyncProgress> answer = new CompletableFuture<>();
   private boolean asked;
-private boolean limited;
+  private boolean limited;
   private long askedNanos;
   private long copiedBytes;
   private long remainingBytes;
@@ -67,7 +67,8 @@ private boolean limited;
       Datanode.Settings settings,
       ReplicaTable table,
       Mover mover,
-      RateLimit limit, LongAdder copiedBytes) {}
+      RateLimit limit,
+      LongAdder copiedBytes) {}
 
   SyncRound(Context context, LocalReplica replica, Sync order) {
     this.context = context;
@@ -100,9 +101,9 @@ private boolean limited;
   CompletableFuture<SyncProgress> ask(Sync again) {
     askedNanos = context.loop().nanos();
     limited = again.bytesPerSecond() > 0;
-if (limited) {
-context.limit().set(again.bytesPerSecond());
-}
+    if (limited) {
+      context.limit().set(again.bytesPerSecond());
+    }
     var next = answer;
     if (ended) {
       tell();
@@ -305,7 +306,7 @@ context.limit().set(again.bytesPerSecond());
     }
     copiedBytes += blockBytes;
     context.copiedBytes().add(blockBytes);
-var paid = limited ? context.limit().take(blockBytes) : Steps.done();
+    var paid = limited ? context.limit().take(blockBytes) : Steps.done();
     return change(block, store -> store.write(replica.pid, offset(block), bytes))
         .thenCompose(_ -> paid);
   }
