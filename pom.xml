@@ -46,6 +46,7 @@
     <module>cluster/gateway</module>
     <module>cluster/network</module>
     <module>cluster/consensus</module>
+    <module>cluster/node</module>
     <module>cluster/driver</module>
     <module>access/accounts</module>
     <module>access/oidc</module>
@@ -228,6 +229,21 @@
         <groupId>org.jdbi</groupId>
         <artifactId>jdbi3-core</artifactId>
         <version>${jdbi.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.ratis</groupId>
+        <artifactId>ratis-server</artifactId>
+        <version>${ratis.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.ratis</groupId>
+        <artifactId>ratis-grpc</artifactId>
+        <version>${ratis.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.ratis</groupId>
+        <artifactId>ratis-metrics-default</artifactId>
+        <version>${ratis.version}</version>
       </dependency>
       <dependency>
         <groupId>org.eclipse.angus</groupId>
@@ -432,6 +448,11 @@
       <dependency>
         <groupId>io.lumeo</groupId>
         <artifactId>consensus</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>node</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -29,6 +29,14 @@
       <artifactId>nbd</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>node</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>consensus</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>

@@ -1,0 +1,151 @@
+package io.lumeo.cluster.consensus;
+
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftGroupMemberId;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.statemachine.StateMachineStorage;
+import org.apache.ratis.statemachine.TransactionContext;
+import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.apache.ratis.util.LifeCycle;
+import org.jspecify.annotations.Nullable;
+
+/// The state machine as Ratis wants it: passes entries and snapshots to the event loop, in the
+/// order of the log.
+final class LoopStateMachine extends BaseStateMachine {
+  /// What happens to the log.
+  interface Listener {
+    /// On the loop: an entry was applied. One without a command has the result `Done`.
+    void applied(ClientId client, long callId, Object result, int sizeBytes);
+
+    void leaderChanged(String leader);
+
+    /// The server has shut down.
+    void stopped();
+  }
+
+  private final EventLoop loop;
+  private final ReplicatedLog.StateMachine state;
+  private final Listener listener;
+  private final Snapshots snapshots = new Snapshots();
+
+  LoopStateMachine(EventLoop loop, ReplicatedLog.StateMachine state, Listener listener) {
+    this.loop = loop;
+    this.state = state;
+    this.listener = listener;
+  }
+
+  @Override
+  public void initialize(RaftServer server, RaftGroupId group, RaftStorage storage)
+      throws IOException {
+    super.initialize(server, group, storage);
+    snapshots.init(storage);
+    reinitialize();
+  }
+
+  @Override
+  public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
+    var entry = transaction.getLogEntry();
+    var applied = new CompletableFuture<Message>();
+    loop.execute(() -> {
+      var data = entry.getStateMachineLogEntry();
+      var command = data.getLogData();
+      var result = command.isEmpty() ? Done.DONE : state.apply(command.toByteArray());
+      updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
+      listener.applied(
+          ClientId.valueOf(data.getClientId()), data.getCallId(), result, entry.getSerializedSize());
+      applied.complete(Message.EMPTY);
+    });
+    return applied;
+  }
+
+  /// The entries of Ratis itself queue behind the commands before them.
+  @Override
+  public void notifyTermIndexUpdated(long term, long index) {
+    loop.execute(() -> updateLastAppliedTermIndex(term, index));
+  }
+
+  /// The loop only writes to the page cache; the wait for the disk is on the caller's thread.
+  @Override
+  public long takeSnapshot() throws IOException {
+    TermIndex last;
+    try (var out = new BufferedOutputStream(Files.newOutputStream(snapshots.draft()), 1 << 16)) {
+      last =
+          onLoop(() -> {
+            state.save(out);
+            return getLastAppliedTermIndex();
+          });
+    }
+    snapshots.publish(last);
+    return last.getIndex();
+  }
+
+  /// Called, perhaps more than once, before the leader's snapshot is installed.
+  @Override
+  public synchronized void pause() {
+    if (getLifeCycleState() == LifeCycle.State.RUNNING) {
+      getLifeCycle().transition(LifeCycle.State.PAUSING);
+      getLifeCycle().transition(LifeCycle.State.PAUSED);
+    }
+  }
+
+  @Override
+  public synchronized void reinitialize() throws IOException {
+    var latest = snapshots.verifiedLatest();
+    if (latest.isPresent()) {
+      var file = latest.get().getFile().getPath();
+      try (var in = new BufferedInputStream(Files.newInputStream(file), 1 << 16)) {
+        var _ =
+            onLoop(() -> {
+              state.load(in);
+              setLastAppliedTermIndex(latest.get().getTermIndex());
+              return Done.DONE;
+            });
+      }
+    }
+    getLifeCycle().transition(LifeCycle.State.STARTING);
+    getLifeCycle().transition(LifeCycle.State.RUNNING);
+  }
+
+  @Override
+  public StateMachineStorage getStateMachineStorage() {
+    return snapshots;
+  }
+
+  @Override
+  public void notifyLeaderChanged(RaftGroupMemberId self, RaftPeerId leader) {
+    listener.leaderChanged(leader.toString());
+  }
+
+  /// Ratis refuses all writes from here on. Only a new start opens the log again.
+  @Override
+  public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
+    loop.fatal(new IOException("the Raft log cannot be written: " + cause.getMessage(), cause));
+  }
+
+  @Override
+  public void close() {
+    listener.stopped();
+  }
+
+  private <T> T onLoop(Callable<T> work) throws IOException {
+    var task = new FutureTask<>(work);
+    loop.execute(task);
+    try {
+      return task.get();
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof IOException failure) {
+        throw failure;
+      }
+      throw new IllegalStateException("the state machine has failed", e);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while waiting for the event loop");
+    }
+  }
+}

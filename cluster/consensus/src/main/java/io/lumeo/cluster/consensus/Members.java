@@ -1,0 +1,49 @@
+package io.lumeo.cluster.consensus;
+
+import io.lumeo.cluster.protocol.ReplicatedLog.Member;
+import io.lumeo.storage.Json;
+import java.util.List;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.util.AtomicFileOutputStream;
+
+/// Converts members to and from the peers of Ratis, and stores the first ones of a cluster.
+final class Members {
+  /// Lies beside the log and is lost with it: a master that has forgotten its votes must not take
+  /// itself for a member.
+  private static final String INITIAL = "initial-members.json";
+
+  private Members() {}
+
+  static void writeInitial(Path folder, List<Member> members) throws IOException {
+    Files.createDirectories(folder);
+    try (var out = new AtomicFileOutputStream(folder.resolve(INITIAL).toFile())) {
+      out.write(Json.write(Records.toTree(members)));
+    }
+  }
+
+  /// Empty for a master that joins later. Any configuration in the log supersedes them.
+  static List<Member> readInitial(Path folder) throws IOException {
+    var file = folder.resolve(INITIAL);
+    return Files.exists(file)
+        ? Records.listFromTree(Json.read(file.toString(), Files.readAllBytes(file)), Member.class)
+        : List.of();
+  }
+
+  static List<RaftPeer> toPeers(List<Member> members) {
+    return members.stream()
+        .map(member ->
+            RaftPeer.newBuilder()
+                .setId(member.node())
+                .setAddress(member.raftAddress())
+                .setClientAddress(member.address())
+                .build())
+        .toList();
+  }
+
+  static List<Member> fromPeers(Collection<RaftPeer> peers) {
+    return peers.stream()
+        .map(peer -> new Member(peer.getId().toString(), peer.getClientAddress(), peer.getAddress()))
+        .sorted(Comparator.comparing(Member::node))
+        .toList();
+  }
+}

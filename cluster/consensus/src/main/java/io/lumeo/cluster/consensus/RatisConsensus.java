@@ -1,0 +1,19 @@
+package io.lumeo.cluster.consensus;
+
+/// Provides [RatisLog] as a service.
+public final class RatisConsensus implements Consensus {
+  /// Made by the service loader.
+  public RatisConsensus() {}
+
+  @Override
+  public void bootstrap(Path folder, List<ReplicatedLog.Member> members) throws IOException {
+    Members.writeInitial(folder, members);
+  }
+
+  @Override
+  public Log open(
+      EventLoop loop, Credentials credentials, Settings settings, ReplicatedLog.StateMachine state)
+      throws IOException {
+    return RatisLog.open(loop, credentials, settings, state);
+  }
+}

@@ -1,0 +1,341 @@
+package io.lumeo.cluster.consensus;
+
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import java.lang.System.Logger.Level;
+import java.util.List;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftClientRequest;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.SetConfigurationRequest;
+import org.apache.ratis.protocol.SnapshotManagementRequest;
+import org.apache.ratis.protocol.TransferLeadershipRequest;
+import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
+import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+import org.apache.ratis.util.ExitUtils;
+import org.jspecify.annotations.Nullable;
+
+/// The masters' replicated log on an Apache Ratis server in this process. For use on the event
+/// loop, except for opening and closing.
+final class RatisLog implements Consensus.Log {
+  private static final System.Logger LOG = System.getLogger(RatisLog.class.getName());
+  private static final byte[] NO_COMMAND = {};
+  private static final Duration SNAPSHOT_TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(3);
+
+  /// A member is silent after this many election timeouts.
+  private static final int SILENT_TIMEOUTS = 4;
+
+  static {
+    ExitUtils.disableSystemExit(); // or Ratis ends the process when its port is taken
+  }
+
+  private final EventLoop loop;
+  private final Consensus.Settings settings;
+  private final RaftPeerId self;
+  private final RaftGroupId group;
+  private final ClientId client = ClientId.randomId();
+  private final AtomicLong callIds = new AtomicLong();
+  private final LoopStateMachine machine;
+  private final RaftServer server;
+  private final RaftServer.Division division;
+  private volatile boolean running;
+
+  private final Map<Long, CompletableFuture<Object>> proposals = new HashMap<>();
+  private final List<CompletableFuture<Done>> unconfirmed = new ArrayList<>();
+  private boolean confirming;
+  private long bytesSinceSnapshot;
+
+  private RatisLog(
+      EventLoop loop, Credentials credentials, Consensus.Settings settings, StateMachine state)
+      throws IOException {
+    this.loop = loop;
+    this.settings = settings;
+    self = RaftPeerId.valueOf(credentials.peer().id());
+    group = RaftGroupId.valueOf(UUID.fromString(credentials.clusterUuid()));
+    machine = new LoopStateMachine(loop, state, new Events());
+    server =
+        RaftServer.newBuilder()
+            .setServerId(self)
+            .setGroup(
+                RaftGroup.valueOf(group, Members.toPeers(Members.readInitial(settings.folder()))))
+            .setStateMachine(machine)
+            .setProperties(RatisSettings.properties(settings))
+            .setParameters(RatisSettings.tls(credentials))
+            .setOption(RaftStorage.StartupOption.RECOVER)
+            .build();
+    division = server.getDivision(group);
+  }
+
+  /// See [Consensus#open].
+  static RatisLog open(
+      EventLoop loop, Credentials credentials, Consensus.Settings settings, StateMachine state)
+      throws IOException {
+    Files.createDirectories(settings.folder());
+    var log = new RatisLog(loop, credentials, settings, state);
+    try {
+      log.server.start();
+    } catch (IOException | RuntimeException e) {
+      log.server.close();
+      throw cannotStart(settings, e);
+    }
+    log.running = true;
+    return log;
+  }
+
+  @Override
+  public CompletableFuture<Object> propose(byte[] command) {
+    if (command.length > MAX_COMMAND_BYTES) {
+      throw new IllegalArgumentException(
+          "a command of %d bytes is larger than %d".formatted(command.length, MAX_COMMAND_BYTES));
+    }
+    long callId = callIds.incrementAndGet();
+    var result = new CompletableFuture<Object>();
+    proposals.put(callId, result);
+    // Success is told when the entry is applied.
+    var _ =
+        submit(callId, command)
+            .whenCompleteAsync(
+                (reply, thrown) -> {
+                  if (proposals.remove(callId) != null) {
+                    result.completeExceptionally(notLeader(thrown == null ? reply.getException() : thrown));
+                  }
+                },
+                loop);
+    return result;
+  }
+
+  /// Commits an empty entry; all who ask while one is under way share the next. The linearizable
+  /// reads of Ratis would not do: they skip the round of heartbeats if one has succeeded before at
+  /// the same commit index, so an idle leader that is cut off would go on confirming.
+  @Override
+  public CompletableFuture<Done> confirmLeadership() {
+    var result = new CompletableFuture<Done>();
+    unconfirmed.add(result);
+    confirmWaiting();
+    return result;
+  }
+
+  @Override
+  public long leadingTerm() {
+    // In this order: the term can only have risen since the role was read.
+    boolean leads = running && division.getInfo().isLeaderReady();
+    long term = division.getInfo().getCurrentTerm();
+    return leads && machine.getLastAppliedTermIndex().getTerm() == term ? term : 0;
+  }
+
+  @Override
+  public Status status() {
+    var info = division.getInfo();
+    var leader = info.getLeaderId();
+    return new Status(
+        self.toString(),
+        leader == null ? null : leader.toString(),
+        info.getCurrentTerm(),
+        Math.max(0, machine.getLastAppliedTermIndex().getIndex()),
+        members(),
+        silent());
+  }
+
+  @Override
+  public CompletableFuture<Done> reconfigure(List<Member> members) {
+    var request =
+        new SetConfigurationRequest(
+            client, self, group, callIds.incrementAndGet(), Members.toPeers(members));
+    return loop.blocking(() -> {
+      try {
+        var reply = server.setConfiguration(request);
+        if (reply.isSuccess()) {
+          return Done.DONE;
+        }
+        throw reply.getException();
+      } catch (ReconfigurationInProgressException _) {
+        throw new ClusterException(
+            Code.BUSY, "another change of the masters is under way; try again when it has ended");
+      } catch (ReconfigurationTimeoutException _) {
+        throw new ClusterException(
+            Code.REFUSED,
+            "the new master has not caught up with the leader; see that it runs, and that its Raft port can be reached");
+      } catch (IOException e) {
+        throw notLeader(e);
+      }
+    });
+  }
+
+  @Override
+  public void close() throws IOException {
+    running = false;
+    try (server) {
+      handOver();
+    }
+  }
+
+  private CompletableFuture<RaftClientReply> submit(long callId, byte[] command) {
+    try {
+      return server.submitClientRequestAsync(
+          RaftClientRequest.newBuilder()
+              .setClientId(client)
+              .setServerId(self)
+              .setGroupId(group)
+              .setCallId(callId)
+              .setMessage(Message.valueOf(UnsafeByteOperations.unsafeWrap(command)))
+              .setType(RaftClientRequest.writeRequestType())
+              .build());
+    } catch (IOException | RejectedExecutionException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private void confirmWaiting() {
+    if (confirming || unconfirmed.isEmpty()) {
+      return;
+    }
+    confirming = true;
+    var batch = List.copyOf(unconfirmed);
+    unconfirmed.clear();
+    loop.when(
+        propose(NO_COMMAND),
+        _ -> confirmed(batch, waiter -> waiter.complete(Done.DONE)),
+        failure -> confirmed(batch, waiter -> waiter.completeExceptionally(failure)));
+  }
+
+  private void confirmed(
+      List<CompletableFuture<Done>> batch, Consumer<CompletableFuture<Done>> answer) {
+    confirming = false;
+    batch.forEach(answer);
+    confirmWaiting();
+  }
+
+  private List<Member> members() {
+    return Members.fromPeers(division.getRaftConf().getCurrentPeers());
+  }
+
+  private List<String> silent() {
+    if (!division.getInfo().isLeader()) {
+      return List.of();
+    }
+    long limitMillis = SILENT_TIMEOUTS * settings.electionTimeout().toMillis();
+    return division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+        .filter(follower -> follower.getLastRpcElapsedTimeMs() > limitMillis)
+        .map(follower -> follower.getId().getId().toStringUtf8())
+        .sorted()
+        .toList();
+  }
+
+  private ClusterException notLeader(@Nullable Throwable why) {
+    LOG.log(Level.DEBUG, "Ratis has refused a request", why);
+    var leader = division.getInfo().getLeaderId();
+    var peer = leader == null || leader.equals(self) ? null : division.getRaftConf().getPeer(leader);
+    return peer == null
+        ? new ClusterException(
+            Code.NOT_LEADER,
+            "%s does not lead and knows of no leader; see that most masters run".formatted(self))
+        : new ClusterException(
+            Code.NOT_LEADER,
+            "%s does not lead; %s does".formatted(self, leader),
+            peer.getClientAddress());
+  }
+
+  /// Spares the others an election timeout. If it fails, they elect a leader all the same.
+  private void handOver() {
+    if (!division.getInfo().isLeader()) {
+      return;
+    }
+    var successor =
+        division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+            .filter(each -> each.getLastRpcElapsedTimeMs() < settings.electionTimeout().toMillis())
+            .min(Comparator.comparingLong(each -> each.getLastRpcElapsedTimeMs()))
+            .map(follower -> RaftPeerId.valueOf(follower.getId().getId()));
+    if (successor.isEmpty()) {
+      return;
+    }
+    try {
+      var reply =
+          server.transferLeadership(
+              new TransferLeadershipRequest(
+                  client,
+                  self,
+                  group,
+                  callIds.incrementAndGet(),
+                  successor.get(),
+                  HANDOVER_TIMEOUT.toMillis()));
+      if (!reply.isSuccess()) {
+        throw reply.getException();
+      }
+      LOG.log(Level.INFO, "leadership is handed over to {0}", successor.get());
+    } catch (IOException e) {
+      LOG.log(Level.INFO, "leadership could not be handed over: {0}", e.getMessage());
+    }
+  }
+
+  private void snapshotIfDue() {
+    if (!running || bytesSinceSnapshot < settings.maxLogBytes() / 4) {
+      return;
+    }
+    bytesSinceSnapshot = 0;
+    var request =
+        SnapshotManagementRequest.newCreate(
+            client, self, group, callIds.incrementAndGet(), SNAPSHOT_TIMEOUT.toMillis());
+    loop.when(
+        loop.blocking(() -> server.snapshotManagement(request)),
+        _ -> {},
+        failure -> LOG.log(Level.WARNING, "no snapshot was taken: {0}", failure.getMessage()));
+  }
+
+  private static IOException cannotStart(Consensus.Settings settings, Exception failure) {
+    Throwable cause = failure;
+    while (!(cause instanceof StorageException) && cause.getCause() != null) {
+      cause = cause.getCause();
+    }
+    return cause instanceof StorageException known
+        ? known
+        : new IOException(
+            "Raft cannot start in %s on port %d: %s"
+                .formatted(settings.folder(), settings.listen().getPort(), cause.getMessage()),
+            failure);
+  }
+
+  private final class Events implements LoopStateMachine.Listener {
+    @Override
+    public void applied(ClientId proposer, long callId, Object result, int sizeBytes) {
+      var proposal = proposer.equals(client) ? proposals.remove(callId) : null;
+      if (proposal != null) {
+        proposal.complete(result);
+      }
+      bytesSinceSnapshot += sizeBytes;
+      snapshotIfDue();
+    }
+
+    /// Operators search the log for the Chinese words too.
+    @Override
+    public void leaderChanged(String leader) {
+      LOG.log(
+          Level.INFO,
+          leader.equals(self.toString())
+              ? "won the election: {0} is the leader in term {1}"
+              : "heartbeat from the leader {0} in term {1} (收到心跳)",
+          leader,
+          Long.toString(division.getInfo().getCurrentTerm()));
+    }
+
+    /// Ratis shuts down by itself when it learns, as a candidate or leader, that it is no member.
+    @Override
+    public void stopped() {
+      if (!running) {
+        return;
+      }
+      running = false;
+      if (division.getInfo().isCandidate() || division.getRaftConf().getPeer(self) == null) {
+        LOG.log(Level.WARNING, "{0} was removed from the masters; it can be stopped", self);
+      } else {
+        loop.fatal(new IllegalStateException("the Raft server has shut down"));
+      }
+    }
+  }
+}

@@ -1,0 +1,98 @@
+package io.lumeo.cluster.consensus;
+
+import java.util.List;
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.grpc.GrpcTlsConfig;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.RaftServerConfigKeys.Log;
+import org.apache.ratis.server.RaftServerConfigKeys.Rpc;
+import org.apache.ratis.server.RaftServerConfigKeys.Snapshot;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
+import org.apache.ratis.util.SizeInBytes;
+import org.apache.ratis.util.TimeDuration;
+
+/// Where the defaults of Ratis do not suit a master, and why.
+final class RatisSettings {
+  /// The most that one message to a follower carries.
+  private static final int BATCH_BYTES = 4 * ReplicatedLog.MAX_COMMAND_BYTES;
+
+  /// Bounds the time of a restart when entries are small.
+  private static final int MAX_ENTRIES_BETWEEN_SNAPSHOTS = 20_000;
+
+  private RatisSettings() {}
+
+  static RaftProperties properties(Consensus.Settings settings) {
+    var properties = new RaftProperties();
+    RaftServerConfigKeys.setStorageDir(properties, List.of(settings.folder().toFile()));
+    transport(properties, settings.listen());
+    elections(properties, settings.electionTimeout());
+    log(properties, settings.maxLogBytes());
+    return properties;
+  }
+
+  /// Both sides show a certificate, and accept only a master's.
+  static Parameters tls(Credentials credentials) {
+    var parameters = new Parameters();
+    GrpcConfigKeys.TLS.setConf(
+        parameters,
+        GrpcTlsConfig.newBuilder()
+            .setKeyManager(credentials.keyManager())
+            .setTrustManager(credentials.trustManager(Peer.Role.MASTER))
+            .setMutualTls(true)
+            .setSslProvider(SslProvider.JDK) // the other unpacks a native library at each start
+            .setProtocols("TLSv1.3")
+            .build());
+    return parameters;
+  }
+
+  private static void transport(RaftProperties properties, InetSocketAddress listen) {
+    GrpcConfigKeys.Server.setHost(properties, listen.getAddress().getHostAddress());
+    GrpcConfigKeys.Server.setPort(properties, listen.getPort());
+    // Batches are too small to hold up a heartbeat, and a second channel costs a handshake.
+    GrpcConfigKeys.Server.setHeartbeatChannel(properties, false);
+    RaftServerConfigKeys.ThreadPool.setClientCached(properties, false);
+    RaftServerConfigKeys.ThreadPool.setClientSize(properties, 1);
+    // No request is ever sent twice.
+    RaftServerConfigKeys.RetryCache.setExpiryTime(properties, time(Duration.ofSeconds(5)));
+    // By default a follower that comes back waits up to 5 s for the leader.
+    Log.Appender.setRetryPolicy(properties, "10ms,5, 250ms," + Integer.MAX_VALUE / 2);
+    RaftServerConfigKeys.setStagingTimeout(properties, time(Duration.ofSeconds(30)));
+  }
+
+  private static void elections(RaftProperties properties, Duration timeout) {
+    Rpc.setTimeoutMin(properties, time(timeout));
+    Rpc.setTimeoutMax(properties, time(timeout.multipliedBy(2)));
+    // By default a leader that lost its majority stays out of elections for 10 s,
+    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
+        properties, time(timeout.multipliedBy(4)));
+    // and a process that was paused for a minute shuts its server down for good.
+    RaftServerConfigKeys.setCloseThreshold(properties, time(Duration.ofDays(3650)));
+  }
+
+  private static void log(RaftProperties properties, long maxBytes) {
+    long segmentBytes = Math.max(maxBytes / 8, BATCH_BYTES);
+    Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(segmentBytes));
+    Log.setPreallocatedSize(properties, SizeInBytes.valueOf(BATCH_BYTES));
+    Log.setSegmentCacheNumMax(properties, 2);
+    Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf(2 * segmentBytes));
+    Log.setWriteBufferSize(properties, SizeInBytes.valueOf(2L * BATCH_BYTES));
+    Log.Appender.setBufferByteLimit(properties, SizeInBytes.valueOf(BATCH_BYTES));
+    Log.Appender.setSnapshotChunkSizeMax(properties, SizeInBytes.valueOf(4L * BATCH_BYTES));
+
+    // A follower that is away must not keep the log growing; one that is a little behind needs no
+    // snapshot.
+    Log.setPurgeUptoSnapshotIndex(properties, true);
+    Log.setPurgeGap(properties, 1);
+    Log.setPurgePreservationLogNum(properties, maxBytes / 4 / ReplicatedLog.MAX_COMMAND_BYTES);
+    Snapshot.setAutoTriggerEnabled(properties, true);
+    Snapshot.setAutoTriggerThreshold(properties, MAX_ENTRIES_BETWEEN_SNAPSHOTS);
+    Snapshot.setCreationGap(properties, 1);
+    Snapshot.setRetentionFileNum(properties, 2);
+  }
+
+  private static TimeDuration time(Duration duration) {
+    return TimeDuration.valueOf(duration.toMillis(), TimeUnit.MILLISECONDS);
+  }
+}

@@ -1,0 +1,49 @@
+package io.lumeo.cluster.consensus;
+
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.storage.FileInfo;
+import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
+import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
+import org.apache.ratis.util.MD5FileUtil;
+
+/// The snapshot files of a master, each with the digest that Ratis checks when it sends one.
+final class Snapshots extends SimpleStateMachineStorage {
+  /// Where a snapshot is written before it is published.
+  Path draft() {
+    return getSnapshotFile(0, 0).toPath().resolveSibling("draft");
+  }
+
+  /// Makes the draft durable, and then the latest snapshot.
+  void publish(TermIndex last) throws IOException {
+    var file = getSnapshotFile(last.getTerm(), last.getIndex());
+    force(draft());
+    var digest = MD5FileUtil.computeMd5ForFile(draft().toFile());
+    MD5FileUtil.saveMD5File(file, digest);
+    Files.move(draft(), file.toPath(), StandardCopyOption.ATOMIC_MOVE);
+    force(file.getParentFile().toPath());
+    updateLatestSnapshot(new SingleFileSnapshotInfo(new FileInfo(file.toPath(), digest), last));
+  }
+
+  /// The latest snapshot on disk.
+  ///
+  /// @throws StorageException.Damaged if it does not match its digest
+  Optional<SingleFileSnapshotInfo> verifiedLatest() throws IOException {
+    var latest = loadLatestSnapshot();
+    if (latest == null) {
+      return Optional.empty();
+    }
+    var file = latest.getFile().getPath().toFile();
+    if (!MD5FileUtil.computeMd5ForFile(file).equals(MD5FileUtil.readStoredMd5ForFile(file))) {
+      throw new StorageException.Damaged(
+          "the snapshot %s does not match its checksum; remove this master from the cluster, empty its folder, and let it join again"
+              .formatted(file));
+    }
+    return Optional.of(latest);
+  }
+
+  private static void force(Path path) throws IOException {
+    try (var channel = FileChannel.open(path)) {
+      channel.force(true);
+    }
+  }
+}

@@ -1,0 +1,27 @@
+package io.lumeo.cluster.network;
+
+/// Opens the replicated log of a master. A service, because the library behind it cannot be a Java
+/// module, and is on the class path of cluster processes only.
+public interface Consensus {
+  /// Records the first members of a new cluster in a folder that has no log yet. Without them, a
+  /// master starts empty and waits until the leader adds it.
+  void bootstrap(Path folder, List<ReplicatedLog.Member> members) throws IOException;
+
+  /// Loads the last snapshot into `state`, and begins to take part. Must not be called on `loop`.
+  ///
+  /// @throws IOException if the port is taken, or the folder is damaged
+  Log open(
+      EventLoop loop, Credentials credentials, Settings settings, ReplicatedLog.StateMachine state)
+      throws IOException;
+
+  /// The settings of one master.
+  ///
+  /// @param listen where it takes the connections of other masters
+  /// @param electionTimeout a follower stands for election after one to two times this much silence
+  /// @param maxLogBytes the log is cut by snapshots before it is larger
+  record Settings(Path folder, InetSocketAddress listen, Duration electionTimeout, long maxLogBytes) {}
+
+  /// An open log. Closing it hands leadership over; the event loop must still be running, and the
+  /// caller must not be on it.
+  interface Log extends ReplicatedLog, Closeable {}
+}

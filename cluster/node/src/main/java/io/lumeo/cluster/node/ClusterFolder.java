@@ -1,0 +1,125 @@
+package io.lumeo.cluster.node;
+
+import java.util.List;
+
+/// The folder from which a cluster is managed: an administrator's credentials, and a configuration
+/// that names the cluster as a storage system. Commands take it as they take the folder of a pool.
+public record ClusterFolder(Path path) {
+  /// Makes the path absolute.
+  public ClusterFolder {
+    path = path.toAbsolutePath().normalize();
+  }
+
+  /// The folder for [AdminClient#open].
+  public Path credentials() {
+    return path.resolve("admin");
+  }
+
+  public Path configuration() {
+    return path.resolve("lumeo.yaml");
+  }
+
+  /// Where `volume mount` looks for a gateway.
+  public Path nbdSocket() {
+    return path.resolve("nbd.sock");
+  }
+
+  /// Whether [#found] has ended. The list of masters is written last.
+  public boolean isFounded() {
+    return Files.exists(credentials().resolve("masters"));
+  }
+
+  /// Founds a cluster: makes its certificate authority, a certificate for each of `nodes` in its
+  /// data folder, and this folder. The masters among `nodes` are the first members.
+  ///
+  /// @return the uuid of the cluster
+  /// @throws StorageException.AlreadyExists if one of the folders belongs to a cluster
+  public String found(List<NodeConfiguration> nodes) throws IOException {
+    var consensus = MasterWiring.consensus();
+    var members = new ArrayList<ReplicatedLog.Member>();
+    var masters = new ArrayList<NodeConfiguration>();
+    for (var node : nodes) {
+      requireAbsent(node.certificates());
+      if (node.role() instanceof NodeConfiguration.MasterRole role) {
+        members.add(node.member(role));
+        masters.add(node);
+      }
+    }
+    requireAbsent(credentials());
+    requireAbsent(configuration());
+    requireDistinct(nodes);
+
+    FolderLock.makePrivate(path);
+    for (var node : nodes) {
+      FolderLock.makePrivate(node.dataFolder());
+    }
+    var authority = CertificateAuthority.create(masters.getFirst().certificates());
+    for (var node : nodes) {
+      authority.enroll(node.peer(), node.certificates());
+    }
+    for (var master : masters) {
+      consensus.bootstrap(master.raftFolder(), members);
+    }
+    authority.enroll(new Peer(Peer.Role.ADMIN, "admin"), credentials());
+    write(configuration(), configurationText());
+    var addresses = new LinkedHashSet<String>();
+    masters.forEach(master -> addresses.add(master.endpoint()));
+    masters.forEach(master -> addresses.addAll(master.masters()));
+    write(credentials().resolve("masters"), String.join("\n", addresses) + "\n");
+    return Credentials.load(credentials()).clusterUuid();
+  }
+
+  /// Replaces a file atomically and durably.
+  static void write(Path file, String text) throws IOException {
+    try (var folder = TrustedFolder.around(file)) {
+      folder.write(
+          String.valueOf(file.getFileName()),
+          text.getBytes(StandardCharsets.UTF_8),
+          TrustedFolder.READABLE);
+    }
+  }
+
+  private static void requireAbsent(Path place) throws StorageException {
+    if (Files.exists(place)) {
+      throw new StorageException.AlreadyExists(
+          "%s exists already; a new cluster needs new folders".formatted(place));
+    }
+  }
+
+  private static void requireDistinct(List<NodeConfiguration> nodes) throws StorageException {
+    var seen = new HashSet<Object>();
+    for (var node : nodes) {
+      for (var own : List.of(node.id(), node.endpoint(), node.dataFolder())) {
+        if (!seen.add(own)) {
+          throw new StorageException.InvalidArgument(
+              "two nodes have %s; give each its own name, port and folder".formatted(own));
+        }
+      }
+    }
+  }
+
+  private String configurationText() {
+    return """
+    # The cluster as a storage system, for commands, the console and policies. This file was written
+    # once and is yours; 'lumeo config check --config FILE' says whether it is right.
+    state: %s
+    audit:
+      file: %s
+    hosts:
+      - name: cluster
+        kind: lumeofs
+        credentials: %s
+    # The server has the metrics at /metrics; a port of their own is not needed.
+    metrics:
+      port: 0
+    """
+        .formatted(
+            quoted(path.resolve("state")),
+            quoted(path.resolve("state/audit.jsonl")),
+            quoted(credentials()));
+  }
+
+  private static String quoted(Path path) {
+    return "'" + path.toString().replace("'", "''") + "'";
+  }
+}

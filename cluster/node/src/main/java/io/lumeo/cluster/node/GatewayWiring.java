@@ -1,0 +1,81 @@
+package io.lumeo.cluster.node;
+
+import java.util.List;
+
+/// Puts a gateway together, and reports on it.
+final class GatewayWiring implements NodeReport {
+  /// The path of a Unix socket has to fit `sockaddr_un`, with its final zero.
+  private static final int MAX_SOCKET_PATH_BYTES = 107;
+
+  private final HeartbeatWatch heartbeats;
+  private final NbdServer nbd;
+
+  private GatewayWiring(HeartbeatWatch heartbeats, NbdServer nbd) {
+    this.heartbeats = heartbeats;
+    this.nbd = nbd;
+  }
+
+  static void start(Node node, Credentials credentials, NodeConfiguration.GatewayRole role)
+      throws IOException {
+    var configuration = node.configuration();
+    var loop = node.openLoop();
+    var network =
+        new HeartbeatWatch(loop, node.own(new TlsNetwork(loop, credentials)), configuration.timings());
+    var gateway =
+        new Gateway(
+            loop,
+            network,
+            new Gateway.Settings(
+                configuration.id(),
+                configuration.endpoint(),
+                configuration.host(),
+                uri(role.nbdSocket(), "{name}"),
+                configuration.masters(),
+                Geometry.STANDARD,
+                configuration.timings()));
+    loop.execute(() -> {
+      gateway.start();
+      CertificateRenewal.start(loop, network, credentials, configuration.masters());
+    });
+    // NBD is closed last of the two doors and before the network: its clients' writes are flushed.
+    var nbd = node.own(serve(gateway, role));
+    node.listen(loop, credentials, gateway, new GatewayWiring(network, nbd));
+  }
+
+  static String uri(Path socket, String volume) {
+    var path =
+        URLEncoder.encode(socket.toString(), StandardCharsets.UTF_8)
+            .replace("+", "%20")
+            .replace("%2F", "/");
+    return "nbd+unix:///%s?socket=%s".formatted(volume, path);
+  }
+
+  static void requireFits(Path socket) throws StorageException {
+    if (socket.toString().getBytes(StandardCharsets.UTF_8).length > MAX_SOCKET_PATH_BYTES) {
+      throw new StorageException.InvalidArgument(
+          "the path of the socket, %s, is longer than %d bytes; choose a shorter one"
+              .formatted(socket, MAX_SOCKET_PATH_BYTES));
+    }
+  }
+
+  private static NbdServer serve(Gateway gateway, NodeConfiguration.GatewayRole role)
+      throws IOException {
+    requireFits(role.nbdSocket());
+    var server =
+        NbdServer.builder(new GatewayExports(gateway))
+            .listen(UnixDomainSocketAddress.of(role.nbdSocket()));
+    var tcp = role.nbdAddress();
+    return (tcp == null ? server : server.listen(tcp)).start();
+  }
+
+  @Override
+  public List<String> problems() {
+    return heartbeats.problems();
+  }
+
+  @Override
+  public void measure(Metrics metrics) {
+    heartbeats.measure(metrics);
+    metrics.gauge("nbd_clients", "Connections that have a volume open.", nbd.clients().size());
+  }
+}

@@ -1,0 +1,76 @@
+package io.lumeo.cluster.node;
+
+import io.lumeo.cluster.protocol.Request;
+import java.lang.System.Logger.Level;
+import java.util.List;
+
+/// A network that notes whether the masters answer this node's heartbeats, and logs when that
+/// changes. For use on the event loop.
+final class HeartbeatWatch implements Network {
+  private static final System.Logger LOG = System.getLogger(HeartbeatWatch.class.getName());
+
+  private final EventLoop loop;
+  private final Network network;
+  private final Timings timings;
+  private final Meter failures;
+  private long answeredNanos;
+  private String leader = "";
+  private String lastFailure = "none was sent yet";
+  private boolean warned;
+
+  HeartbeatWatch(EventLoop loop, Network network, Timings timings) {
+    this.loop = loop;
+    this.network = network;
+    this.timings = timings;
+    failures = new Meter(loop::nanos);
+    answeredNanos = loop.nanos();
+  }
+
+  @Override
+  public <R extends Record> CompletableFuture<R> call(
+      String address, Request<R> request, Duration timeout) {
+    var reply = network.call(address, request, timeout);
+    if (request instanceof MasterRequest.Heartbeat || request instanceof MasterRequest.Renew) {
+      loop.when(reply, _ -> answered(address), this::failed);
+    }
+    return reply;
+  }
+
+  List<String> problems() {
+    return leader.isEmpty() || isOverdue() ? List.of(complaint()) : List.of();
+  }
+
+  void measure(Metrics metrics) {
+    metrics.gauge(
+        "heartbeat_failure_ratio",
+        "The share of heartbeats that no leader answered, over a minute.",
+        failures.mean());
+  }
+
+  private void answered(String address) {
+    failures.add(0);
+    answeredNanos = loop.nanos();
+    if (warned || !address.equals(leader)) {
+      LOG.log(Level.INFO, "heartbeat answered by the leader at {0}", address);
+    }
+    leader = address;
+    warned = false;
+  }
+
+  private void failed(ClusterException failure) {
+    failures.add(1);
+    lastFailure = String.valueOf(failure.getMessage());
+    if (!warned && isOverdue()) {
+      warned = true;
+      LOG.log(Level.WARNING, complaint());
+    }
+  }
+
+  private boolean isOverdue() {
+    return loop.nanos() - answeredNanos > timings.down().toNanos();
+  }
+
+  private String complaint() {
+    return "no leader answers its heartbeats: " + lastFailure;
+  }
+}

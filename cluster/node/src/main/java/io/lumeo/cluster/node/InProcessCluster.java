@@ -1,0 +1,110 @@
+package io.lumeo.cluster.node;
+
+import java.lang.System.Logger.Level;
+import java.util.List;
+
+/// A [LocalCluster] whose nodes all run in this process, with real TLS, Raft and disks: for tests,
+/// and to train the cache of classes. Nodes are called `master-1`, `datanode-1`, `gateway-1` and so
+/// on. For use by one thread.
+public final class InProcessCluster implements Closeable {
+  private static final System.Logger LOG = System.getLogger(InProcessCluster.class.getName());
+
+  /// Only a hang exceeds it.
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
+
+  private final LocalCluster layout;
+  private final Map<String, Node> running = new HashMap<>();
+  private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
+
+  private InProcessCluster(LocalCluster layout) {
+    this.layout = layout;
+  }
+
+  /// Makes a cluster in an empty folder, and returns when all of its nodes are up.
+  public static InProcessCluster start(Path folder, int masters, int datanodes, int gateways)
+      throws IOException {
+    var shape = new LocalCluster.Shape(masters, datanodes, gateways, LocalCluster.randomLoopback());
+    var cluster = new InProcessCluster(LocalCluster.create(new ClusterFolder(folder), shape));
+    try {
+      for (var node : cluster.layout.nodes()) {
+        cluster.start(node);
+      }
+      if (gateways > 0) {
+        cluster.layout.routeTo("gateway-1");
+      }
+      cluster.awaitReady();
+      return cluster;
+    } catch (IOException | RuntimeException e) {
+      try (cluster) {
+        throw e;
+      }
+    }
+  }
+
+  public LocalCluster layout() {
+    return layout;
+  }
+
+  /// What commands take as `--dir`.
+  public Path folder() {
+    return layout.folder().path();
+  }
+
+  /// The folder for [AdminClient#open].
+  public Path credentials() {
+    return layout.folder().credentials();
+  }
+
+  /// The Unix socket of a gateway, counted from 1.
+  public Path nbdSocket(int gateway) {
+    return Objects.requireNonNull(layout.nbdSockets().get("gateway-" + gateway));
+  }
+
+  /// Starts a node again that was stopped.
+  public void start(String name) throws IOException {
+    start(layout.node(name));
+  }
+
+  /// Starts a node, which may be a new one that joins with a token.
+  public void start(NodeConfiguration node) throws IOException {
+    running.put(
+        node.id(),
+        Node.start(
+            node,
+            failure -> {
+              LOG.log(Level.ERROR, "fatal failure of " + node.id(), failure);
+              failures.add(failure);
+            }));
+  }
+
+  /// Stops a node cleanly.
+  public void stop(String name) throws IOException {
+    Objects.requireNonNull(running.remove(name), name + " does not run").close();
+  }
+
+  /// Waits until the leader counts all nodes of the layout as up.
+  public void awaitReady() throws IOException {
+    layout.awaitReady(START_TIMEOUT, failures::isEmpty);
+  }
+
+  /// Stops gateways, then datanodes, then masters.
+  ///
+  /// @throws IOException also if a node has met a fatal failure while it ran
+  @Override
+  public void close() throws IOException {
+    var nodes = new ArrayList<>(running.values());
+    running.clear();
+    nodes.sort(Comparator.comparing(node -> node.configuration().peer().role()));
+    for (var node : nodes.reversed()) {
+      try {
+        node.close();
+      } catch (IOException e) {
+        failures.add(e);
+      }
+    }
+    var first = failures.peek();
+    if (first != null) {
+      throw new IOException("a node has failed: " + first, first);
+    }
+  }
+}

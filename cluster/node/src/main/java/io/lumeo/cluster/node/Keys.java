@@ -1,0 +1,212 @@
+package io.lumeo.cluster.node;
+
+import io.lumeo.storage.Json;
+import io.lumeo.storage.Units;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.snakeyaml.engine.v2.api.Load;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
+import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+
+/// A block of keys in a configuration file. It remembers which were asked for, so that [#finish]
+/// can refuse the others.
+final class Keys {
+  private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
+  private static final Pattern ADDRESS = Pattern.compile("(\\[.+]|[^\\s:]+):(\\d{1,5})");
+  private static final Pattern SIZE = Pattern.compile("(\\d+(?:\\.\\d+)?) ?([A-Za-z]*)");
+
+  private final Path file;
+  private final Map<?, ?> values;
+  private final Set<String> known = new TreeSet<>();
+  private final List<String> missing = new ArrayList<>();
+
+  private Keys(Path file, @Nullable Object tree, String what) throws StorageException {
+    if (!(tree instanceof Map<?, ?> map)) {
+      throw new StorageException.InvalidArgument(
+          "%s: %s is not a block of keys and values".formatted(file, what));
+    }
+    this.file = file;
+    this.values = map;
+  }
+
+  static Keys read(Path file) throws IOException {
+    var text = Files.readAllBytes(file);
+    return new Keys(
+        file, file.toString().endsWith(".json") ? json(file, text) : yaml(file, text), "it");
+  }
+
+  Optional<String> text(String key) throws StorageException {
+    return switch (get(key)) {
+      case null -> Optional.empty();
+      case String text when !text.isBlank() -> Optional.of(text);
+      case Number number -> Optional.of(number.toString());
+      default -> throw wrong(key, "must be a text that is not empty");
+    };
+  }
+
+  /// A required text that is safe in certificates, paths and logs.
+  String name(String key) throws StorageException {
+    var name = text(key).orElseGet(() -> missing(key, key));
+    if (!NAME.matcher(name).matches()) {
+      throw wrong(key, "must be up to 63 letters, digits, dots, hyphens and underscores");
+    }
+    return name;
+  }
+
+  Optional<Path> path(String key) throws StorageException {
+    return text(key).map(text -> file.toAbsolutePath().resolveSibling(text).normalize());
+  }
+
+  boolean flag(String key) throws StorageException {
+    return switch (get(key)) {
+      case null -> false;
+      case Boolean flag -> flag;
+      default -> throw wrong(key, "must be true or false");
+    };
+  }
+
+  long number(String key, long least, long most, long otherwise) throws StorageException {
+    var text = text(key).orElse(null);
+    if (text == null) {
+      return otherwise;
+    }
+    if (!text.matches("\\d{1,18}") || Long.parseLong(text) < least || Long.parseLong(text) > most) {
+      throw wrong(key, "must be a whole number from %d to %d, not %s".formatted(least, most, text));
+    }
+    return Long.parseLong(text);
+  }
+
+  /// Bytes, or a number with a unit.
+  long size(String key, long leastBytes, long otherwise) throws StorageException {
+    var text = text(key).orElse(null);
+    if (text == null) {
+      return otherwise;
+    }
+    var size = SIZE.matcher(text);
+    try {
+      long bytes =
+          size.matches()
+              ? Units.bytes(
+                      new BigDecimal(size.group(1)), size.group(2).isEmpty() ? "B" : size.group(2))
+                  .orElse(-1)
+              : -1;
+      if (bytes >= leastBytes) {
+        return bytes;
+      }
+    } catch (IllegalArgumentException e) {
+      throw wrong(key, String.valueOf(e.getMessage()));
+    }
+    throw wrong(
+        key,
+        "must be a size of at least %s, in bytes or such as 10G, not %s"
+            .formatted(Units.text(leastBytes), text));
+  }
+
+  /// A list of `host:port`, or one text with commas.
+  List<String> addresses(String key) throws StorageException {
+    List<?> items =
+        switch (get(key)) {
+          case null -> List.of();
+          case List<?> list -> list;
+          case Object text -> List.of(text.toString().split(",", -1));
+        };
+    var addresses = items.stream().map(item -> String.valueOf(item).strip()).toList();
+    for (var address : addresses) {
+      var _ = parse(key, address);
+    }
+    return addresses;
+  }
+
+  Optional<InetSocketAddress> socketAddress(String key) throws StorageException {
+    var text = text(key).orElse(null);
+    if (text == null) {
+      return Optional.empty();
+    }
+    var parsed = parse(key, text);
+    var address = new InetSocketAddress(parsed.getHostString(), parsed.getPort());
+    if (address.isUnresolved()) {
+      throw wrong(key, "names a host that is not known: " + text);
+    }
+    return Optional.of(address);
+  }
+
+  List<Keys> blocks(String key) throws StorageException {
+    var blocks = new ArrayList<Keys>();
+    switch (get(key)) {
+      case null -> {}
+      case List<?> items -> {
+        for (var item : items) {
+          blocks.add(new Keys(file, item, "an item of '%s'".formatted(key)));
+        }
+      }
+      default -> throw wrong(key, "must be a list");
+    }
+    return blocks;
+  }
+
+  /// Notes that a required key is not there, and gives a value to go on with. It is told after the
+  /// unknown keys, one of which is often the same key misspelt.
+  <T> T missing(String key, T placeholder) {
+    missing.add(key);
+    return placeholder;
+  }
+
+  /// Refuses the first key that nobody has asked for, or that is missing.
+  void finish() throws StorageException {
+    for (var each : values.keySet()) {
+      var key = String.valueOf(each);
+      if (!known.contains(key)) {
+        throw wrong(
+            key,
+            Suggestions.meant(key, known)
+                .map("is not a key; did you mean '%s'?"::formatted)
+                .orElse("is not a key here; these are: " + String.join(", ", known)));
+      }
+    }
+    if (!missing.isEmpty()) {
+      throw wrong(missing.getFirst(), "is missing");
+    }
+  }
+
+  StorageException wrong(String key, String why) {
+    return new StorageException.InvalidArgument("%s: '%s' %s".formatted(file, key, why));
+  }
+
+  private @Nullable Object get(String key) {
+    known.add(key);
+    return values.get(key);
+  }
+
+  private InetSocketAddress parse(String key, String text) throws StorageException {
+    var address = ADDRESS.matcher(text);
+    if (!address.matches() || Integer.parseInt(address.group(2)) > 65_535) {
+      throw wrong(key, "must be written as host:port, not '%s'".formatted(text));
+    }
+    return InetSocketAddress.createUnresolved(address.group(1), Integer.parseInt(address.group(2)));
+  }
+
+  private static @Nullable Object json(Path file, byte[] text) throws StorageException {
+    try {
+      return Json.read(file.toString(), text);
+    } catch (InvalidJson e) {
+      throw new StorageException.InvalidArgument(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /// The parser's own message would quote the line, which may hold a token.
+  private static @Nullable Object yaml(Path file, byte[] text) throws StorageException {
+    try {
+      return new Load(LoadSettings.builder().build())
+          .loadFromString(new String(text, StandardCharsets.UTF_8));
+    } catch (MarkedYamlEngineException e) {
+      throw new StorageException.InvalidArgument(
+          "%s:%d: this is not YAML: %s"
+              .formatted(file, e.getProblemMark().map(at -> at.getLine() + 1).orElse(1), e.getProblem()));
+    } catch (YamlEngineException e) {
+      throw new StorageException.InvalidArgument(
+          "%s is not YAML: %s".formatted(file, e.getMessage()));
+    }
+  }
+}

@@ -1,0 +1,228 @@
+package io.lumeo.cluster.node;
+
+import io.lumeo.storage.Json;
+import java.util.List;
+
+/// A whole cluster on one machine: a [ClusterFolder] with a configuration file and a data folder
+/// for each node. The nodes pretend to be on different machines, `machine-1` and so on.
+public final class LocalCluster {
+  private static final List<Peer.Role> ROLES =
+      List.of(Peer.Role.MASTER, Peer.Role.DATANODE, Peer.Role.GATEWAY);
+  private static final String DISK_CAPACITY = "32G";
+  private static final int ZONES = 3;
+  private static final int LAST_PORT = 32_000;
+
+  private final ClusterFolder folder;
+  private final List<NodeConfiguration> nodes;
+
+  /// How many nodes a new cluster has, and where they listen.
+  ///
+  /// @param address the IP address of a node, by its name
+  public record Shape(int masters, int datanodes, int gateways, UnaryOperator<String> address) {
+    /// With one address for all.
+    public Shape(int masters, int datanodes, int gateways, String address) {
+      this(masters, datanodes, gateways, _ -> address);
+    }
+  }
+
+  private LocalCluster(ClusterFolder folder) throws IOException {
+    this.folder = folder;
+    var found = new ArrayList<NodeConfiguration>();
+    for (var role : ROLES) {
+      for (int number = 1; Files.exists(file(folder, name(role, number))); number++) {
+        found.add(NodeConfiguration.read(file(folder, name(role, number)), role));
+      }
+    }
+    nodes = List.copyOf(found);
+  }
+
+  /// Makes a cluster, on ports that are free now. Nothing is started.
+  public static LocalCluster create(ClusterFolder folder, Shape shape) throws IOException {
+    GatewayWiring.requireFits(folder.path().resolve("gateway-1/nbd.sock"));
+    FolderLock.makePrivate(folder.path());
+    Files.createDirectories(folder.path().resolve("configs"));
+    var taken = new HashSet<Integer>();
+    var masters = new ArrayList<String>();
+    for (int number = 1; number <= shape.masters(); number++) {
+      var keys = common(Peer.Role.MASTER, number, shape, 9000, taken);
+      keys.put("raft_port", freePort(String.valueOf(keys.get("address")), 9100 + number, taken));
+      masters.add(keys.get("address") + ":" + keys.get("port"));
+      write(folder, keys);
+    }
+    for (int number = 1; number <= shape.datanodes(); number++) {
+      var keys = common(Peer.Role.DATANODE, number, shape, 10_000, taken);
+      keys.put("master_address", String.join(",", masters));
+      keys.put("zone", "zone-" + (1 + (number - 1) % ZONES));
+      keys.put("disks", List.of(new TreeMap<>(Map.of("name", "disk-1", "capacity", DISK_CAPACITY))));
+      write(folder, keys);
+    }
+    for (int number = 1; number <= shape.gateways(); number++) {
+      var keys = common(Peer.Role.GATEWAY, number, shape, 10_100, taken);
+      keys.put("master_address", String.join(",", masters));
+      write(folder, keys);
+    }
+    var cluster = new LocalCluster(folder);
+    folder.found(cluster.nodes);
+    return cluster;
+  }
+
+  /// Reads one that was made before.
+  ///
+  /// @throws StorageException.InvalidArgument if the folder only manages a cluster elsewhere
+  public static LocalCluster open(ClusterFolder folder) throws IOException {
+    var cluster = new LocalCluster(folder);
+    if (cluster.nodes.isEmpty()) {
+      throw new StorageException.InvalidArgument(
+          "%s has the credentials of a cluster but not its nodes; name another folder"
+              .formatted(folder.path()));
+    }
+    return cluster;
+  }
+
+  /// An address of the loopback network that no other cluster is likely to have, so that several
+  /// can be made at once without racing for ports.
+  public static String randomLoopback() {
+    var random = ThreadLocalRandom.current();
+    return "127.%d.%d.%d"
+        .formatted(random.nextInt(1, 255), random.nextInt(256), random.nextInt(1, 255));
+  }
+
+  public ClusterFolder folder() {
+    return folder;
+  }
+
+  /// Masters, then datanodes, then gateways.
+  public List<NodeConfiguration> nodes() {
+    return nodes;
+  }
+
+  /// The node of a name such as `datanode-2`.
+  ///
+  /// @throws java.util.NoSuchElementException if there is none
+  public NodeConfiguration node(String name) {
+    return nodes.stream().filter(node -> node.id().equals(name)).findFirst().orElseThrow();
+  }
+
+  /// The words after `lumeo` that run a node.
+  public List<String> arguments(NodeConfiguration node) {
+    return List.of(
+        "cluster", Records.word(node.peer().role()), "-config", file(folder, node.id()).toString());
+  }
+
+  /// The Unix socket of each gateway, by its name.
+  public SortedMap<String, Path> nbdSockets() {
+    var sockets = new TreeMap<String, Path>();
+    for (var node : nodes) {
+      if (node.role() instanceof NodeConfiguration.GatewayRole gateway) {
+        sockets.put(node.id(), gateway.nbdSocket());
+      }
+    }
+    return sockets;
+  }
+
+  /// The address of a volume for NBD clients.
+  public static String nbdUri(Path socket, String volume) {
+    return GatewayWiring.uri(socket, volume);
+  }
+
+  /// Makes the [folder's socket][ClusterFolder#nbdSocket] lead to this gateway, as a floating
+  /// address would: clients that connect again arrive there.
+  public void routeTo(String gateway) throws IOException {
+    var next = folder.path().resolve("nbd.sock.next");
+    Files.deleteIfExists(next);
+    Files.createSymbolicLink(
+        next, folder.path().relativize(Objects.requireNonNull(nbdSockets().get(gateway))));
+    Files.move(next, folder.nbdSocket(), StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  /// The datanodes and gateways that the leader does not count as up, and the masters that it does
+  /// not hear.
+  ///
+  /// @throws ClusterException if no leader answers
+  public List<String> absent(AdminClient admin) throws IOException {
+    var status = admin.call(new AdminRequest.Status(false));
+    var present = new HashSet<String>();
+    status.masters().members().forEach(member -> present.add(member.node()));
+    status.masters().silent().forEach(present::remove);
+    status.datanodes().stream()
+        .filter(ClusterStatus.Datanode::up)
+        .forEach(datanode -> present.add(datanode.status().node()));
+    status.gateways().stream()
+        .filter(gateway -> gateway.up() && isServing(gateway.node()))
+        .forEach(gateway -> present.add(gateway.node()));
+    return nodes.stream().map(NodeConfiguration::id).filter(id -> !present.contains(id)).toList();
+  }
+
+  /// Waits until no node is [absent][#absent].
+  ///
+  /// @param wanted ends the wait when it turns false
+  /// @throws StorageException.Failed naming what is missing after `timeout`
+  public void awaitReady(Duration timeout, BooleanSupplier wanted) throws IOException {
+    var retries = new RetryWindow(timeout, Duration.ofMillis(100));
+    try (var admin = AdminClient.open(folder.credentials())) {
+      String why;
+      do {
+        try {
+          var absent = absent(admin);
+          if (absent.isEmpty()) {
+            return;
+          }
+          why = "nothing is heard from " + String.join(", ", absent);
+        } catch (ClusterException e) {
+          why = String.valueOf(e.getMessage());
+        }
+      } while (wanted.getAsBoolean() && retries.goesOn());
+      throw new StorageException.Failed(
+          "the cluster in %s is not ready: %s".formatted(folder.path(), why));
+    }
+  }
+
+  /// A new leader takes every node for up until it has been silent for a while.
+  private boolean isServing(String gateway) {
+    var socket = nbdSockets().get(gateway);
+    if (socket == null) {
+      return false;
+    }
+    try (var _ = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
+      return true;
+    } catch (IOException _) {
+      return false;
+    }
+  }
+
+  private static Map<String, Object> common(
+      Peer.Role role, int number, Shape shape, int basePort, Set<Integer> taken) throws IOException {
+    var name = name(role, number);
+    var address = shape.address().apply(name);
+    var keys = new LinkedHashMap<String, Object>();
+    keys.put("node_id", name);
+    keys.put("address", address);
+    keys.put("port", freePort(address, basePort + number, taken));
+    keys.put("host", "machine-" + number);
+    keys.put("data_dir", "../" + name);
+    return keys;
+  }
+
+  /// The ports of an address in another network namespace cannot be tried from here.
+  private static int freePort(String address, int wanted, Set<Integer> taken) throws IOException {
+    boolean isOurs = Ports.isFree(address, 0);
+    for (int port = wanted; port < LAST_PORT; port += 10) {
+      if ((!isOurs || Ports.isFree(address, port)) && taken.add(port)) {
+        return port;
+      }
+    }
+    throw new StorageException.Busy("no port from %d on is free on %s".formatted(wanted, address));
+  }
+
+  private static void write(ClusterFolder folder, Map<String, Object> keys) throws IOException {
+    ClusterFolder.write(file(folder, String.valueOf(keys.get("node_id"))), Json.pretty(keys) + "\n");
+  }
+
+  private static String name(Peer.Role role, int number) {
+    return Records.word(role) + "-" + number;
+  }
+
+  private static Path file(ClusterFolder folder, String name) {
+    return folder.path().resolve("configs").resolve(name + ".json");
+  }
+}

@@ -1,0 +1,103 @@
+package io.lumeo.cluster.node;
+
+import java.lang.System.Logger.Level;
+import java.util.List;
+
+/// Puts a master together, and reports on it.
+final class MasterWiring implements NodeReport {
+  private static final System.Logger LOG = System.getLogger(MasterWiring.class.getName());
+  private static final Duration ADMISSION_TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration ADMISSION_PAUSE = Duration.ofSeconds(2);
+
+  private final ReplicatedLog log;
+  private final MasterStateMachine state;
+  private final MeteredService requests;
+
+  private MasterWiring(ReplicatedLog log, MasterStateMachine state, MeteredService requests) {
+    this.log = log;
+    this.state = state;
+    this.requests = requests;
+  }
+
+  static void start(Node node, Credentials credentials, NodeConfiguration.MasterRole role)
+      throws IOException {
+    var configuration = node.configuration();
+    var authority = CertificateAuthority.load(configuration.certificates());
+    var loop = node.openLoop();
+    var network = node.own(new TlsNetwork(loop, credentials));
+    var state = new MasterStateMachine(Geometry.STANDARD);
+    var settings =
+        new Consensus.Settings(
+            configuration.raftFolder(),
+            new InetSocketAddress(configuration.listen(), role.raftPort()),
+            role.electionTimeout(),
+            role.maxLogBytes());
+    var log = node.own(consensus().open(loop, credentials, settings, state));
+    var master =
+        new Master(
+            loop,
+            network,
+            log,
+            state,
+            new Master.Settings(credentials.clusterUuid(), configuration.timings()));
+    var requests =
+        new MeteredService(loop, new CertificateService(loop, authority, master::spendToken, master));
+    loop.execute(() -> {
+      master.start();
+      CertificateRenewal.start(loop, network, credentials, List.of(configuration.endpoint()));
+      if (!configuration.masters().isEmpty()) {
+        var others = new MasterClient(loop, network, configuration.masters());
+        askForAdmission(loop, log, others, configuration.member(role));
+      }
+    });
+    node.listen(loop, credentials, requests, new MasterWiring(log, state, requests));
+  }
+
+  static Consensus consensus() throws StorageException {
+    return ServiceLoader.load(Consensus.class)
+        .findFirst()
+        .orElseThrow(() ->
+            new StorageException.Unsupported(
+                "the libraries of a cluster are not on the class path; start it by bin/lumeo"));
+  }
+
+  /// Only a master that has never been a member asks: one that was removed stays out.
+  private static void askForAdmission(
+      EventLoop loop, ReplicatedLog log, MasterClient others, ReplicatedLog.Member self) {
+    if (!log.status().members().isEmpty()) {
+      return;
+    }
+    admit(loop, others, self);
+  }
+
+  private static void admit(EventLoop loop, MasterClient others, ReplicatedLog.Member self) {
+    loop.when(
+        others.call(new AdminRequest.AddMaster(self), ADMISSION_TIMEOUT, ADMISSION_TIMEOUT),
+        _ -> LOG.log(Level.INFO, "{0} is one of the masters now", self.node()),
+        failure -> {
+          LOG.log(Level.WARNING, "{0} is not a member yet: {1}", self.node(), failure.getMessage());
+          loop.schedule(ADMISSION_PAUSE, () -> admit(loop, others, self));
+        });
+  }
+
+  @Override
+  public List<String> problems() {
+    var status = log.status();
+    if (status.members().stream().noneMatch(member -> member.node().equals(status.self()))) {
+      return List.of("it is not a member of the masters' group");
+    }
+    return status.leader() == null ? List.of("it knows of no leader") : List.of();
+  }
+
+  @Override
+  public void measure(Metrics metrics) {
+    var status = log.status();
+    metrics.gauge("raft_term", "The current Raft term.", status.term());
+    metrics.gauge("raft_is_leader", "1 on the leading master.", log.leadingTerm() > 0 ? 1 : 0);
+    metrics.gauge("raft_applied_index", "The last log entry applied.", status.appliedIndex());
+    metrics.gauge("raft_silent_members", "Masters that the leader does not hear.", status.silent().size());
+    metrics.gauge("metadata_count", "Volumes, snapshots and extents.", METADATA_COUNT);
+    metrics.gauge(
+        "api_latency_ms", "Mean time to answer a request, over a minute.", requests.latency().mean());
+  }
+}

@@ -1,0 +1,140 @@
+package io.lumeo.cluster.node;
+
+import java.lang.System.Logger.Level;
+
+/// A running master, datanode or gateway.
+///
+/// Its parts are closed in the opposite order of their start: what takes requests first, then the
+/// event loop, then the disks.
+public final class Node implements Closeable {
+  private static final System.Logger LOG = System.getLogger(Node.class.getName());
+
+  private final NodeConfiguration configuration;
+  private final Consumer<Throwable> onFatal;
+  private final Deque<AutoCloseable> parts = new ArrayDeque<>();
+
+  private Node(NodeConfiguration configuration, Consumer<Throwable> onFatal) {
+    this.configuration = configuration;
+    this.onFatal = onFatal;
+  }
+
+  /// Starts a node. One that has no certificate yet first joins with its token.
+  ///
+  /// @param onFatal is told of a failure after which the node must not go on
+  /// @throws StorageException.Busy if its folder or a port is in use
+  public static Node start(NodeConfiguration configuration, Consumer<Throwable> onFatal)
+      throws IOException {
+    var node = new Node(configuration, onFatal);
+    try {
+      node.start();
+      return node;
+    } catch (IOException | RuntimeException e) {
+      try {
+        node.close();
+      } catch (IOException again) {
+        e.addSuppressed(again);
+      }
+      throw e;
+    }
+  }
+
+  /// Stops cleanly. Every part is closed, even if one before it fails.
+  @Override
+  public void close() throws IOException {
+    var failures = new ArrayList<Exception>();
+    while (!parts.isEmpty()) {
+      try {
+        parts.pop().close();
+      } catch (Exception e) {
+        failures.add(e);
+      }
+    }
+    if (!failures.isEmpty()) {
+      var failure =
+          new IOException(
+              "%s has not stopped cleanly: %s"
+                  .formatted(configuration.id(), failures.getFirst().getMessage()));
+      failures.forEach(failure::addSuppressed);
+      throw failure;
+    }
+  }
+
+  private void start() throws IOException {
+    configuration.notes().forEach(note -> LOG.log(Level.WARNING, note));
+    own(FolderLock.take(configuration.dataFolder()));
+    Ports.requireFree(configuration);
+    var credentials = credentials();
+    switch (configuration.role()) {
+      case NodeConfiguration.MasterRole role -> MasterWiring.start(this, credentials, role);
+      case NodeConfiguration.DatanodeRole role -> DatanodeWiring.start(this, credentials, role);
+      case NodeConfiguration.GatewayRole role -> GatewayWiring.start(this, credentials, role);
+    }
+    LOG.log(
+        Level.INFO,
+        "{0} of cluster {1} has started on {2}",
+        configuration.id(),
+        credentials.clusterUuid(),
+        configuration.endpoint());
+  }
+
+  private Credentials credentials() throws IOException {
+    if (!Files.isDirectory(configuration.certificates())) {
+      join();
+    }
+    var credentials = Credentials.load(configuration.certificates());
+    var holder = credentials.peer();
+    if (!holder.equals(configuration.peer())) {
+      throw new StorageException.InvalidArgument(
+          "%s belongs to the %s %s; give %s a 'data_dir' of its own"
+              .formatted(
+                  configuration.dataFolder(),
+                  Records.word(holder.role()),
+                  holder.id(),
+                  configuration.id()));
+    }
+    return credentials;
+  }
+
+  /// The folder gets its name when it is complete, so a node that is killed meanwhile tries again.
+  private void join() throws IOException {
+    var token = configuration.joinToken();
+    if (token == null || configuration.masters().isEmpty()) {
+      throw new StorageException.InvalidArgument(
+          "%s has no certificate yet; give it 'master_address' and a 'join_token' from 'lumeo cluster token', or found a cluster with 'lumeo cluster init'"
+              .formatted(configuration.id()));
+    }
+    var joining = configuration.dataFolder().resolve("joining");
+    Enrollment.join(JoinToken.parse(token), configuration.peer(), configuration.masters(), joining);
+    Files.move(joining, configuration.certificates(), StandardCopyOption.ATOMIC_MOVE);
+    try (var folder = FileChannel.open(configuration.dataFolder())) {
+      folder.force(true);
+    }
+    LOG.log(Level.INFO, "{0} has joined; its token is spent", configuration.id());
+  }
+
+  NodeConfiguration configuration() {
+    return configuration;
+  }
+
+  /// Closes `part` with the node.
+  <T extends AutoCloseable> T own(T part) {
+    parts.push(part);
+    return part;
+  }
+
+  EventLoop openLoop() {
+    return own(new SerialLoop(configuration.id(), onFatal));
+  }
+
+  /// Takes requests on the node's port, and serves `report` to whoever speaks plain HTTP there.
+  void listen(EventLoop loop, Credentials credentials, Service service, NodeReport report)
+      throws IOException {
+    own(
+        TlsServer.listen(
+            new InetSocketAddress(configuration.listen(), configuration.port()),
+            loop,
+            credentials,
+            service,
+            new StatusPages(configuration.peer(), credentials.clusterUuid(), loop, report)));
+  }
+}

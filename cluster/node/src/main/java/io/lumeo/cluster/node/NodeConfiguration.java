@@ -1,0 +1,191 @@
+package io.lumeo.cluster.node;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// What the configuration file of a master, datanode or gateway says.
+///
+/// @param address the host name or IP address at which other nodes reach this one
+/// @param listen the address that its ports are bound to
+/// @param host the machine; replicas of an extent prefer different ones
+/// @param masters where it asks first, each `host:port`; may be empty for a master
+/// @param joinToken needed until the node has its certificate
+/// @param logFolder null if it logs to standard error only
+/// @param notes what the operator is to be told of it at each start
+public record NodeConfiguration(
+    String id,
+    String address,
+    String listen,
+    int port,
+    String host,
+    Path dataFolder,
+    @Nullable Path logFolder,
+    List<String> masters,
+    @Nullable String joinToken,
+    Timings timings,
+    Role role,
+    List<String> notes) {
+  private static final int MAX_PORT = 65_535;
+
+  /// The settings that only one role has.
+  public sealed interface Role {}
+
+  /// The settings of a master.
+  public record MasterRole(int raftPort, Duration electionTimeout, long maxLogBytes)
+      implements Role {}
+
+  /// The settings of a datanode.
+  public record DatanodeRole(String zone, List<Disk> disks) implements Role {}
+
+  /// The settings of a gateway.
+  ///
+  /// @param nbdAddress on loopback; null for the socket alone
+  public record GatewayRole(Path nbdSocket, @Nullable InetSocketAddress nbdAddress)
+      implements Role {}
+
+  /// A disk of a datanode.
+  ///
+  /// @param capacityBytes counts when it is first used; 0 for nine tenths of what is free then
+  public record Disk(String name, Path folder, long capacityBytes, boolean performance) {}
+
+  /// Reads a file: JSON if its name ends in `.json`, else YAML. Relative paths start at its folder.
+  ///
+  /// @throws StorageException.InvalidArgument naming a key that is unknown, missing or wrong
+  public static NodeConfiguration read(Path file, Peer.Role role) throws IOException {
+    var keys = Keys.read(file);
+    var id = keys.name("node_id");
+    var address = keys.text("address").orElse("127.0.0.1");
+    int port = (int) keys.number("port", 1, MAX_PORT, defaultPort(role));
+    var data = keys.path("data_dir").orElseGet(() -> keys.missing("data_dir", file));
+    var masters = new ArrayList<>(keys.addresses("master_address"));
+    if (role == Peer.Role.MASTER) {
+      masters.addAll(keys.addresses("peers"));
+    } else if (masters.isEmpty()) {
+      keys.missing("master_address", masters);
+    }
+    var configuration =
+        new NodeConfiguration(
+            id,
+            address,
+            keys.text("listen").orElse(address),
+            port,
+            keys.text("host").orElse(address),
+            data,
+            keys.path("log_dir").orElse(null),
+            List.copyOf(masters),
+            keys.text("join_token").orElse(null),
+            timings(keys),
+            switch (role) {
+              case MASTER -> master(keys, port);
+              case DATANODE -> datanode(keys, data);
+              case GATEWAY -> gateway(keys, data);
+              case ADMIN, ANONYMOUS -> throw new IllegalArgumentException(role + " is no node");
+            },
+            role == Peer.Role.DATANODE ? ignored(keys) : List.of());
+    keys.finish();
+    return configuration;
+  }
+
+  /// Who it is to the others.
+  public Peer peer() {
+    return new Peer(
+        switch (role) {
+          case MasterRole _ -> Peer.Role.MASTER;
+          case DatanodeRole _ -> Peer.Role.DATANODE;
+          case GatewayRole _ -> Peer.Role.GATEWAY;
+        },
+        id);
+  }
+
+  /// Where the others send requests: `host:port`.
+  public String endpoint() {
+    return endpoint(port);
+  }
+
+  /// The folder of its key and certificate.
+  public Path certificates() {
+    return dataFolder.resolve("certificates");
+  }
+
+  String endpoint(int otherPort) {
+    return (address.contains(":") ? "[" + address + "]" : address) + ":" + otherPort;
+  }
+
+  Path raftFolder() {
+    return dataFolder.resolve("raft");
+  }
+
+  ReplicatedLog.Member member(MasterRole master) {
+    return new ReplicatedLog.Member(id, endpoint(), endpoint(master.raftPort()));
+  }
+
+  private static int defaultPort(Peer.Role role) {
+    return role == Peer.Role.MASTER ? 9000 : role == Peer.Role.DATANODE ? 10_001 : 10_101;
+  }
+
+  /// A third of the time after which silence is suspect, at most: one late beat must not do it.
+  private static Timings timings(Keys keys) throws StorageException {
+    var standard = Timings.STANDARD;
+    long millis =
+        keys.number(
+            "heartbeat_interval",
+            100,
+            standard.suspect().toMillis() / 3,
+            standard.heartbeat().toMillis());
+    return Records.with(standard, "heartbeat", Duration.ofMillis(millis));
+  }
+
+  private static MasterRole master(Keys keys, int port) throws StorageException {
+    return new MasterRole(
+        (int) keys.number("raft_port", 1, MAX_PORT, port + 100L),
+        Duration.ofMillis(keys.number("election_timeout", 100, 5000, 500)),
+        keys.size("raft_log_max_size", 1 << 20, 64 << 20));
+  }
+
+  private static DatanodeRole datanode(Keys keys, Path data) throws StorageException {
+    if (!keys.text("wal_sync_mode").orElse("sync").equals("sync")) {
+      throw keys.wrong(
+          "wal_sync_mode", "can only be 'sync': a flush is never answered before the disk has it");
+    }
+    var disks = new ArrayList<Disk>();
+    for (var disk : keys.blocks("disks")) {
+      var name = disk.name("name");
+      var folder = disk.path("path").orElse(data.resolve(name));
+      if (disks.stream().anyMatch(it -> it.name().equals(name) || it.folder().equals(folder))) {
+        throw disk.wrong("name", "or 'path' is that of another disk; give each its own");
+      }
+      disks.add(
+          new Disk(name, folder, disk.size("capacity", 64 << 20, 0), disk.flag("performance")));
+      disk.finish();
+    }
+    if (disks.isEmpty()) {
+      disks.add(new Disk("disk-1", data.resolve("disk-1"), 0, false));
+    }
+    return new DatanodeRole(keys.text("zone").orElse("default"), List.copyOf(disks));
+  }
+
+  /// Keys that operators know, and that have nothing to set here.
+  private static List<String> ignored(Keys keys) throws StorageException {
+    var notes = new ArrayList<String>();
+    if (keys.size("read_cache_size", 0, -1) >= 0) {
+      notes.add("'read_cache_size' has no effect: reads are cached by the kernel");
+    }
+    for (var key : List.of("max_concurrent_writes", "read_threads")) {
+      if (keys.number(key, 1, Integer.MAX_VALUE, 0) > 0) {
+        notes.add("'%s' has no effect: gateways limit what is in flight".formatted(key));
+      }
+    }
+    return List.copyOf(notes);
+  }
+
+  private static GatewayRole gateway(Keys keys, Path data) throws StorageException {
+    var socket = keys.path("nbd_socket").orElse(data.resolve("nbd.sock"));
+    var tcp = keys.socketAddress("nbd_address").orElse(null);
+    if (tcp != null && !tcp.getAddress().isLoopbackAddress()) {
+      throw keys.wrong(
+          "nbd_address",
+          "is beyond this machine, where NBD would be open to all; listen on 127.0.0.1, and run a gateway on each machine that uses volumes");
+    }
+    return new GatewayRole(socket, tcp);
+  }
+}

@@ -1,0 +1,40 @@
+package io.lumeo.cluster.node;
+
+/// Finds out whether TCP ports are free, by taking them for a moment.
+public final class Ports {
+  private Ports() {}
+
+  /// Whether a server could listen there now.
+  public static boolean isFree(String address, int port) {
+    return whyNotFree(address, port).isEmpty();
+  }
+
+  /// Checks the ports of a node.
+  ///
+  /// @throws StorageException.Busy naming the one that cannot be had
+  public static void requireFree(NodeConfiguration node) throws StorageException {
+    requireFree(node, "port", node.port());
+    if (node.role() instanceof NodeConfiguration.MasterRole master) {
+      requireFree(node, "raft_port", master.raftPort());
+    }
+  }
+
+  private static void requireFree(NodeConfiguration node, String key, int port)
+      throws StorageException {
+    var why = whyNotFree(node.listen(), port);
+    if (why.isPresent()) {
+      throw new StorageException.Busy(
+          "%s cannot listen on %s:%d: %s; stop what listens there, or see to 'address' and '%s' in its configuration"
+              .formatted(node.id(), node.listen(), port, why.get(), key));
+    }
+  }
+
+  private static Optional<String> whyNotFree(String address, int port) {
+    try (var socket = new ServerSocket()) {
+      socket.bind(new InetSocketAddress(address, port));
+      return Optional.empty();
+    } catch (IOException e) {
+      return Optional.of(String.valueOf(e.getMessage()));
+    }
+  }
+}

@@ -1,0 +1,16 @@
+import org.jspecify.annotations.NullMarked;
+
+/// The processes of a cluster: their configuration, their wiring, start and stop.
+@NullMarked
+module io.lumeo.cluster.node {
+  requires transitive io.lumeo.cluster.network;
+  requires io.lumeo.cluster.datanode;
+  requires io.lumeo.cluster.gateway;
+  requires io.lumeo.cluster.master;
+  requires org.snakeyaml.engine;
+  requires static transitive org.jspecify;
+
+  exports io.lumeo.cluster.node;
+
+  uses io.lumeo.cluster.network.Consensus;
+}
