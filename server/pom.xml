@@ -13,6 +13,8 @@
   <description>The process: configuration, wiring, start, stop.</description>
   <properties>
     <jacoco.skip>true</jacoco.skip>
+    <!-- On the class path of a cluster's processes only. -->
+    <cluster.libraries>org.apache.ratis,org.bouncycastle</cluster.libraries>
   </properties>
   <dependencies>
     <dependency>
@@ -142,7 +144,20 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
+              <excludeGroupIds>${cluster.libraries}</excludeGroupIds>
               <outputDirectory>${project.basedir}/target/lumeo/lib</outputDirectory>
+            </configuration>
+          </execution>
+          <execution>
+            <id>lib-cluster</id>
+            <phase>package</phase>
+            <goals>
+              <goal>copy-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <includeGroupIds>${cluster.libraries}</includeGroupIds>
+              <outputDirectory>${project.basedir}/target/lumeo/lib/cluster</outputDirectory>
             </configuration>
           </execution>
           <execution>

@@ -6,14 +6,17 @@ import ch.qos.logback.core.ConsoleAppender;
 import java.io.IOException;
 
 /// Logback's console appender, except that while there is a [LogFile] everything goes there and
-/// only warnings and errors reach the console too. `logback.xml` names it.
+/// only warnings and errors reach the console too. A [NodeLog] takes everything. `logback.xml` names it.
 public final class LogAppender extends ConsoleAppender<ILoggingEvent> {
   /// Made by Logback.
   public LogAppender() {}
 
   @Override
   protected void writeOut(ILoggingEvent record) throws IOException {
-    if (!toFile(record) || record.getLevel().isGreaterOrEqual(Level.WARN)) {
+    var ofNode = NodeLog.current();
+    if (ofNode.isPresent()) {
+      ofNode.get().write(record);
+    } else if (!toFile(record) || record.getLevel().isGreaterOrEqual(Level.WARN)) {
       super.writeOut(record);
     }
   }

@@ -58,7 +58,7 @@ public final class LogLine extends EncoderBase<ILoggingEvent> {
   }
 
   /// In the words of other logs.
-  private static String level(Level level) {
+  static String level(Level level) {
     return level.equals(Level.WARN) ? "warning" : level.toString().toLowerCase(Locale.ROOT);
   }
 

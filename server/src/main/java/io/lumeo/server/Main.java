@@ -84,8 +84,35 @@ public final class Main {
                 stop,
                 // Referenced only when an agent starts: it loads logging, which scans all archives
                 // for a backend.
-                state -> Watch.factory(Version.current()).create(state)))
+                state -> Watch.factory(Version.current()).create(state)),
+            clusterProcesses(environment, console, stop))
         .flatMap(List::stream)
         .toList();
+  }
+
+  /// `bin/lumeo` gives these, and no others, the libraries in `lib/cluster`.
+  private static List<Entry> clusterProcesses(
+      ProcessEnvironment environment, Console console, StopSignal stop) {
+    return List.of(
+        new Entry(
+            "cluster up",
+            "Runs a whole cluster on this machine, in DIR; makes one if there is none.",
+            () -> new ClusterUpCommand(environment, console, stop)),
+        new Entry(
+            "cluster init",
+            "Founds a cluster for real machines: its authority, first master and administrator.",
+            () -> new ClusterInitCommand(console)),
+        new Entry(
+            "cluster master",
+            "Runs a master, which keeps the cluster's decisions.",
+            () -> new NodeCommand(Peer.Role.MASTER, stop)),
+        new Entry(
+            "cluster datanode",
+            "Runs a datanode, which keeps replicas on its disks.",
+            () -> new NodeCommand(Peer.Role.DATANODE, stop)),
+        new Entry(
+            "cluster gateway",
+            "Runs a gateway, which serves the cluster's volumes over NBD.",
+            () -> new NodeCommand(Peer.Role.GATEWAY, stop)));
   }
 }

@@ -93,7 +93,7 @@ public record ServerOptions(
     }
   }
 
-  private static void requireLoopback(String what, InetSocketAddress address)
+  static void requireLoopback(String what, InetSocketAddress address)
       throws StorageException {
     if (!address.getAddress().isLoopbackAddress()) {
       throw new StorageException.Unsupported(

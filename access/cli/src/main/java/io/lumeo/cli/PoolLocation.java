@@ -75,6 +75,11 @@ public class PoolLocation {
     return Files.exists(files.metadata()) || files.hasLostMetadata();
   }
 
+  /// Whether a folder is that of a cluster: it has an administrator's credentials, and no pool.
+  public static boolean holdsCluster(Path folder) {
+    return Files.exists(folder.resolve("admin/masters")) && !holdsPool(folder);
+  }
+
   /// Whether the pool is in a directory, where a server can be found.
   public boolean isDirectory() {
     return !twoFiles.areGiven();

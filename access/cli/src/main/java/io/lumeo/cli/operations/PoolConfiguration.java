@@ -41,6 +41,23 @@ public final class PoolConfiguration {
     return file.isPresent() ? Optional.of(file.get().read()) : Optional.empty();
   }
 
+  /// The configuration in [a cluster's folder][PoolLocation#holdsCluster], whose first host is the
+  /// cluster.
+  ///
+  /// @throws StorageException.Denied if another user could have written it
+  static Configuration readOfCluster(Path folder) throws IOException {
+    try (var trusted = TrustedFolder.open(folder)) {
+      requireOwn(trusted);
+    }
+    var file = folder.toAbsolutePath().normalize().resolve(FILE);
+    var configuration = new ConfigurationFile(file).read();
+    if (configuration.hosts().isEmpty()) {
+      throw new StorageException.InvalidArgument(
+          "%s names no system; make the cluster the first of its hosts".formatted(file));
+    }
+    return configuration;
+  }
+
   /// The same without the pool's own file, for a folder of another user.
   static Optional<Configuration> readCallers(
       Path folder, @Nullable Path named, ProcessEnvironment environment) throws IOException {

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 /// Finds the storage system that the SYSTEM of an address, the options and the environment name. It
 /// opens no state database and asks no system anything.
 ///
-/// A SYSTEM with a slash is a pool's folder. Any other is looked up in the configuration of
+/// A SYSTEM with a slash is the folder of a pool or a cluster. Any other is looked up in the configuration of
 /// `--config`, `LUMEO_CONFIG` or `/etc`; then `local` is this host's LVM; then come the other hosts
 /// in the configuration of the default folder; what is left is an ssh destination.
 public record SystemLocator(ProcessEnvironment environment, SystemOptions options) {
@@ -52,7 +52,10 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
     var found = new LinkedHashMap<Object, LocatedSystem>();
     var folder = defaultFolder();
     if (folder.isPresent()) {
-      found.put(realPath(folder.get()), inFolder("", folder.get()));
+      var own = inFolder("", folder.get());
+      found.put(
+          own.known().isPresent() ? identity(own.configured().setup().settings()) : realPath(folder.get()),
+          own);
     }
     var untrusted = environment.whyPoolFolderIsUntrusted();
     untrusted.ifPresent(warnings);
@@ -188,7 +191,11 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
 
   // --- pools
 
-  private LocatedSystem inFolder(String prefix, Path folder) throws StorageFailure {
+  private LocatedSystem inFolder(String prefix, Path folder) throws StorageFailure, IOException {
+    if (PoolLocation.holdsCluster(folder)) {
+      var configuration = PoolConfiguration.readOfCluster(folder);
+      return located(prefix, new Host(configuration.hosts().getFirst(), Optional.of(configuration)));
+    }
     return inFolder(prefix, folder, new ConfiguredHosts(environment));
   }
 
@@ -265,6 +272,9 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
 
   private Optional<Configuration> folderConfiguration() throws IOException {
     var folder = defaultFolder().filter(Files::isDirectory);
+    if (folder.isPresent() && PoolLocation.holdsCluster(folder.get())) {
+      return Optional.of(PoolConfiguration.readOfCluster(folder.get()));
+    }
     return folder.isPresent() && PoolConfiguration.mayNameOthers(folder.get())
         ? PoolConfiguration.read(folder.get(), null, environment)
         : Optional.empty();

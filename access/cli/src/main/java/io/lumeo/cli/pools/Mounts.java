@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The way from a volume to a directory: where the kernel has nbd devices, `nbd-client` connects
 /// one to the server's socket; elsewhere `nbdfuse` shows the volume as a file, and `losetup` makes
-/// a block device of it. Then `mount`.
+/// a block device of it. A cluster's volume is shown by `qemu-storage-daemon`, the one client that
+/// connects again and resends when a gateway dies. Then `mount`.
 final class Mounts {
   private static final int WAIT_SECONDS = 60;
   private static final Duration POLL = Duration.ofMillis(20);
@@ -62,7 +63,7 @@ final class Mounts {
 
   /// Mounts the volume, or leaves everything as it was.
   Mount mount(Request request) throws IOException {
-    var server = check(request);
+    var socket = check(request);
     clearLeftovers(request.name());
     var mount =
         Mount.planned(
@@ -71,7 +72,7 @@ final class Mounts {
             request.readOnly(),
             records.bootId());
     try {
-      mount = attach(server, mount);
+      mount = attach(socket, mount);
       var type = fileSystem(request, device(mount));
       tools.require(MOUNT, mountCommand(request, mount, type));
       return mount;
@@ -82,17 +83,10 @@ final class Mounts {
   }
 
   /// Sees whether there is a server and a place to mount at, and what is there already.
-  RunningServer check(Request request) throws IOException {
-    var server =
-        RunningServer.find(directory)
-            .orElseThrow(() ->
-                new StorageException.Failed(
-                    "no server runs for %s; start one with 'lumeo up %s'"
-                        .formatted(directory, directory)));
-    if (server.nbdSocket() == null) {
-      throw new StorageException.Unsupported(
-          "the server of %s has no Unix socket; start it with --nbd unix".formatted(directory));
-    }
+  ///
+  /// @return the NBD socket
+  String check(Request request) throws IOException {
+    var socket = PoolLocation.holdsCluster(directory) ? gatewaySocket() : serverSocket();
     if (!Files.isDirectory(request.mountPoint())) {
       throw new StorageException.NotFound(
           "there is no directory %s; make it with 'mkdir -p %s'"
@@ -104,7 +98,30 @@ final class Mounts {
           "'%s' is mounted at %s; unmount it first with 'lumeo volume umount %s'"
               .formatted(request.name(), mountedAt.get(), request.name()));
     }
-    return server;
+    return socket;
+  }
+
+  private String serverSocket() throws IOException {
+    var server =
+        RunningServer.find(directory)
+            .orElseThrow(() ->
+                new StorageException.Failed(
+                    "no server runs for %s; start one with 'lumeo up %s'"
+                        .formatted(directory, directory)));
+    if (server.nbdSocket() == null) {
+      throw new StorageException.Unsupported(
+          "the server of %s has no Unix socket; start it with --nbd unix".formatted(directory));
+    }
+    return server.nbdSocket();
+  }
+
+  private String gatewaySocket() throws StorageException {
+    var socket = directory.resolve(RunningServer.SOCKET).toAbsolutePath().normalize();
+    if (!Files.exists(socket)) {
+      throw new StorageException.Failed(
+          "no gateway listens on %s; start one whose 'nbd_socket' is that".formatted(socket));
+    }
+    return socket.toString();
   }
 
   /// The owner of the pool's folder, if that is neither the caller nor root.
@@ -139,17 +156,17 @@ final class Mounts {
   }
 
   /// Makes a block device of the volume.
-  private Mount attach(RunningServer server, Mount mount) throws IOException {
-    return nbdDevices.exist() ? attachNbd(server, mount) : attachLoop(server, mount);
+  private Mount attach(String socket, Mount mount) throws IOException {
+    return nbdDevices.exist() && !PoolLocation.holdsCluster(directory) ? attachNbd(socket, mount) : attachLoop(socket, mount);
   }
 
-  private Mount attachNbd(RunningServer server, Mount mount) throws IOException {
+  private Mount attachNbd(String socket, Mount mount) throws IOException {
     var device = nbdDevices.free();
     var attached = records.write(mount.withDevice(device));
     var command =
         new ArrayList<>(
             List.of(
-                "nbd-client", "-unix", socket(server), "-N", mount.volume(), device, "-persist"));
+                "nbd-client", "-unix", socket, "-N", mount.volume(), device, "-persist"));
     if (mount.readOnly()) {
       command.add("-R");
     }
@@ -172,8 +189,8 @@ final class Mounts {
     }
   }
 
-  private Mount attachLoop(RunningServer server, Mount mount) throws IOException {
-    var shown = showAsFile(server, mount);
+  private Mount attachLoop(String socket, Mount mount) throws IOException {
+    var shown = showAsFile(socket, mount);
     var command = new ArrayList<>(List.of("losetup", "--find", "--show"));
     if (mount.readOnly()) {
       command.add("--read-only");
@@ -182,18 +199,15 @@ final class Mounts {
     return records.write(shown.withDevice(tools.require(MOUNT, command)));
   }
 
-  private Mount showAsFile(RunningServer server, Mount mount) throws IOException {
+  private Mount showAsFile(String socket, Mount mount) throws IOException {
     var fuse = Files.createTempDirectory("lumeo-volume-");
     var planned = note(mount.withFuse(fuse.toString(), null), fuse);
-    var arguments = new ArrayList<String>();
-    if (mount.readOnly()) {
-      arguments.add("-r");
-    }
-    arguments.add(disk(planned).toString());
-    arguments.add(uri(server, mount.volume()));
+    var program = PoolLocation.holdsCluster(directory) ? FuseProgram.QEMU : FuseProgram.NBDFUSE;
     long running =
-        FuseProgram.start(
-            tools, arguments, pid -> records.write(mount.withFuse(fuse.toString(), pid)));
+        program.start(
+            tools,
+            new FuseProgram.Export(socket, mount.volume(), disk(planned), mount.readOnly()),
+            pid -> records.write(mount.withFuse(fuse.toString(), pid)));
     return mount.withFuse(fuse.toString(), running);
   }
 
@@ -206,18 +220,6 @@ final class Mounts {
       Files.delete(fuse);
       throw e;
     }
-  }
-
-  private static String uri(RunningServer server, String volume) {
-    return "nbd+unix:///%s?socket=%s".formatted(encode(volume), encode(socket(server)));
-  }
-
-  private static String encode(String text) {
-    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
-  }
-
-  private static String socket(RunningServer server) {
-    return requireNonNull(server.nbdSocket());
   }
 
   private static String device(Mount mount) {
@@ -362,13 +364,16 @@ final class Mounts {
   }
 
   private void stopFuse(Mount mount, String fuseDirectory) throws IOException {
-    // nbdfuse shows a single file by mounting over its directory.
-    if (MountTable.now().at(fuseDirectory).isPresent()) {
-      uncover(mount.volume(), fuseDirectory);
+    // nbdfuse shows a single file by mounting over its directory, qemu by mounting over the file.
+    for (var covered : List.of(fuseDirectory, disk(mount).toString())) {
+      if (MountTable.now().at(covered).isPresent()) {
+        uncover(mount.volume(), covered);
+      }
     }
     if (mount.fusePid() != null) {
       awaitEnd(mount.fusePid());
     }
+    Files.deleteIfExists(disk(mount));
     Files.deleteIfExists(Path.of(fuseDirectory));
   }
 
@@ -385,27 +390,24 @@ final class Mounts {
     }
   }
 
-  /// nbdfuse ends when its directory is unmounted; until then it may still be sending.
+  /// nbdfuse ends when its directory is unmounted, qemu when it is told to; until then they may
+  /// still be sending.
   private static void awaitEnd(long pid) throws IOException {
-    var process = ProcessHandle.of(pid).filter(Mounts::isFuse);
+    var process = ProcessHandle.of(pid).filter(it -> FuseProgram.NBDFUSE.is(it) || FuseProgram.QEMU.is(it));
     if (process.isEmpty()) {
       return;
     }
+    process.filter(FuseProgram.QEMU::is).ifPresent(ProcessHandle::destroy);
     try {
       process.get().onExit().get(WAIT_SECONDS, TimeUnit.SECONDS);
     } catch (TimeoutException e) {
-      throw new StorageException.Busy("nbdfuse (process " + pid + ") does not end; end it by hand");
+      throw new StorageException.Busy("the NBD client (process " + pid + ") does not end; end it by hand");
     } catch (ExecutionException e) {
-      throw new IOException("nbdfuse (process " + pid + ") cannot be watched", e);
+      throw new IOException("the NBD client (process " + pid + ") cannot be watched", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted");
     }
-  }
-
-  /// Process numbers are used again.
-  private static boolean isFuse(ProcessHandle process) {
-    return process.info().command().orElse("").endsWith("nbdfuse");
   }
 
   /// Whether the device that was set up, and no other under its name, is mounted where it was.

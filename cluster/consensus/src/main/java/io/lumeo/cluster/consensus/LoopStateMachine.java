@@ -27,14 +27,17 @@ final class LoopStateMachine extends BaseStateMachine {
 
     /// The server has shut down.
     void stopped();
+
+    /// The log cannot be written.
+    void failed(Throwable cause);
   }
 
-  private final EventLoop loop;
+  private final Executor loop;
   private final ReplicatedLog.StateMachine state;
   private final Listener listener;
   private final Snapshots snapshots = new Snapshots();
 
-  LoopStateMachine(EventLoop loop, ReplicatedLog.StateMachine state, Listener listener) {
+  LoopStateMachine(Executor loop, ReplicatedLog.StateMachine state, Listener listener) {
     this.loop = loop;
     this.state = state;
     this.listener = listener;
@@ -125,7 +128,7 @@ final class LoopStateMachine extends BaseStateMachine {
   /// Ratis refuses all writes from here on. Only a new start opens the log again.
   @Override
   public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
-    loop.fatal(new IOException("the Raft log cannot be written: " + cause.getMessage(), cause));
+    listener.failed(cause);
   }
 
   @Override

@@ -42,6 +42,7 @@ final class RatisLog implements Consensus.Log {
   private final RaftGroupId group;
   private final ClientId client = ClientId.randomId();
   private final AtomicLong callIds = new AtomicLong();
+  private final ExecutorService courier;
   private final LoopStateMachine machine;
   private final RaftServer server;
   private final RaftServer.Division division;
@@ -59,7 +60,16 @@ final class RatisLog implements Consensus.Log {
     this.settings = settings;
     self = RaftPeerId.valueOf(credentials.peer().id());
     group = RaftGroupId.valueOf(UUID.fromString(credentials.clusterUuid()));
-    machine = new LoopStateMachine(loop, state, new Events());
+    courier =
+        new ThreadPoolExecutor(
+            1,
+            1,
+            0,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Thread.ofPlatform().daemon().name(self + "-raft").factory(),
+            new ThreadPoolExecutor.DiscardPolicy());
+    machine = new LoopStateMachine(this::toLoop, state, new Events());
     server =
         RaftServer.newBuilder()
             .setServerId(self)
@@ -82,7 +92,7 @@ final class RatisLog implements Consensus.Log {
     try {
       log.server.start();
     } catch (IOException | RuntimeException e) {
-      log.server.close();
+      log.close();
       throw cannotStart(settings, e);
     }
     log.running = true;
@@ -107,7 +117,7 @@ final class RatisLog implements Consensus.Log {
                     result.completeExceptionally(notLeader(thrown == null ? reply.getException() : thrown));
                   }
                 },
-                loop);
+                this::toLoop);
     return result;
   }
 
@@ -173,7 +183,15 @@ final class RatisLog implements Consensus.Log {
     running = false;
     try (server) {
       handOver();
+    } finally {
+      courier.shutdown();
     }
+  }
+
+  /// The loop may run a task on the thread that submits it, and the threads of Ratis hold its locks
+  /// and get interrupted. So they submit through a thread of ours, which keeps their order.
+  private void toLoop(Runnable task) {
+    courier.execute(() -> loop.execute(task));
   }
 
   private CompletableFuture<RaftClientReply> submit(long callId, byte[] command) {
@@ -322,6 +340,13 @@ final class RatisLog implements Consensus.Log {
               : "heartbeat from the leader {0} in term {1} (收到心跳)",
           leader,
           Long.toString(division.getInfo().getCurrentTerm()));
+    }
+
+    @Override
+    public void failed(Throwable cause) {
+      if (running) {
+        loop.fatal(new IOException("the Raft log cannot be written: " + cause.getMessage(), cause));
+      }
     }
 
     /// Ratis shuts down by itself when it learns, as a candidate or leader, that it is no member.

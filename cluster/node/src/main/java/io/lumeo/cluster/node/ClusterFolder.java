@@ -45,8 +45,7 @@ public record ClusterFolder(Path path) {
         masters.add(node);
       }
     }
-    requireAbsent(credentials());
-    requireAbsent(configuration());
+    requireUnused();
     requireDistinct(nodes);
 
     FolderLock.makePrivate(path);
@@ -65,8 +64,13 @@ public record ClusterFolder(Path path) {
     var addresses = new LinkedHashSet<String>();
     masters.forEach(master -> addresses.add(master.endpoint()));
     masters.forEach(master -> addresses.addAll(master.masters()));
-    write(credentials().resolve("masters"), String.join("\n", addresses) + "\n");
-    return Credentials.load(credentials()).clusterUuid();
+    AdminClient.setMasters(credentials(), List.copyOf(addresses));
+    return authority.clusterUuid();
+  }
+
+  void requireUnused() throws StorageException {
+    requireAbsent(credentials());
+    requireAbsent(configuration());
   }
 
   /// Replaces a file atomically and durably.

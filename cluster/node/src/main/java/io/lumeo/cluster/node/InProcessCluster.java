@@ -13,7 +13,7 @@ public final class InProcessCluster implements Closeable {
   private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
 
   private final LocalCluster layout;
-  private final Map<String, Node> running = new HashMap<>();
+  private final Map<String, Node> running = new ConcurrentHashMap<>();
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
 
   private InProcessCluster(LocalCluster layout) {
@@ -74,6 +74,7 @@ public final class InProcessCluster implements Closeable {
             failure -> {
               LOG.log(Level.ERROR, "fatal failure of " + node.id(), failure);
               failures.add(failure);
+              running.remove(node.id()); // with its loop dead it cannot stop cleanly
             }));
   }
 

@@ -9,6 +9,7 @@ public final class LocalCluster {
   private static final List<Peer.Role> ROLES =
       List.of(Peer.Role.MASTER, Peer.Role.DATANODE, Peer.Role.GATEWAY);
   private static final String DISK_CAPACITY = "32G";
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(5);
   private static final int ZONES = 3;
   private static final int LAST_PORT = 32_000;
 
@@ -38,6 +39,7 @@ public final class LocalCluster {
 
   /// Makes a cluster, on ports that are free now. Nothing is started.
   public static LocalCluster create(ClusterFolder folder, Shape shape) throws IOException {
+    folder.requireUnused();
     GatewayWiring.requireFits(folder.path().resolve("gateway-1/nbd.sock"));
     FolderLock.makePrivate(folder.path());
     Files.createDirectories(folder.path().resolve("configs"));
@@ -139,8 +141,8 @@ public final class LocalCluster {
   /// not hear.
   ///
   /// @throws ClusterException if no leader answers
-  public List<String> absent(AdminClient admin) throws IOException {
-    var status = admin.call(new AdminRequest.Status(false));
+  private List<String> absent(AdminClient admin) throws IOException {
+    var status = admin.call(new AdminRequest.Status(false), STATUS_TIMEOUT, STATUS_TIMEOUT);
     var present = new HashSet<String>();
     status.masters().members().forEach(member -> present.add(member.node()));
     status.masters().silent().forEach(present::remove);
@@ -153,7 +155,7 @@ public final class LocalCluster {
     return nodes.stream().map(NodeConfiguration::id).filter(id -> !present.contains(id)).toList();
   }
 
-  /// Waits until no node is [absent][#absent].
+  /// Waits until the leader hears every master, and counts every other node as up.
   ///
   /// @param wanted ends the wait when it turns false
   /// @throws StorageException.Failed naming what is missing after `timeout`

@@ -33,13 +33,10 @@ final class MasterWiring implements NodeReport {
             role.electionTimeout(),
             role.maxLogBytes());
     var log = node.own(consensus().open(loop, credentials, settings, state));
+    var own = new Master.Settings(credentials.clusterUuid(), configuration.timings());
+    // On the loop, where entries are being applied already.
     var master =
-        new Master(
-            loop,
-            network,
-            log,
-            state,
-            new Master.Settings(credentials.clusterUuid(), configuration.timings()));
+        CompletableFuture.supplyAsync(() -> new Master(loop, network, log, state, own), loop).join();
     var requests =
         new MeteredService(loop, new CertificateService(loop, authority, master::spendToken, master));
     loop.execute(() -> {

@@ -78,7 +78,7 @@ public final class Node implements Closeable {
   }
 
   private Credentials credentials() throws IOException {
-    if (!Files.isDirectory(configuration.certificates())) {
+    if (!Credentials.exist(configuration.certificates())) {
       join();
     }
     var credentials = Credentials.load(configuration.certificates());
@@ -95,7 +95,6 @@ public final class Node implements Closeable {
     return credentials;
   }
 
-  /// The folder gets its name when it is complete, so a node that is killed meanwhile tries again.
   private void join() throws IOException {
     var token = configuration.joinToken();
     if (token == null || configuration.masters().isEmpty()) {
@@ -103,12 +102,7 @@ public final class Node implements Closeable {
           "%s has no certificate yet; give it 'master_address' and a 'join_token' from 'lumeo cluster token', or found a cluster with 'lumeo cluster init'"
               .formatted(configuration.id()));
     }
-    var joining = configuration.dataFolder().resolve("joining");
-    Enrollment.join(JoinToken.parse(token), configuration.peer(), configuration.masters(), joining);
-    Files.move(joining, configuration.certificates(), StandardCopyOption.ATOMIC_MOVE);
-    try (var folder = FileChannel.open(configuration.dataFolder())) {
-      folder.force(true);
-    }
+    Enrollment.join(JoinToken.parse(token), configuration.peer(), configuration.masters(), configuration.certificates());
     LOG.log(Level.INFO, "{0} has joined; its token is spent", configuration.id());
   }
 

@@ -3,11 +3,11 @@ package io.lumeo.agent;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 
-/// Installs the agent's signal handlers.
+/// Installs signal handlers.
 ///
 /// The JDK has no other way than `sun.misc.Signal`, which javac warns of wherever it is named; so
 /// it is called by name.
-final class Signals {
+public final class Signals {
   private Signals() {}
 
   /// Runs `action`, on a thread of the JDK's, whenever the process gets a signal.
@@ -15,7 +15,7 @@ final class Signals {
   /// @param name without SIG: `HUP`
   /// @throws IllegalStateException if this JDK or system cannot hear it
   @SuppressWarnings("ReferenceEquality") // a handler equals itself only
-  static void on(String name, Runnable action) {
+  public static void on(String name, Runnable action) {
     try {
       var signal = Class.forName("sun.misc.Signal");
       var handler = Class.forName("sun.misc.SignalHandler");

@@ -1,0 +1,40 @@
+package io.lumeo.server;
+
+import io.lumeo.cluster.node.Node;
+
+/// The training run for the AOT cache of a cluster's nodes: all three roles in one process, with a
+/// client that writes and reads.
+final class TrainingOfCluster {
+  private TrainingOfCluster() {}
+
+  /// Runs a cluster.
+  ///
+  /// @param arguments a directory in which it may leave what it likes
+  public static void main(String[] arguments) throws IOException {
+    var entries = Main.entries(ProcessEnvironment.real(), Training.silent(), StopSignal.NEVER);
+    Training.run(entries, "cluster", "master", "--help");
+    Signals.on("USR1", () -> {});
+    try (var cluster = InProcessCluster.start(Path.of(arguments[0], "c"), 2, 1, 1);
+        var _ = NodeLog.begin(cluster.layout().node("master-1"));
+        var admin = AdminClient.open(cluster.credentials())) {
+      var uuid = UUID.randomUUID().toString();
+      var options = new VolumeChange.Options(1, 1, false, null, false);
+      admin.call(
+          new AdminRequest.Submit(
+              uuid, new VolumeChange.Create(uuid, "trained", 1 << 20, options, new TreeSet<>())));
+      use(cluster.nbdSocket(1));
+      cluster.stop("datanode-1");
+      cluster.start("datanode-1");
+    }
+    System.exit(0); // threads of the libraries linger for a while
+  }
+
+  private static void use(Path socket) throws IOException {
+    try (var client = NbdClient.connect(UnixDomainSocketAddress.of(socket), "trained")) {
+      var bytes = MemorySegment.ofArray(new byte[4096]);
+      client.write(0, bytes);
+      client.flush();
+      client.read(0, bytes);
+    }
+  }
+}
