@@ -78,6 +78,9 @@ public final class PoolConfiguration {
           ? new StorageException.InvalidArgument(folder + " is not a folder; name that of a pool")
           : noPool(folder);
     }
+    if (PoolLocation.holdsCluster(pool)) {
+      return ownFile(pool);
+    }
     if (named != null && covers(ConfigurationFile.of(named, environment), pool)) {
       return Optional.of(new ConfigurationFile(named));
     }
@@ -147,7 +150,9 @@ public final class PoolConfiguration {
       }
       requireOwn(folder);
     }
-    followIfMoved(pool);
+    if (!PoolLocation.holdsCluster(pool)) {
+      followIfMoved(pool);
+    }
     return Optional.of(new ConfigurationFile(pool.resolve(FILE)));
   }
 
@@ -188,6 +193,10 @@ public final class PoolConfiguration {
 
   /// The host of a configuration that is this pool, by whatever path: one may lead through a link.
   static Optional<HostSettings> hostOf(Configuration configuration, Path pool) throws IOException {
+    if (PoolLocation.holdsCluster(pool)) {
+      var cluster = readOfCluster(pool).hosts().getFirst().location();
+      return configuration.hosts().stream().filter(host -> isSame(host.location(), cluster)).findFirst();
+    }
     for (var host : configuration.hosts()) {
       var named = host.location().directory();
       if (named.isPresent() && Files.exists(named.get()) && Files.isSameFile(named.get(), pool)) {
@@ -195,6 +204,10 @@ public final class PoolConfiguration {
       }
     }
     return Optional.empty();
+  }
+
+  private static boolean isSame(HostSettings.Location one, HostSettings.Location other) {
+    return one.identity().equals(other.identity());
   }
 
   /// The same for a host that must be there.

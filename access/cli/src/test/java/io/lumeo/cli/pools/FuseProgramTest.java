@@ -33,7 +33,7 @@ class FuseProgramTest {
     @Override
     Process start(String debianPackage, ProcessBuilder builder) throws IOException {
       var command = builder.command();
-      assertThat(command).startsWith("setsid", "nbdfuse", "-P").endsWith("disk", "uri");
+      assertThat(command).startsWith("setsid", "nbdfuse", "-P").endsWith("disk", "nbd+unix:///v?socket=s");
       var pidFile = Path.of(command.get(3));
       var log = builder.redirectOutput().file().toPath();
       assertThat(log.getParent()).isEqualTo(pidFile.getParent());
@@ -45,7 +45,7 @@ class FuseProgramTest {
   }
 
   private void start(String script) throws IOException {
-    FuseProgram.start(new Shell(script), List.of("disk", "uri"), pids::add);
+    FuseProgram.NBDFUSE.start(new Shell(script), new FuseProgram.Export("s", "v", Path.of("disk"), false), pids::add);
   }
 
   @Test

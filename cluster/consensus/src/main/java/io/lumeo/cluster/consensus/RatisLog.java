@@ -333,13 +333,9 @@ final class RatisLog implements Consensus.Log {
     /// Operators search the log for the Chinese words too.
     @Override
     public void leaderChanged(String leader) {
-      LOG.log(
-          Level.INFO,
-          leader.equals(self.toString())
-              ? "won the election: {0} is the leader in term {1}"
-              : "heartbeat from the leader {0} in term {1} (收到心跳)",
-          leader,
-          Long.toString(division.getInfo().getCurrentTerm()));
+      if (!leader.equals(self.toString())) {
+        LOG.log(Level.INFO, "heartbeat from the leader {0} (收到心跳)", leader);
+      }
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.cluster.datanode.Datanode.Counters;
 import java.lang.System.Logger.Level;
 import java.util.List;
 
@@ -7,14 +8,17 @@ import java.util.List;
 final class DatanodeWiring implements NodeReport {
   private static final System.Logger LOG = System.getLogger(DatanodeWiring.class.getName());
 
-  private final List<Datanode.Disk> disks;
-  private final HeartbeatWatch heartbeats;
-  private final MeteredService requests;
+  private static final long LEAST_CAPACITY_BYTES = 64 << 20;
 
-  private DatanodeWiring(List<Datanode.Disk> disks, HeartbeatWatch heartbeats, MeteredService requests) {
-    this.disks = disks;
+  private final Datanode datanode;
+  private final HeartbeatWatch heartbeats;
+  private final SlidingMinute<Counters> recent;
+
+  private DatanodeWiring(EventLoop loop, Datanode datanode, HeartbeatWatch heartbeats) {
+    this.datanode = datanode;
     this.heartbeats = heartbeats;
-    this.requests = requests;
+    recent = new SlidingMinute<>(loop, datanode::counters);
+    loop.execute(recent::start);
   }
 
   static void start(Node node, Credentials credentials, NodeConfiguration.DatanodeRole role)
@@ -35,14 +39,16 @@ final class DatanodeWiring implements NodeReport {
                 role.zone(),
                 configuration.masters(),
                 Geometry.STANDARD,
-                configuration.timings()),
+                configuration.timings(),
+                role.maxConcurrentWrites(),
+                role.readThreads()),
             disks);
-    var requests = new MeteredService(loop, datanode);
     loop.execute(() -> {
       datanode.start();
       CertificateRenewal.start(loop, network, credentials, configuration.masters());
     });
-    node.listen(loop, credentials, requests, new DatanodeWiring(disks, network, requests));
+    node.listen(loop, credentials, datanode, new DatanodeWiring(loop, datanode, network));
+    node.atStop(datanode::stop);
   }
 
   /// A disk that cannot be opened is left out, and the masters repair what it held.
@@ -51,7 +57,7 @@ final class DatanodeWiring implements NodeReport {
     var disks = new ArrayList<Datanode.Disk>();
     for (var disk : wanted) {
       try {
-        disks.add(new Datanode.Disk(disk.name(), disk.performance(), node.own(open(disk))));
+        disks.add(new Datanode.Disk(disk.name(), disk.performance(), node.own(open(node.configuration(), disk))));
       } catch (IOException e) {
         if (disks.isEmpty() && disk.equals(wanted.getLast())) {
           throw e;
@@ -62,33 +68,75 @@ final class DatanodeWiring implements NodeReport {
     return List.copyOf(disks);
   }
 
-  private static ExtentStore open(NodeConfiguration.Disk disk) throws IOException {
+  /// The mount point of a disk that is not mounted is an empty folder, which must not be filled: so
+  /// the data folder remembers the disks elsewhere.
+  private static ExtentStore open(NodeConfiguration node, NodeConfiguration.Disk disk)
+      throws IOException {
+    var note = node.dataFolder().resolve(disk.name() + ".in-use");
+    if (Files.exists(note) && !LoggedStore.exists(disk.folder())) {
+      throw new StorageException.NotFound(
+          "%s is empty, and was not before; mount it, or delete %s if it is a new disk"
+              .formatted(disk.folder(), note));
+    }
     FolderLock.makePrivate(disk.folder());
-    long capacityBytes =
+    var store = LoggedStore.openOrSetAside(disk.folder(), capacityBytes(disk), Geometry.STANDARD);
+    try {
+      if (!disk.folder().startsWith(node.dataFolder()) && Files.notExists(note)) {
+        ClusterFolder.write(note, disk.folder() + "\n");
+      }
+      return store;
+    } catch (IOException e) {
+      try (store) {
+        throw e;
+      }
+    }
+  }
+
+  private static long capacityBytes(NodeConfiguration.Disk disk) throws IOException {
+    long bytes =
         disk.capacityBytes() > 0
             ? disk.capacityBytes()
             : Files.getFileStore(disk.folder()).getUsableSpace() / 10 * 9;
-    long blockBytes = Geometry.STANDARD.blockBytes();
-    return LoggedStore.open(disk.folder(), capacityBytes / blockBytes * blockBytes, Geometry.STANDARD);
+    return Math.max(LEAST_CAPACITY_BYTES, bytes - bytes % Geometry.STANDARD.blockBytes());
   }
 
   @Override
   public List<String> problems() {
-    return heartbeats.problems();
+    var problems = new ArrayList<>(heartbeats.problems());
+    if (datanode.status().disks().stream().allMatch(disk -> disk.failure() != null)) {
+      problems.add("it has no disk that works");
+    }
+    return problems;
   }
 
   @Override
   public void measure(Metrics metrics) {
     heartbeats.measure(metrics);
     var usage = new TreeMap<String, Double>();
-    for (var disk : disks) {
-      usage.put(disk.name(), 100.0 * disk.store().usedBytes() / disk.store().capacityBytes());
+    var failed = new TreeMap<String, Double>();
+    for (var disk : datanode.status().disks()) {
+      usage.put(disk.name(), 100.0 * disk.usedBytes() / Math.max(1, disk.capacityBytes()));
+      failed.put(disk.name(), disk.failure() == null ? 0.0 : 1.0);
     }
-    metrics.gauges("disk_usage_percent", "How full each disk is.", "disk", usage);
-    metrics.gauge("chunk_count", "The replicas of extents that it holds.", CHUNK_COUNT);
-    metrics.traffic("read", requests.readBytes());
-    metrics.traffic("write", requests.writtenBytes());
+    metrics.gauges("disk_usage_percent", "How full a disk is.", "disk", usage);
+    metrics.gauges("disk_failed", "1 for a disk that was taken out.", "disk", failed);
+    var total = datanode.counters();
+    metrics.gauge("chunk_count", "The replicas of extents that it holds.", total.replicas());
+    metrics.gauge("damaged_chunks", "Replicas with a checksum that does not match.", total.damagedReplicas());
+    metrics.counter("read_bytes_total", "Bytes read for gateways.", total.readBytes());
+    metrics.counter("write_bytes_total", "Bytes written for gateways.", total.writtenBytes());
+    metrics.counter("repair_bytes_total", "Bytes copied here from other datanodes.", total.syncedBytes());
     metrics.gauge(
-        "io_latency_ms", "Mean time of a read, write or flush, over a minute.", requests.ioLatency().mean());
+        "read_throughput_mbps",
+        "Megabytes read a second, over a minute.",
+        recent.perSecond(Counters::readBytes) / 1e6);
+    metrics.gauge(
+        "write_throughput_mbps",
+        "Megabytes written a second, over a minute.",
+        recent.perSecond(Counters::writtenBytes) / 1e6);
+    metrics.gauge(
+        "io_latency_ms",
+        "The mean time of a read, write or flush, over a minute.",
+        recent.ratio(Counters::requestNanos, Counters::requests) / 1e6);
   }
 }

@@ -37,7 +37,7 @@ final class GatewayWiring implements NodeReport {
       gateway.start();
       CertificateRenewal.start(loop, network, credentials, configuration.masters());
     });
-    // NBD is closed last of the two doors and before the network: its clients' writes are flushed.
+    node.atStop(() -> CompletableFuture.supplyAsync(gateway::stop, loop).thenCompose(stop -> stop));
     var nbd = node.own(serve(gateway, role));
     node.listen(loop, credentials, gateway, new GatewayWiring(network, nbd));
   }

@@ -12,18 +12,22 @@ final class HeartbeatWatch implements Network {
   private final EventLoop loop;
   private final Network network;
   private final Timings timings;
-  private final Meter failures;
+  private final SlidingMinute<Counts> recent;
+  private Counts counts = new Counts(0, 0);
   private long answeredNanos;
   private String leader = "";
   private String lastFailure = "none was sent yet";
   private boolean warned;
 
+  private record Counts(long all, long failed) {}
+
   HeartbeatWatch(EventLoop loop, Network network, Timings timings) {
     this.loop = loop;
     this.network = network;
     this.timings = timings;
-    failures = new Meter(loop::nanos);
     answeredNanos = loop.nanos();
+    recent = new SlidingMinute<>(loop, () -> counts);
+    loop.execute(recent::start);
   }
 
   @Override
@@ -44,11 +48,11 @@ final class HeartbeatWatch implements Network {
     metrics.gauge(
         "heartbeat_failure_ratio",
         "The share of heartbeats that no leader answered, over a minute.",
-        failures.mean());
+        recent.ratio(Counts::failed, Counts::all));
   }
 
   private void answered(String address) {
-    failures.add(0);
+    counts = new Counts(counts.all() + 1, counts.failed());
     answeredNanos = loop.nanos();
     if (warned || !address.equals(leader)) {
       LOG.log(Level.INFO, "heartbeat answered by the leader at {0}", address);
@@ -58,7 +62,7 @@ final class HeartbeatWatch implements Network {
   }
 
   private void failed(ClusterException failure) {
-    failures.add(1);
+    counts = new Counts(counts.all() + 1, counts.failed() + 1);
     lastFailure = String.valueOf(failure.getMessage());
     if (!warned && isOverdue()) {
       warned = true;

@@ -10,13 +10,11 @@ final class MasterWiring implements NodeReport {
   private static final Duration ADMISSION_PAUSE = Duration.ofSeconds(2);
 
   private final ReplicatedLog log;
-  private final MasterStateMachine state;
-  private final MeteredService requests;
+  private final Master master;
 
-  private MasterWiring(ReplicatedLog log, MasterStateMachine state, MeteredService requests) {
+  private MasterWiring(ReplicatedLog log, Master master) {
     this.log = log;
-    this.state = state;
-    this.requests = requests;
+    this.master = master;
   }
 
   static void start(Node node, Credentials credentials, NodeConfiguration.MasterRole role)
@@ -37,17 +35,17 @@ final class MasterWiring implements NodeReport {
     // On the loop, where entries are being applied already.
     var master =
         CompletableFuture.supplyAsync(() -> new Master(loop, network, log, state, own), loop).join();
-    var requests =
-        new MeteredService(loop, new CertificateService(loop, authority, master::spendToken, master));
     loop.execute(() -> {
       master.start();
       CertificateRenewal.start(loop, network, credentials, List.of(configuration.endpoint()));
-      if (!configuration.masters().isEmpty()) {
+      // Only a master that has never been a member asks: one that was removed stays out.
+      if (log.status().members().isEmpty() && !configuration.masters().isEmpty()) {
         var others = new MasterClient(loop, network, configuration.masters());
-        askForAdmission(loop, log, others, configuration.member(role));
+        askForAdmission(loop, others, configuration.member(role));
       }
     });
-    node.listen(loop, credentials, requests, new MasterWiring(log, state, requests));
+    var service = new CertificateService(loop, authority, master::spendToken, master);
+    node.listen(loop, credentials, service, new MasterWiring(log, master));
   }
 
   static Consensus consensus() throws StorageException {
@@ -58,22 +56,13 @@ final class MasterWiring implements NodeReport {
                 "the libraries of a cluster are not on the class path; start it by bin/lumeo"));
   }
 
-  /// Only a master that has never been a member asks: one that was removed stays out.
-  private static void askForAdmission(
-      EventLoop loop, ReplicatedLog log, MasterClient others, ReplicatedLog.Member self) {
-    if (!log.status().members().isEmpty()) {
-      return;
-    }
-    admit(loop, others, self);
-  }
-
-  private static void admit(EventLoop loop, MasterClient others, ReplicatedLog.Member self) {
+  private static void askForAdmission(EventLoop loop, MasterClient others, ReplicatedLog.Member self) {
     loop.when(
         others.call(new AdminRequest.AddMaster(self), ADMISSION_TIMEOUT, ADMISSION_TIMEOUT),
         _ -> LOG.log(Level.INFO, "{0} is one of the masters now", self.node()),
         failure -> {
           LOG.log(Level.WARNING, "{0} is not a member yet: {1}", self.node(), failure.getMessage());
-          loop.schedule(ADMISSION_PAUSE, () -> admit(loop, others, self));
+          loop.schedule(ADMISSION_PAUSE, () -> askForAdmission(loop, others, self));
         });
   }
 
@@ -89,12 +78,17 @@ final class MasterWiring implements NodeReport {
   @Override
   public void measure(Metrics metrics) {
     var status = log.status();
+    var figures = master.metrics();
     metrics.gauge("raft_term", "The current Raft term.", status.term());
     metrics.gauge("raft_is_leader", "1 on the leading master.", log.leadingTerm() > 0 ? 1 : 0);
     metrics.gauge("raft_applied_index", "The last log entry applied.", status.appliedIndex());
     metrics.gauge("raft_silent_members", "Masters that the leader does not hear.", status.silent().size());
-    metrics.gauge("metadata_count", "Volumes, snapshots and extents.", METADATA_COUNT);
+    metrics.gauge("metadata_count", "Volumes, snapshots and extents.", figures.metadataCount());
+    metrics.counter("api_requests_total", "Requests answered.", figures.requests());
+    metrics.gauge("api_latency_ms", "The recent mean time to answer a request.", figures.apiLatencyMillis());
     metrics.gauge(
-        "api_latency_ms", "Mean time to answer a request, over a minute.", requests.latency().mean());
+        "heartbeat_failure_ratio",
+        "The recent share of heartbeats that were due and did not reach the leader.",
+        figures.heartbeatFailureRatio());
   }
 }

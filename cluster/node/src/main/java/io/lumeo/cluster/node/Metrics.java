@@ -4,7 +4,6 @@ package io.lumeo.cluster.node;
 /// `node`, whose values, as those of disks, need no escaping.
 final class Metrics {
   private static final String PREFIX = "lumeofs_";
-  private static final double BYTES_PER_MEGABYTE = 1e6;
 
   private final String labels;
   private final StringBuilder text = new StringBuilder();
@@ -18,20 +17,18 @@ final class Metrics {
     sample(name, labels, value);
   }
 
+  void gauge(String name, String help, long count) {
+    gauge(name, help, (double) count);
+  }
+
   void gauges(String name, String help, String label, Map<String, Double> values) {
     family(name, help, "gauge");
     values.forEach((key, value) -> sample(name, "%s,%s=\"%s\"".formatted(labels, label, key), value));
   }
 
-  /// The total and the recent rate of the bytes that go one way.
-  void traffic(String direction, Meter bytes) {
-    var total = direction + "_bytes_total";
-    family(total, "Bytes of %s requests since the start.".formatted(direction), "counter");
-    sample(total, labels, bytes.total());
-    gauge(
-        direction + "_throughput_mbps",
-        "Megabytes of %s requests a second, over a minute.".formatted(direction),
-        bytes.perSecond() / BYTES_PER_MEGABYTE);
+  void counter(String name, String help, long total) {
+    family(name, help, "counter");
+    sample(name, labels, (double) total);
   }
 
   String text() {

@@ -8,6 +8,7 @@ import java.lang.System.Logger.Level;
 /// event loop, then the disks.
 public final class Node implements Closeable {
   private static final System.Logger LOG = System.getLogger(Node.class.getName());
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
   private final NodeConfiguration configuration;
   private final Consumer<Throwable> onFatal;
@@ -114,6 +115,19 @@ public final class Node implements Closeable {
   <T extends AutoCloseable> T own(T part) {
     parts.push(part);
     return part;
+  }
+
+  /// Has the node wait for `step` when it is closed. A step that needs other nodes may never end.
+  void atStop(Supplier<CompletableFuture<Done>> step) {
+    parts.push(() -> {
+      try {
+        step.get().get(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      } catch (ExecutionException e) {
+        throw ClusterException.of(e);
+      } catch (TimeoutException _) {
+        throw new IOException("what was written could not be flushed within " + Units.text(STOP_TIMEOUT));
+      }
+    });
   }
 
   EventLoop openLoop() {

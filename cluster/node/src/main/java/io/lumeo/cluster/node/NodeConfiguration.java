@@ -26,6 +26,7 @@ public record NodeConfiguration(
     Role role,
     List<String> notes) {
   private static final int MAX_PORT = 65_535;
+  private static final int MAX_THREADS = 10_000;
 
   /// The settings that only one role has.
   public sealed interface Role {}
@@ -35,7 +36,10 @@ public record NodeConfiguration(
       implements Role {}
 
   /// The settings of a datanode.
-  public record DatanodeRole(String zone, List<Disk> disks) implements Role {}
+  ///
+  /// @param maxConcurrentWrites on one disk
+  /// @param readThreads of one disk
+  public record DatanodeRole(String zone, List<Disk> disks, int maxConcurrentWrites, int readThreads) implements Role {}
 
   /// The settings of a gateway.
   ///
@@ -45,7 +49,7 @@ public record NodeConfiguration(
 
   /// A disk of a datanode.
   ///
-  /// @param capacityBytes counts when it is first used; 0 for nine tenths of what is free then
+  /// @param capacityBytes may grow, and never shrinks; 0 for nine tenths of what is free
   public record Disk(String name, Path folder, long capacityBytes, boolean performance) {}
 
   /// Reads a file: JSON if its name ends in `.json`, else YAML. Relative paths start at its folder.
@@ -161,21 +165,18 @@ public record NodeConfiguration(
     if (disks.isEmpty()) {
       disks.add(new Disk("disk-1", data.resolve("disk-1"), 0, false));
     }
-    return new DatanodeRole(keys.text("zone").orElse("default"), List.copyOf(disks));
+    return new DatanodeRole(
+        keys.text("zone").orElse("default"),
+        List.copyOf(disks),
+        (int) keys.number("max_concurrent_writes", 1, MAX_THREADS, Datanode.Settings.DEFAULT_LIMIT),
+        (int) keys.number("read_threads", 1, MAX_THREADS, Datanode.Settings.DEFAULT_LIMIT));
   }
 
-  /// Keys that operators know, and that have nothing to set here.
+  /// A key that operators know, and that has nothing to set here.
   private static List<String> ignored(Keys keys) throws StorageException {
-    var notes = new ArrayList<String>();
-    if (keys.size("read_cache_size", 0, -1) >= 0) {
-      notes.add("'read_cache_size' has no effect: reads are cached by the kernel");
-    }
-    for (var key : List.of("max_concurrent_writes", "read_threads")) {
-      if (keys.number(key, 1, Integer.MAX_VALUE, 0) > 0) {
-        notes.add("'%s' has no effect: gateways limit what is in flight".formatted(key));
-      }
-    }
-    return List.copyOf(notes);
+    return keys.size("read_cache_size", 0, -1) < 0
+        ? List.of()
+        : List.of("'read_cache_size' has no effect: reads are cached by the kernel");
   }
 
   private static GatewayRole gateway(Keys keys, Path data) throws StorageException {

@@ -1,0 +1,150 @@
+package io.lumeo.cluster.consensus;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cluster.protocol.ReplicatedLog.Member;
+import java.util.List;
+
+/// Real Ratis servers in one process, called `a`, `b`, `c` and so on, whose state is the list of
+/// their commands.
+final class RatisGroup implements AutoCloseable {
+  static final long MAX_LOG_BYTES = 2 << 20;
+
+  private final Path folder;
+  private final CertificateAuthority authority;
+  private final String address =
+      "127.%d.%d.1".formatted(new Random().nextInt(1, 255), new Random().nextInt(256));
+  private final Map<String, Server> servers = new TreeMap<>();
+  private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
+
+  /// Keeps each command without its padding, and answers how many it has.
+  static final class Words implements ReplicatedLog.StateMachine {
+    final List<String> words = new CopyOnWriteArrayList<>();
+    volatile int loads;
+
+    @Override
+    public Object apply(byte[] command) {
+      words.add(new String(command, StandardCharsets.UTF_8).strip());
+      return words.size();
+    }
+
+    @Override
+    public void save(OutputStream snapshot) throws IOException {
+      snapshot.write(String.join("\n", words).getBytes(StandardCharsets.UTF_8));
+    }
+
+    @Override
+    public void load(InputStream snapshot) throws IOException {
+      words.clear();
+      words.addAll(new String(snapshot.readAllBytes(), StandardCharsets.UTF_8).lines().toList());
+      loads++;
+    }
+  }
+
+  record Server(String name, SerialLoop loop, Consensus.Log log, Words state) {
+    <T> T ask(Function<ReplicatedLog, T> question) {
+      return CompletableFuture.supplyAsync(() -> question.apply(log), loop).join();
+    }
+  }
+
+  /// Starts the first members.
+  RatisGroup(Path folder, String... names) throws IOException {
+    this.folder = folder;
+    authority = CertificateAuthority.create(folder.resolve("authority"));
+    for (var name : names) {
+      new RatisConsensus().bootstrap(folder(name), members(names));
+      start(name);
+    }
+  }
+
+  Path folder(String name) {
+    return folder.resolve(name);
+  }
+
+  List<Member> members(String... names) {
+    return Stream.of(names)
+        .map(name -> new Member(name, name + ".example:9000", address + ":" + port(name)))
+        .toList();
+  }
+
+  Server start(String name) throws IOException {
+    var credentials = credentials(new Peer(Peer.Role.MASTER, name));
+    var loop = new SerialLoop(name, failures::add);
+    var state = new Words();
+    var settings =
+        new Consensus.Settings(folder(name), socketAddress(name), Duration.ofMillis(500), MAX_LOG_BYTES);
+    try {
+      var log = new RatisConsensus().open(loop, credentials, settings, state);
+      servers.put(name, new Server(name, loop, log, state));
+      return servers.get(name);
+    } catch (IOException e) {
+      loop.close();
+      throw e;
+    }
+  }
+
+  Credentials credentials(Peer peer) throws IOException {
+    return authority.enroll(peer, folder.resolve("certificates-" + peer.id()));
+  }
+
+  InetSocketAddress socketAddress(String name) {
+    return new InetSocketAddress(address, port(name));
+  }
+
+  void stop(String name) throws IOException {
+    var server = servers.remove(name);
+    server.log().close();
+    server.loop().close();
+  }
+
+  List<Server> running() {
+    return List.copyOf(servers.values());
+  }
+
+  Server leader() {
+    return until(() -> running().stream().filter(it -> it.ask(ReplicatedLog::leadingTerm) > 0).findFirst());
+  }
+
+  /// Asks whoever leads until it succeeds: on a busy machine there may be an election at any time.
+  <T> T atLeader(Function<ReplicatedLog, CompletableFuture<T>> request) {
+    return until(() -> leader().ask(request).handle((value, _) -> Optional.ofNullable(value)).join());
+  }
+
+  /// Commits a word, at least once, padded to a size.
+  Object commit(String word, int sizeBytes) {
+    var command = (word + " ".repeat(sizeBytes - word.length())).getBytes(StandardCharsets.UTF_8);
+    return atLeader(log -> log.propose(command));
+  }
+
+  /// Waits until all that run have the same words, the last of which is given, and returns them.
+  List<String> agreed(String last) {
+    return until(() -> {
+      var states = running().stream().map(it -> List.copyOf(it.state().words)).distinct().toList();
+      return Optional.of(states.getFirst())
+          .filter(words -> states.size() == 1 && words.contains(last));
+    });
+  }
+
+  static <T> T until(Callable<Optional<T>> look) {
+    return await()
+        .atMost(Timeouts.HANG)
+        .pollInSameThread()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(20))
+        .until(look, Optional::isPresent)
+        .orElseThrow();
+  }
+
+  @Override
+  public void close() throws IOException {
+    assertThat(failures).isEmpty();
+    for (var server : running()) {
+      stop(server.name());
+    }
+  }
+
+  private static int port(String name) {
+    return 19_100 + name.charAt(0) - 'a';
+  }
+}

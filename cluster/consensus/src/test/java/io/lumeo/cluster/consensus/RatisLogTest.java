@@ -1,0 +1,147 @@
+package io.lumeo.cluster.consensus;
+
+import static io.lumeo.cluster.consensus.RatisGroup.until;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.List;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManager;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class RatisLogTest {
+  private static final int SMALL = 16;
+  private static final int LARGE = ReplicatedLog.MAX_COMMAND_BYTES;
+
+  @TempDir Path folder;
+
+  @Test
+  void allApplyTheSameCommandsAndGoOnWhenTheLeaderStops() throws IOException {
+    try (var group = new RatisGroup(folder, "a", "b", "c")) {
+      var count = group.commit("one", SMALL);
+      assertThat(group.atLeader(ReplicatedLog::confirmLeadership)).isEqualTo(Done.DONE);
+      assertThat(group.agreed("one")).hasSize((Integer) count);
+      var first = group.leader().name();
+
+      group.stop(first);
+      group.commit("two", SMALL);
+      until(() -> Optional.of(group.leader().ask(ReplicatedLog::status)).filter(it -> it.silent().contains(first)));
+      group.start(first);
+
+      assertThat(group.agreed("two")).containsSubsequence("one", "two");
+      assertThat(group.leader().ask(ReplicatedLog::status).members()).isEqualTo(group.members("a", "b", "c"));
+      assertThat(until(() -> hintOfAFollower(group))).endsWith(".example:9000");
+    }
+  }
+
+  /// A linearizable read of Ratis would pass here, until the leader steps down.
+  @Test
+  void anIdleLeaderWithoutAMajorityIsNotConfirmed() throws IOException {
+    try (var group = new RatisGroup(folder, "a", "b")) {
+      group.atLeader(ReplicatedLog::confirmLeadership);
+      var leader = group.leader();
+
+      group.stop(leader.name().equals("a") ? "b" : "a");
+
+      assertThat(failure(leader.ask(ReplicatedLog::confirmLeadership)).map(ClusterException::code))
+          .contains(ClusterException.Code.NOT_LEADER);
+      until(() -> Optional.of(leader.ask(ReplicatedLog::leadingTerm)).filter(term -> term == 0));
+    }
+  }
+
+  @Test
+  void theLogStaysSmallAndANewMemberStartsFromASnapshot() throws IOException {
+    try (var group = new RatisGroup(folder, "a")) {
+      for (int i = 0; i < 3 * RatisGroup.MAX_LOG_BYTES / LARGE; i++) {
+        group.commit("word" + i, LARGE);
+      }
+      until(() -> Optional.of(logBytes(group.folder("a"))).filter(it -> it <= RatisGroup.MAX_LOG_BYTES));
+
+      var joined = group.start("b");
+      assertThat(joined.ask(ReplicatedLog::status).members()).isEmpty();
+      group.atLeader(log -> log.reconfigure(group.members("a", "b")));
+      group.commit("joined", SMALL);
+
+      assertThat(group.agreed("joined")).startsWith("word0");
+      assertThat(joined.state().loads).isPositive();
+
+      group.atLeader(log -> log.reconfigure(group.members("b")));
+      group.stop("a");
+      group.commit("alone", SMALL);
+      group.stop("b");
+      group.start("b");
+
+      assertThat(group.agreed("alone")).startsWith("word0");
+      assertThat(group.leader().ask(ReplicatedLog::status).members()).isEqualTo(group.members("b"));
+    }
+  }
+
+  @Test
+  void aDamagedSnapshotIsNotLoaded() throws IOException {
+    try (var group = new RatisGroup(folder, "a")) {
+      group.commit("one", SMALL);
+      group.stop("a");
+      for (var snapshot : files(group.folder("a"), "snapshot\\.\\d+_\\d+")) {
+        Files.writeString(snapshot, "onf");
+      }
+
+      assertThatThrownBy(() -> group.start("a"))
+          .isInstanceOf(StorageException.Damaged.class)
+          .hasMessageContaining("does not match its checksum");
+    }
+  }
+
+  @Test
+  void onlyMastersMayConnect() throws Exception {
+    try (var group = new RatisGroup(folder, "a")) {
+      assertThat(isGreeted(group, new Peer(Peer.Role.MASTER, "z"))).isTrue();
+      assertThat(isGreeted(group, new Peer(Peer.Role.DATANODE, "d"))).isFalse();
+      assertThat(isGreeted(group, new Peer(Peer.Role.ADMIN, "e"))).isFalse();
+    }
+  }
+
+  /// A server of HTTP/2 speaks first, once it has accepted the client's certificate.
+  private static boolean isGreeted(RatisGroup group, Peer client) throws Exception {
+    var credentials = group.credentials(client);
+    var tls = SSLContext.getInstance("TLSv1.3");
+    tls.init(new KeyManager[] {credentials.keyManager()}, new TrustManager[] {credentials.trustManager()}, null);
+    try (var socket = (SSLSocket) tls.getSocketFactory().createSocket()) {
+      var parameters = socket.getSSLParameters();
+      parameters.setApplicationProtocols(new String[] {"h2"});
+      socket.setSSLParameters(parameters);
+      socket.connect(group.socketAddress("a"));
+      try {
+        return socket.getInputStream().read() >= 0;
+      } catch (IOException _) {
+        return false;
+      }
+    }
+  }
+
+  private static Optional<String> hintOfAFollower(RatisGroup group) {
+    return group.running().stream()
+        .flatMap(server -> failure(server.ask(ReplicatedLog::confirmLeadership)).stream())
+        .map(ClusterException::leader)
+        .filter(Objects::nonNull)
+        .findFirst();
+  }
+
+  private static Optional<ClusterException> failure(CompletableFuture<?> result) {
+    return result.handle((_, thrown) -> Optional.ofNullable(thrown).map(ClusterException::of)).join();
+  }
+
+  private static long logBytes(Path folder) {
+    return files(folder, "log_.*").stream().mapToLong(file -> file.toFile().length()).sum();
+  }
+
+  /// Not by [Files#walk], which fails when a file is deleted meanwhile.
+  private static List<Path> files(Path folder, String name) {
+    return Stream.ofNullable(folder.toFile().listFiles())
+        .flatMap(Stream::of)
+        .flatMap(file -> file.getName().matches(name) ? Stream.of(file.toPath()) : files(file.toPath(), name).stream())
+        .toList();
+  }
+}

@@ -1,0 +1,93 @@
+package io.lumeo.cluster.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class NodeConfigurationTest {
+  @TempDir Path folder;
+
+  private NodeConfiguration read(String name, Peer.Role role, String text) throws IOException {
+    return NodeConfiguration.read(Files.writeString(folder.resolve(name), text), role);
+  }
+
+  @Test
+  void aMasterIsReadFromJson() throws IOException {
+    var master =
+        read(
+            "m.json",
+            Peer.Role.MASTER,
+            """
+            {\t"node_id": "master-2", "address": "fd00::2", "port": 9000, "data_dir": "state",
+             "peers": ["m1:9000", "[fd00::3]:9000"], "election_timeout": 5000, "raft_log_max_size": 2097152}
+            """);
+
+    assertThat(master.peer()).isEqualTo(new Peer(Peer.Role.MASTER, "master-2"));
+    assertThat(master.endpoint()).isEqualTo("[fd00::2]:9000");
+    assertThat(master.dataFolder()).isEqualTo(folder.resolve("state"));
+    assertThat(master.masters()).containsExactly("m1:9000", "[fd00::3]:9000");
+    assertThat(master.role()).isEqualTo(new NodeConfiguration.MasterRole(9100, Duration.ofSeconds(5), 2 << 20));
+  }
+
+  @Test
+  void aDatanodeIsReadFromYaml() throws IOException {
+    var datanode =
+        read(
+            "d.yaml",
+            Peer.Role.DATANODE,
+            """
+            node_id: datanode-1
+            data_dir: /data
+            master_address: m1:9000, m2:9000
+            heartbeat_interval: 1000
+            max_concurrent_writes: 100
+            read_threads: 8
+            read_cache_size: 1073741824
+            wal_sync_mode: sync
+            zone: east
+            disks:
+              - {name: big, path: /disks/big, capacity: 4T}
+              - {name: fast, performance: true}
+            """);
+
+    assertThat(datanode.masters()).containsExactly("m1:9000", "m2:9000");
+    assertThat(datanode.timings().heartbeat()).hasSeconds(1);
+    assertThat(datanode.notes()).singleElement().asString().contains("'read_cache_size' has no effect");
+    var disks =
+        List.of(
+            new NodeConfiguration.Disk("big", Path.of("/disks/big"), 4L << 40, false),
+            new NodeConfiguration.Disk("fast", Path.of("/data/fast"), 0, true));
+    assertThat(datanode.role()).isEqualTo(new NodeConfiguration.DatanodeRole("east", disks, 100, 8));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          DATANODE | prot: 1                            | 'prot' is not a key; did you mean 'port'?
+          DATANODE | election_timeout: 500              | 'election_timeout' is not a key here; these are: address,
+          DATANODE | port: 70000                        | 'port' must be a whole number from 1 to 65535, not 70000
+          DATANODE | wal_sync_mode: async               | 'wal_sync_mode' can only be 'sync'
+          DATANODE | disks: [{path: /d}]                | 'name' is missing
+          DATANODE | disks: [{name: a}, {name: a}]      | that of another disk
+          DATANODE | disks: [{name: a, capacity: much}] | 'capacity' must be a size of at least 64
+          DATANODE | disks: [{name: ../a}]              | 'name' must be up to 63 letters
+          MASTER   | peers: [m1]                        | 'peers' must be written as host:port, not 'm1'
+          GATEWAY  | nbd_address: 0.0.0.0:10809         | NBD would be open to all
+          GATEWAY  | node_id: twice                     | this is not YAML
+          """)
+  void aMistakeIsNamed(Peer.Role role, String line, String message) {
+    var text = "node_id: n\ndata_dir: d\nmaster_address: m:1\n" + line;
+
+    assertThatThrownBy(() -> read("n.yaml", role, text))
+        .isInstanceOf(StorageException.InvalidArgument.class)
+        .hasMessageContainingAll("n.yaml", message);
+  }
+}

@@ -1,0 +1,165 @@
+package io.lumeo.cluster.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class NodeTest {
+  private static final byte[] BYTES = "first light".repeat(1000).getBytes(StandardCharsets.UTF_8);
+
+  @TempDir Path folder;
+
+  @Test
+  void whatWasFlushedIsThereAfterAllNodesHaveRestartedAndTheMetricsTellOfIt() throws IOException {
+    try (var cluster = InProcessCluster.start(folder, 1, 1, 1);
+        var admin = AdminClient.open(cluster.credentials())) {
+      var options = new VolumeChange.Options(1, 1, false, null, false);
+      var create = new VolumeChange.Create(UUID.randomUUID().toString(), "v", 1 << 20, options, new TreeSet<>());
+      patiently(admin, new AdminRequest.Submit("create", create));
+      try (var client = connect(cluster)) {
+        client.write(0, MemorySegment.ofArray(BYTES));
+        client.flush();
+      }
+
+      var names = List.of("master-1", "datanode-1", "gateway-1");
+      for (var name : names.reversed()) {
+        cluster.stop(name);
+      }
+      for (var name : names) {
+        cluster.start(name);
+      }
+      cluster.awaitReady();
+
+      var read = new byte[BYTES.length];
+      try (var client = connect(cluster)) {
+        client.read(0, MemorySegment.ofArray(read));
+      }
+      assertThat(read).isEqualTo(BYTES);
+      var layout = cluster.layout();
+      assertThat(get(layout.node("master-1"), "/metrics"))
+          .containsPattern("(?m)^lumeofs_raft_is_leader\\{cluster=\".*\",node=\"master-1\"} 1$")
+          .contains("raft_term{", "metadata_count{", "api_latency_ms{", "heartbeat_failure_ratio{");
+      assertThat(get(layout.node("datanode-1"), "/metrics"))
+          .containsPattern("(?m)^lumeofs_chunk_count\\{.*} 1$")
+          .containsPattern("(?m)^lumeofs_read_throughput_mbps\\{.*} 0\\.\\d+$")
+          .contains("disk_usage_percent{", "write_throughput_mbps{", "io_latency_ms{");
+      for (var node : layout.nodes()) {
+        await().atMost(Timeouts.HANG).until(() -> get(node, "/api/v1/health").matches("(?s)200 .*\"healthy\":true.*"));
+      }
+      assertThat(get(layout.node("gateway-1"), "/api/v1/nodes")).startsWith("404");
+    }
+  }
+
+  @Test
+  void aMasterAndADatanodeJoinWithTokensThatWorkOnce() throws IOException {
+    try (var cluster = InProcessCluster.start(folder, 1, 0, 0);
+        var admin = AdminClient.open(cluster.credentials())) {
+      var first = cluster.layout().node("master-1");
+      var token = token(admin, Peer.Role.DATANODE);
+
+      cluster.start(joining(first, Peer.Role.DATANODE, "d", 20_001, token));
+      cluster.start(joining(first, Peer.Role.MASTER, "m", 20_002, token(admin, Peer.Role.MASTER)));
+
+      await()
+          .atMost(Timeouts.HANG)
+          .until(() -> {
+            var status = patiently(admin, new AdminRequest.Status(false));
+            return status.masters().members().size() == 2 && status.datanodes().size() == 1;
+          });
+      var second = joining(first, Peer.Role.DATANODE, "e", 20_003, token);
+      assertThatThrownBy(() -> cluster.start(second))
+          .isInstanceOfSatisfying(
+              ClusterException.class, e -> assertThat(e.code()).isEqualTo(ClusterException.Code.DENIED));
+    }
+  }
+
+  @Test
+  void aNodeSaysWhyItCannotStartAndIsUnhealthyWithoutMasters() throws IOException {
+    var shape = new LocalCluster.Shape(1, 0, 1, LocalCluster.randomLoopback());
+    var gateway = LocalCluster.create(new ClusterFolder(folder), shape).node("gateway-1");
+
+    try (var _ = Node.start(gateway, _ -> {})) {
+      assertThat(get(gateway, "/api/v1/health")).startsWith("503").contains("no leader answers");
+      assertThatThrownBy(() -> Node.start(gateway, _ -> {})).hasMessageContaining("is in use");
+      assertThatThrownBy(() -> Node.start(Records.with(gateway, "dataFolder", folder.resolve("other")), _ -> {}))
+          .hasMessageContaining("cannot listen on");
+    }
+    assertThatThrownBy(() -> Node.start(Records.with(gateway, "id", "other"), _ -> {}))
+        .hasMessageContaining("belongs to the gateway gateway-1");
+    assertThatThrownBy(() -> Node.start(Records.with(gateway, "dataFolder", folder.resolve("other")), _ -> {}))
+        .hasMessageContaining("has no certificate yet");
+    assertThatThrownBy(() -> LocalCluster.create(new ClusterFolder(folder), shape))
+        .isInstanceOf(StorageException.AlreadyExists.class);
+  }
+
+  @Test
+  void theMountPointOfADiskThatIsNotMountedIsNotFilled() throws IOException {
+    var shape = new LocalCluster.Shape(1, 1, 0, LocalCluster.randomLoopback());
+    var disk = new NodeConfiguration.Disk("d", folder.resolve("mount-point"), 1 << 30, false);
+    var datanode =
+        Records.with(
+            LocalCluster.create(new ClusterFolder(folder), shape).node("datanode-1"),
+            "role",
+            new NodeConfiguration.DatanodeRole("z", List.of(disk), 1, 1));
+    Node.start(datanode, _ -> {}).close();
+
+    Files.move(disk.folder(), folder.resolve("unmounted"));
+    Files.createDirectory(disk.folder());
+
+    assertThatThrownBy(() -> Node.start(datanode, _ -> {})).hasMessageContaining("mount it");
+    assertThat(disk.folder()).isEmptyDirectory();
+  }
+
+  @Test
+  void aNewClusterAvoidsPortsThatAreTaken() throws IOException {
+    var address = LocalCluster.randomLoopback();
+    int usual = LocalCluster.create(new ClusterFolder(folder.resolve("a")), new LocalCluster.Shape(1, 0, 0, address)).node("master-1").port();
+
+    try (var _ = new ServerSocket(usual, 1, InetAddress.getByName(address))) {
+      var cluster = LocalCluster.create(new ClusterFolder(folder.resolve("b")), new LocalCluster.Shape(1, 0, 0, address));
+
+      assertThat(cluster.node("master-1").port()).isGreaterThan(usual);
+    }
+  }
+
+  private NodeConfiguration joining(NodeConfiguration master, Peer.Role role, String id, int port, JoinToken token)
+      throws IOException {
+    var text =
+        "{node_id: %s, address: %s, port: %d, data_dir: %1$s, master_address: '%s', join_token: %s%s}"
+            .formatted(
+                id,
+                master.address(),
+                port,
+                master.endpoint(),
+                token,
+                role == Peer.Role.DATANODE ? ", disks: [{name: d, capacity: 1G}]" : "");
+    return NodeConfiguration.read(Files.writeString(folder.resolve(id + ".yaml"), text), role);
+  }
+
+  private static JoinToken token(AdminClient admin, Peer.Role role) throws IOException {
+    var token = JoinToken.create(admin.credentials());
+    patiently(admin, new AdminRequest.AddToken(token.secretHash(), role, Duration.ofHours(1)));
+    return token;
+  }
+
+  private static <R extends Record> R patiently(AdminClient admin, AdminRequest<R> request) throws IOException {
+    return admin.call(request, Timeouts.HANG, Timeouts.HANG);
+  }
+
+  private static NbdClient connect(InProcessCluster cluster) throws IOException {
+    return NbdClient.connect(UnixDomainSocketAddress.of(cluster.layout().folder().nbdSocket()), "v");
+  }
+
+  /// The status code, a space, and the body.
+  private static String get(NodeConfiguration node, String path) throws IOException {
+    try (var socket = new Socket(node.address(), node.port())) {
+      socket.getOutputStream().write("GET %s HTTP/1.1\r\nHost: n\r\n\r\n".formatted(path).getBytes(StandardCharsets.UTF_8));
+      var response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      return response.replaceFirst("(?s)^HTTP/1.1 (\\d+ ).*?\r\n\r\n", "$1");
+    }
+  }
+}
