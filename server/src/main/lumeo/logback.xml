@@ -22,4 +22,6 @@
   <logger name="io.lumeo" level="info"/>
   <!-- It warns of everybody who hangs up in the middle of a request; what goes wrong in an answer we say. -->
   <logger name="io.helidon.webserver.http1.Http1Connection" level="error"/>
+  <!-- It warns of every message to a master that is away; the cluster's status says that once. -->
+  <logger name="org.apache.ratis.grpc" level="error"/>
 </configuration>

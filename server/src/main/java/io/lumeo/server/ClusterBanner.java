@@ -1,5 +1,12 @@
 package io.lumeo.server;
 
+import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.nbd.SocketAddresses;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Optional;
+
 import io.lumeo.storage.Units;
 
 /// What `lumeo cluster up` says when the cluster is ready: what runs, where, and what to try.

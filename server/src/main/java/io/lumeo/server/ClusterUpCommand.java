@@ -1,5 +1,30 @@
 package io.lumeo.server;
 
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.agent.HeapWatch;
+import io.lumeo.block.StorageException;
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.StopSignal;
+import io.lumeo.cli.operations.ConfigurationFile;
+import io.lumeo.cli.operations.ProcessEnvironment;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.FolderLock;
+import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.cluster.node.Ports;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.VolumeInfo;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Size;
 import java.util.List;

@@ -1,5 +1,7 @@
 package io.lumeo.server;
 
+import io.lumeo.cluster.protocol.Peer;
+
 import io.lumeo.agent.watch.Watch;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;

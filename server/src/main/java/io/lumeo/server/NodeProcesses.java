@@ -1,5 +1,26 @@
 package io.lumeo.server;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.cluster.node.Ports;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.storage.Units;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
 import io.lumeo.cli.Console;
 import java.util.List;
 

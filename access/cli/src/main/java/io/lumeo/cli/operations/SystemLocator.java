@@ -1,5 +1,7 @@
 package io.lumeo.cli.operations;
 
+import io.lumeo.cli.PoolLocation;
+
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
 import io.lumeo.cli.SystemOptions;

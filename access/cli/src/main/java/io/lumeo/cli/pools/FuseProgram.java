@@ -1,5 +1,9 @@
 package io.lumeo.cli.pools;
 
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+
 import io.lumeo.storage.Json;
 import java.io.File;
 import java.io.IOException;

@@ -1,5 +1,7 @@
 package io.lumeo.cli.pools;
 
+import io.lumeo.cli.PoolLocation;
+
 import static java.util.Objects.requireNonNull;
 
 import io.lumeo.block.StorageException;

@@ -1,5 +1,12 @@
 package io.lumeo.cluster.consensus;
 
+import io.lumeo.storage.Records;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.Comparator;
+
 import io.lumeo.cluster.protocol.ReplicatedLog.Member;
 import io.lumeo.storage.Json;
 import java.util.List;

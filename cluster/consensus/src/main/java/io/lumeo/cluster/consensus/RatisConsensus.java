@@ -1,5 +1,13 @@
 package io.lumeo.cluster.consensus;
 
+import io.lumeo.cluster.network.Consensus;
+import io.lumeo.cluster.network.Credentials;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
 /// Provides [RatisLog] as a service.
 public final class RatisConsensus implements Consensus {
   /// Made by the service loader.

@@ -1,5 +1,29 @@
 package io.lumeo.cluster.consensus;
 
+import io.lumeo.alerts.Status;
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.network.Consensus;
+import io.lumeo.cluster.network.Credentials;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.EventLoop;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import java.lang.System.Logger.Level;
 import java.util.List;

@@ -1,5 +1,18 @@
 package io.lumeo.cluster.consensus;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
 import static io.lumeo.cluster.consensus.RatisGroup.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,5 +1,14 @@
 package io.lumeo.cluster.network;
 
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+
 /// Opens the replicated log of a master. A service, because the library behind it cannot be a Java
 /// module, and is on the class path of cluster processes only.
 public interface Consensus {

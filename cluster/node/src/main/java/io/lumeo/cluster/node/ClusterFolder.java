@@ -1,5 +1,19 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedFolder;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.CertificateAuthority;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+
 import java.util.List;
 
 /// The folder from which a cluster is managed: an administrator's credentials, and a configuration

@@ -1,5 +1,19 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.datanode.Datanode;
+import io.lumeo.cluster.network.CertificateRenewal;
+import io.lumeo.cluster.network.Credentials;
+import io.lumeo.cluster.network.TlsNetwork;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.store.ExtentStore;
+import io.lumeo.cluster.store.LoggedStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.TreeMap;
+
 import io.lumeo.cluster.datanode.Datanode.Counters;
 import java.lang.System.Logger.Level;
 import java.util.List;

@@ -1,5 +1,16 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedFolder;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+
 /// Keeps a second process out of a folder, and leaves the number of this one in its file `pid`.
 public final class FolderLock implements Closeable {
   private final FileChannel channel;

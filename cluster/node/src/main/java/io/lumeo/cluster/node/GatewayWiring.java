@@ -1,5 +1,20 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.gateway.Gateway;
+import io.lumeo.cluster.gateway.GatewayExports;
+import io.lumeo.cluster.network.CertificateRenewal;
+import io.lumeo.cluster.network.Credentials;
+import io.lumeo.cluster.network.TlsNetwork;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.nbd.NbdServer;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.net.UnixDomainSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+
 import java.util.List;
 
 /// Puts a gateway together, and reports on it.

@@ -1,5 +1,13 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.Network;
+import io.lumeo.cluster.protocol.Timings;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
 import io.lumeo.cluster.protocol.Request;
 import java.lang.System.Logger.Level;
 import java.util.List;

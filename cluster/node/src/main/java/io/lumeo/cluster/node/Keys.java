@@ -1,5 +1,20 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.storage.InvalidJson;
+import io.lumeo.storage.Suggestions;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Units;
 import java.util.List;

@@ -1,5 +1,25 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.master.Master;
+import io.lumeo.cluster.master.MasterStateMachine;
+import io.lumeo.cluster.network.CertificateAuthority;
+import io.lumeo.cluster.network.CertificateRenewal;
+import io.lumeo.cluster.network.CertificateService;
+import io.lumeo.cluster.network.Consensus;
+import io.lumeo.cluster.network.Credentials;
+import io.lumeo.cluster.network.TlsNetwork;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.MasterClient;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ServiceLoader;
+import java.util.concurrent.CompletableFuture;
+
 import java.lang.System.Logger.Level;
 import java.util.List;
 

@@ -1,5 +1,9 @@
 package io.lumeo.cluster.node;
 
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+import java.util.Map;
+
 /// A page of metrics in the text format of Prometheus. Every sample has the labels `cluster` and
 /// `node`, whose values, as those of disks, need no escaping.
 final class Metrics {

@@ -1,5 +1,31 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.network.Credentials;
+import io.lumeo.cluster.network.Enrollment;
+import io.lumeo.cluster.network.JoinToken;
+import io.lumeo.cluster.network.SerialLoop;
+import io.lumeo.cluster.network.TlsServer;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.Service;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.Units;
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
 import java.lang.System.Logger.Level;
 
 /// A running master, datanode or gateway.

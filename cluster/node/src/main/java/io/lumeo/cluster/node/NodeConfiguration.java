@@ -1,5 +1,17 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.datanode.Datanode;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.cluster.protocol.Timings;
+import io.lumeo.storage.Records;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

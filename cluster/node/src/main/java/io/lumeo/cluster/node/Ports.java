@@ -1,5 +1,11 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.block.StorageException;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.util.Optional;
+
 /// Finds out whether TCP ports are free, by taking them for a moment.
 public final class Ports {
   private Ports() {}

@@ -1,5 +1,12 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.cluster.protocol.EventLoop;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+
 /// Turns counters into rates: samples them every few seconds, and compares the present with the
 /// sample of a minute ago. For use on the event loop.
 final class SlidingMinute<T> {

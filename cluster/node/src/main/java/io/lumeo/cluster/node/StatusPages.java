@@ -1,5 +1,21 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.storage.Records;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
 import io.lumeo.storage.Json;
 import java.lang.System.Logger.Level;
 import java.util.List;

@@ -1,5 +1,12 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.protocol.Peer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -71,7 +78,7 @@ class NodeConfigurationTest {
       quoteCharacter = '"',
       textBlock =
           """
-          DATANODE | prot: 1                            | 'prot' is not a key; did you mean 'port'?
+          DATANODE | adress: a                          | 'adress' is not a key; did you mean 'address'?
           DATANODE | election_timeout: 500              | 'election_timeout' is not a key here; these are: address,
           DATANODE | port: 70000                        | 'port' must be a whole number from 1 to 65535, not 70000
           DATANODE | wal_sync_mode: async               | 'wal_sync_mode' can only be 'sync'

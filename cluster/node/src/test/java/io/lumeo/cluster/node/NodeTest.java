@@ -1,5 +1,29 @@
 package io.lumeo.cluster.node;
 
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.JoinToken;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.nbd.NbdClient;
+import io.lumeo.storage.Records;
+import io.lumeo.testing.Timeouts;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.UnixDomainSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.TreeSet;
+import java.util.UUID;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
