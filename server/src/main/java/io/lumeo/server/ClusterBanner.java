@@ -2,12 +2,11 @@ package io.lumeo.server;
 
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.nbd.SocketAddresses;
+import io.lumeo.storage.Units;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
-
-import io.lumeo.storage.Units;
 
 /// What `lumeo cluster up` says when the cluster is ready: what runs, where, and what to try.
 ///
@@ -71,7 +70,8 @@ record ClusterBanner(
     var origin = "http://" + SocketAddresses.toText(server.restAddress());
     return server
         .firstLink()
-        .map(link -> "WEB    %s%s  (lets you in once, within ten minutes)\n".formatted(origin, link))
+        .map(
+            link -> "WEB    %s%s  (lets you in once, within ten minutes)\n".formatted(origin, link))
         .orElse("WEB    %s/\n".formatted(origin));
   }
 }

@@ -1,5 +1,6 @@
 package io.lumeo.server;
 
+import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.node.ClusterFolder;
 import io.lumeo.cluster.node.NodeConfiguration;
@@ -7,10 +8,8 @@ import io.lumeo.cluster.protocol.Peer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.concurrent.Callable;
-
-import io.lumeo.cli.Console;
 import java.util.List;
+import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;

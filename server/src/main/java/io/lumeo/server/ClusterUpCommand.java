@@ -1,8 +1,8 @@
 package io.lumeo.server;
 
-import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.agent.HeapWatch;
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.operations.ConfigurationFile;
@@ -13,6 +13,7 @@ import io.lumeo.cluster.node.FolderLock;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.Ports;
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.cluster.protocol.VolumeInfo;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -24,10 +25,6 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
-
-import io.lumeo.cli.Console;
-import io.lumeo.cli.Size;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -146,7 +143,8 @@ final class ClusterUpCommand implements Callable<Integer> {
     try (var admin = AdminClient.open(cluster.folder().credentials())) {
       if (isNew) {
         var uuid = UUID.randomUUID().toString();
-        var options = new VolumeChange.Options(3, 1, false, cluster.node("gateway-1").host(), false);
+        var options =
+            new VolumeChange.Options(3, 1, false, cluster.node("gateway-1").host(), false);
         var create =
             new VolumeChange.Create(
                 uuid,
@@ -156,7 +154,10 @@ final class ClusterUpCommand implements Callable<Integer> {
                 new TreeSet<>());
         admin.call(new AdminRequest.Submit(uuid, create));
       }
-      return admin.call(new AdminRequest.ListVolumes(null, VOLUMES_SEARCHED, false)).volumes().stream()
+      return admin
+          .call(new AdminRequest.ListVolumes(null, VOLUMES_SEARCHED, false))
+          .volumes()
+          .stream()
           .filter(volume -> !volume.snapshot() && !volume.trashed())
           .min(Comparator.comparing(VolumeInfo::createdAt))
           .map(VolumeInfo::name);

@@ -6,7 +6,8 @@ import ch.qos.logback.core.ConsoleAppender;
 import java.io.IOException;
 
 /// Logback's console appender, except that while there is a [LogFile] everything goes there and
-/// only warnings and errors reach the console too. A [NodeLog] takes everything. `logback.xml` names it.
+/// only warnings and errors reach the console too. A [NodeLog] takes everything. `logback.xml`
+/// names it.
 public final class LogAppender extends ConsoleAppender<ILoggingEvent> {
   /// Made by Logback.
   public LogAppender() {}

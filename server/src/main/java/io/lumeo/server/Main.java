@@ -1,7 +1,5 @@
 package io.lumeo.server;
 
-import io.lumeo.cluster.protocol.Peer;
-
 import io.lumeo.agent.watch.Watch;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
@@ -12,6 +10,7 @@ import io.lumeo.cli.Version;
 import io.lumeo.cli.operations.AllCommands;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.cli.pools.QuickStart;
+import io.lumeo.cluster.protocol.Peer;
 import java.util.List;
 import java.util.stream.Stream;
 

@@ -3,18 +3,17 @@ package io.lumeo.server;
 import io.lumeo.agent.Signals;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.StopSignal;
+import io.lumeo.cluster.node.Node;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.Callable;
-
-import io.lumeo.cluster.node.Node;
-import java.lang.System.Logger.Level;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 

@@ -1,5 +1,7 @@
 package io.lumeo.server;
 
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import io.lumeo.cluster.node.NodeConfiguration;
 import java.io.Closeable;
 import java.io.FileOutputStream;
@@ -13,9 +15,6 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
-
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +61,9 @@ final class NodeLog implements Closeable {
             line(
                 event.getInstant(),
                 LogLine.level(event.getLevel()),
-                logger.substring(logger.lastIndexOf('.') + 1) + ": " + event.getFormattedMessage()));
+                logger.substring(logger.lastIndexOf('.') + 1)
+                    + ": "
+                    + event.getFormattedMessage()));
     var thrown = event.getThrowableProxy();
     if (thrown != null) {
       ThrowableProxyUtil.asString(thrown)

@@ -1,6 +1,7 @@
 package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cli.Console;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.node.Ports;
@@ -16,13 +17,11 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-
-import io.lumeo.cli.Console;
-import java.util.List;
 
 /// The nodes of `lumeo cluster up` as child processes. It tells when one ends, starts it again
 /// after a while, and keeps the folder's NBD socket on a gateway that runs.
@@ -210,7 +209,8 @@ final class NodeProcesses implements Closeable {
   }
 
   private void tell(String event) {
-    var time = LocalTime.now(ZoneId.systemDefault()).format(DateTimeFormatter.ofPattern("HH:mm:ss"));
+    var time =
+        LocalTime.now(ZoneId.systemDefault()).format(DateTimeFormatter.ofPattern("HH:mm:ss"));
     console.print(time + " " + event + "\n");
   }
 }

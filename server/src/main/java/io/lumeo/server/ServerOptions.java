@@ -93,8 +93,7 @@ public record ServerOptions(
     }
   }
 
-  static void requireLoopback(String what, InetSocketAddress address)
-      throws StorageException {
+  static void requireLoopback(String what, InetSocketAddress address) throws StorageException {
     if (!address.getAddress().isLoopbackAddress()) {
       throw new StorageException.Unsupported(
           "%s is not served on %s: beyond this machine it would be open to all; listen on 127.0.0.1,"

@@ -1,12 +1,12 @@
 package io.lumeo.server;
 
-import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.agent.Signals;
 import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.nbd.NbdClient;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -14,8 +14,6 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
 import java.util.TreeSet;
 import java.util.UUID;
-
-import io.lumeo.cluster.node.Node;
 
 /// The training run for the AOT cache of a cluster's nodes: all three roles in one process, with a
 /// client that writes and reads.

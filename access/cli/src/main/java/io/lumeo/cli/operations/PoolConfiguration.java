@@ -195,7 +195,9 @@ public final class PoolConfiguration {
   static Optional<HostSettings> hostOf(Configuration configuration, Path pool) throws IOException {
     if (PoolLocation.holdsCluster(pool)) {
       var cluster = readOfCluster(pool).hosts().getFirst().location();
-      return configuration.hosts().stream().filter(host -> isSame(host.location(), cluster)).findFirst();
+      return configuration.hosts().stream()
+          .filter(host -> isSame(host.location(), cluster))
+          .findFirst();
     }
     for (var host : configuration.hosts()) {
       var named = host.location().directory();

@@ -1,9 +1,8 @@
 package io.lumeo.cli.operations;
 
-import io.lumeo.cli.PoolLocation;
-
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
+import io.lumeo.cli.PoolLocation;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.operations.LocatedSystem.Configured;
 import io.lumeo.configuration.Configuration;
@@ -26,9 +25,10 @@ import java.util.stream.Stream;
 /// Finds the storage system that the SYSTEM of an address, the options and the environment name. It
 /// opens no state database and asks no system anything.
 ///
-/// A SYSTEM with a slash is the folder of a pool or a cluster. Any other is looked up in the configuration of
-/// `--config`, `LUMEO_CONFIG` or `/etc`; then `local` is this host's LVM; then come the other hosts
-/// in the configuration of the default folder; what is left is an ssh destination.
+/// A SYSTEM with a slash is the folder of a pool or a cluster. Any other is looked up in the
+/// configuration of `--config`, `LUMEO_CONFIG` or `/etc`; then `local` is this host's LVM; then
+/// come the other hosts in the configuration of the default folder; what is left is an ssh
+/// destination.
 public record SystemLocator(ProcessEnvironment environment, SystemOptions options) {
   private static final String LOCAL = "local";
 
@@ -56,7 +56,9 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
     if (folder.isPresent()) {
       var own = inFolder("", folder.get());
       found.put(
-          own.known().isPresent() ? identity(own.configured().setup().settings()) : realPath(folder.get()),
+          own.known().isPresent()
+              ? identity(own.configured().setup().settings())
+              : realPath(folder.get()),
           own);
     }
     var untrusted = environment.whyPoolFolderIsUntrusted();
@@ -196,7 +198,8 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
   private LocatedSystem inFolder(String prefix, Path folder) throws StorageFailure, IOException {
     if (PoolLocation.holdsCluster(folder)) {
       var configuration = PoolConfiguration.readOfCluster(folder);
-      return located(prefix, new Host(configuration.hosts().getFirst(), Optional.of(configuration)));
+      return located(
+          prefix, new Host(configuration.hosts().getFirst(), Optional.of(configuration)));
     }
     return inFolder(prefix, folder, new ConfiguredHosts(environment));
   }

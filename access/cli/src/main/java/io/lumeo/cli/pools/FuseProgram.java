@@ -1,21 +1,20 @@
 package io.lumeo.cli.pools;
 
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
-import java.util.Map;
-
 import io.lumeo.storage.Json;
 import java.io.File;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/// An NBD client that shows a volume as a file, started in a session of its own, so that it outlives the command that started it and
-/// its terminal.
+/// An NBD client that shows a volume as a file, started in a session of its own, so that it
+/// outlives the command that started it and its terminal.
 ///
 /// It writes its startup messages and its readiness to files in a new private folder, deleted once
 /// it has started. The pool's directory may be another user's, where a name could lead to any file.
@@ -57,7 +56,8 @@ enum FuseProgram {
     var log = own.resolve("log");
     try {
       var command = new ArrayList<>(List.of("setsid", program));
-      command.addAll(this == QEMU ? qemuArguments(export, pidFile) : nbdfuseArguments(export, pidFile));
+      command.addAll(
+          this == QEMU ? qemuArguments(export, pidFile) : nbdfuseArguments(export, pidFile));
       var process =
           tools.start(
               "util-linux",
@@ -101,13 +101,20 @@ enum FuseProgram {
     Files.createFile(export.file());
     var client =
         Map.of(
-            "driver", "nbd",
-            "node-name", "volume",
-            "server", Map.of("type", "unix", "path", export.socket()),
-            "export", export.volume(),
-            "read-only", export.readOnly(),
-            "discard", "unmap",
-            "reconnect-delay", RECONNECT_SECONDS);
+            "driver",
+            "nbd",
+            "node-name",
+            "volume",
+            "server",
+            Map.of("type", "unix", "path", export.socket()),
+            "export",
+            export.volume(),
+            "read-only",
+            export.readOnly(),
+            "discard",
+            "unmap",
+            "reconnect-delay",
+            RECONNECT_SECONDS);
     var file =
         Map.of(
             "type", "fuse",
@@ -117,7 +124,12 @@ enum FuseProgram {
             "writable", !export.readOnly(),
             "allow-other", "off");
     return List.of(
-        "--blockdev", Json.text(client), "--export", Json.text(file), "--pidfile", pidFile.toString());
+        "--blockdev",
+        Json.text(client),
+        "--export",
+        Json.text(file),
+        "--pidfile",
+        pidFile.toString());
   }
 
   /// Both programs write their pid when the file can be used, or end.

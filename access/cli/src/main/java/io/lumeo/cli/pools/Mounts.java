@@ -1,18 +1,15 @@
 package io.lumeo.cli.pools;
 
-import io.lumeo.cli.PoolLocation;
-
 import static java.util.Objects.requireNonNull;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
+import io.lumeo.cli.PoolLocation;
 import io.lumeo.rest.client.RunningServer;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.RetryWindow;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -159,7 +156,9 @@ final class Mounts {
 
   /// Makes a block device of the volume.
   private Mount attach(String socket, Mount mount) throws IOException {
-    return nbdDevices.exist() && !PoolLocation.holdsCluster(directory) ? attachNbd(socket, mount) : attachLoop(socket, mount);
+    return nbdDevices.exist() && !PoolLocation.holdsCluster(directory)
+        ? attachNbd(socket, mount)
+        : attachLoop(socket, mount);
   }
 
   private Mount attachNbd(String socket, Mount mount) throws IOException {
@@ -167,8 +166,7 @@ final class Mounts {
     var attached = records.write(mount.withDevice(device));
     var command =
         new ArrayList<>(
-            List.of(
-                "nbd-client", "-unix", socket, "-N", mount.volume(), device, "-persist"));
+            List.of("nbd-client", "-unix", socket, "-N", mount.volume(), device, "-persist"));
     if (mount.readOnly()) {
       command.add("-R");
     }
@@ -395,7 +393,8 @@ final class Mounts {
   /// nbdfuse ends when its directory is unmounted, qemu when it is told to; until then they may
   /// still be sending.
   private static void awaitEnd(long pid) throws IOException {
-    var process = ProcessHandle.of(pid).filter(it -> FuseProgram.NBDFUSE.is(it) || FuseProgram.QEMU.is(it));
+    var process =
+        ProcessHandle.of(pid).filter(it -> FuseProgram.NBDFUSE.is(it) || FuseProgram.QEMU.is(it));
     if (process.isEmpty()) {
       return;
     }
@@ -403,7 +402,8 @@ final class Mounts {
     try {
       process.get().onExit().get(WAIT_SECONDS, TimeUnit.SECONDS);
     } catch (TimeoutException e) {
-      throw new StorageException.Busy("the NBD client (process " + pid + ") does not end; end it by hand");
+      throw new StorageException.Busy(
+          "the NBD client (process " + pid + ") does not end; end it by hand");
     } catch (ExecutionException e) {
       throw new IOException("the NBD client (process " + pid + ") cannot be watched", e);
     } catch (InterruptedException e) {

@@ -33,7 +33,9 @@ class FuseProgramTest {
     @Override
     Process start(String debianPackage, ProcessBuilder builder) throws IOException {
       var command = builder.command();
-      assertThat(command).startsWith("setsid", "nbdfuse", "-P").endsWith("disk", "nbd+unix:///v?socket=s");
+      assertThat(command)
+          .startsWith("setsid", "nbdfuse", "-P")
+          .endsWith("disk", "nbd+unix:///v?socket=s");
       var pidFile = Path.of(command.get(3));
       var log = builder.redirectOutput().file().toPath();
       assertThat(log.getParent()).isEqualTo(pidFile.getParent());
@@ -45,7 +47,8 @@ class FuseProgramTest {
   }
 
   private void start(String script) throws IOException {
-    FuseProgram.NBDFUSE.start(new Shell(script), new FuseProgram.Export("s", "v", Path.of("disk"), false), pids::add);
+    FuseProgram.NBDFUSE.start(
+        new Shell(script), new FuseProgram.Export("s", "v", Path.of("disk"), false), pids::add);
   }
 
   @Test

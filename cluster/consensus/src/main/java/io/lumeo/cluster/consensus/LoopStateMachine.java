@@ -12,7 +12,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
-
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
@@ -74,7 +73,10 @@ final class LoopStateMachine extends BaseStateMachine {
       var result = command.isEmpty() ? Done.DONE : state.apply(command.toByteArray());
       updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
       listener.applied(
-          ClientId.valueOf(data.getClientId()), data.getCallId(), result, entry.getSerializedSize());
+          ClientId.valueOf(data.getClientId()),
+          data.getCallId(),
+          result,
+          entry.getSerializedSize());
       applied.complete(Message.EMPTY);
     });
     return applied;

@@ -1,14 +1,13 @@
 package io.lumeo.cluster.consensus;
 
+import io.lumeo.cluster.protocol.ReplicatedLog.Member;
+import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Comparator;
-
-import io.lumeo.cluster.protocol.ReplicatedLog.Member;
-import io.lumeo.storage.Json;
 import java.util.List;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.util.AtomicFileOutputStream;
@@ -49,7 +48,8 @@ final class Members {
 
   static List<Member> fromPeers(Collection<RaftPeer> peers) {
     return peers.stream()
-        .map(peer -> new Member(peer.getId().toString(), peer.getClientAddress(), peer.getAddress()))
+        .map(
+            peer -> new Member(peer.getId().toString(), peer.getClientAddress(), peer.getAddress()))
         .sorted(Comparator.comparing(Member::node))
         .toList();
   }

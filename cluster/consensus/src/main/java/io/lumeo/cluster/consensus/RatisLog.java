@@ -5,14 +5,17 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.Consensus;
 import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.EventLoop;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -23,10 +26,6 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-
-import io.lumeo.cluster.protocol.ClusterException.Code;
-import java.lang.System.Logger.Level;
-import java.util.List;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -138,7 +137,8 @@ final class RatisLog implements Consensus.Log {
             .whenCompleteAsync(
                 (reply, thrown) -> {
                   if (proposals.remove(callId) != null) {
-                    result.completeExceptionally(notLeader(thrown == null ? reply.getException() : thrown));
+                    result.completeExceptionally(
+                        notLeader(thrown == null ? reply.getException() : thrown));
                   }
                 },
                 this::toLoop);
@@ -273,7 +273,8 @@ final class RatisLog implements Consensus.Log {
   private ClusterException notLeader(@Nullable Throwable why) {
     LOG.log(Level.DEBUG, "Ratis has refused a request", why);
     var leader = division.getInfo().getLeaderId();
-    var peer = leader == null || leader.equals(self) ? null : division.getRaftConf().getPeer(leader);
+    var peer =
+        leader == null || leader.equals(self) ? null : division.getRaftConf().getPeer(leader);
     return peer == null
         ? new ClusterException(
             Code.NOT_LEADER,

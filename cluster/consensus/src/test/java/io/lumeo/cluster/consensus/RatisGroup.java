@@ -1,11 +1,15 @@
 package io.lumeo.cluster.consensus;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import io.lumeo.cluster.network.CertificateAuthority;
 import io.lumeo.cluster.network.Consensus;
 import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.network.SerialLoop;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.cluster.protocol.ReplicatedLog.Member;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,6 +18,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
@@ -25,12 +30,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.stream.Stream;
-
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-
-import io.lumeo.cluster.protocol.ReplicatedLog.Member;
-import java.util.List;
 
 /// Real Ratis servers in one process, called `a`, `b`, `c` and so on, whose state is the list of
 /// their commands.
@@ -99,7 +98,8 @@ final class RatisGroup implements AutoCloseable {
     var loop = new SerialLoop(name, failures::add);
     var state = new Words();
     var settings =
-        new Consensus.Settings(folder(name), socketAddress(name), Duration.ofMillis(500), MAX_LOG_BYTES);
+        new Consensus.Settings(
+            folder(name), socketAddress(name), Duration.ofMillis(500), MAX_LOG_BYTES);
     try {
       var log = new RatisConsensus().open(loop, credentials, settings, state);
       servers.put(name, new Server(name, loop, log, state));
@@ -129,12 +129,14 @@ final class RatisGroup implements AutoCloseable {
   }
 
   Server leader() {
-    return until(() -> running().stream().filter(it -> it.ask(ReplicatedLog::leadingTerm) > 0).findFirst());
+    return until(
+        () -> running().stream().filter(it -> it.ask(ReplicatedLog::leadingTerm) > 0).findFirst());
   }
 
   /// Asks whoever leads until it succeeds: on a busy machine there may be an election at any time.
   <T> T atLeader(Function<ReplicatedLog, CompletableFuture<T>> request) {
-    return until(() -> leader().ask(request).handle((value, _) -> Optional.ofNullable(value)).join());
+    return until(
+        () -> leader().ask(request).handle((value, _) -> Optional.ofNullable(value)).join());
   }
 
   /// Commits a word, at least once, padded to a size.

@@ -1,5 +1,9 @@
 package io.lumeo.cluster.consensus;
 
+import static io.lumeo.cluster.consensus.RatisGroup.until;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Done;
@@ -8,16 +12,11 @@ import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
-
-import static io.lumeo.cluster.consensus.RatisGroup.until;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
-import java.util.List;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
@@ -41,11 +40,14 @@ class RatisLogTest {
 
       group.stop(first);
       group.commit("two", SMALL);
-      until(() -> Optional.of(group.leader().ask(ReplicatedLog::status)).filter(it -> it.silent().contains(first)));
+      until(() ->
+          Optional.of(group.leader().ask(ReplicatedLog::status))
+              .filter(it -> it.silent().contains(first)));
       group.start(first);
 
       assertThat(group.agreed("two")).containsSubsequence("one", "two");
-      assertThat(group.leader().ask(ReplicatedLog::status).members()).isEqualTo(group.members("a", "b", "c"));
+      assertThat(group.leader().ask(ReplicatedLog::status).members())
+          .isEqualTo(group.members("a", "b", "c"));
       assertThat(until(() -> hintOfAFollower(group))).endsWith(".example:9000");
     }
   }
@@ -71,7 +73,8 @@ class RatisLogTest {
       for (int i = 0; i < 3 * RatisGroup.MAX_LOG_BYTES / LARGE; i++) {
         group.commit("word" + i, LARGE);
       }
-      until(() -> Optional.of(logBytes(group.folder("a"))).filter(it -> it <= RatisGroup.MAX_LOG_BYTES));
+      until(() ->
+          Optional.of(logBytes(group.folder("a"))).filter(it -> it <= RatisGroup.MAX_LOG_BYTES));
 
       var joined = group.start("b");
       assertThat(joined.ask(ReplicatedLog::status).members()).isEmpty();
@@ -120,7 +123,10 @@ class RatisLogTest {
   private static boolean isGreeted(RatisGroup group, Peer client) throws Exception {
     var credentials = group.credentials(client);
     var tls = SSLContext.getInstance("TLSv1.3");
-    tls.init(new KeyManager[] {credentials.keyManager()}, new TrustManager[] {credentials.trustManager()}, null);
+    tls.init(
+        new KeyManager[] {credentials.keyManager()},
+        new TrustManager[] {credentials.trustManager()},
+        null);
     try (var socket = (SSLSocket) tls.getSocketFactory().createSocket()) {
       var parameters = socket.getSSLParameters();
       parameters.setApplicationProtocols(new String[] {"h2"});
@@ -143,7 +149,9 @@ class RatisLogTest {
   }
 
   private static Optional<ClusterException> failure(CompletableFuture<?> result) {
-    return result.handle((_, thrown) -> Optional.ofNullable(thrown).map(ClusterException::of)).join();
+    return result
+        .handle((_, thrown) -> Optional.ofNullable(thrown).map(ClusterException::of))
+        .join();
   }
 
   private static long logBytes(Path folder) {
@@ -154,7 +162,10 @@ class RatisLogTest {
   private static List<Path> files(Path folder, String name) {
     return Stream.ofNullable(folder.toFile().listFiles())
         .flatMap(Stream::of)
-        .flatMap(file -> file.getName().matches(name) ? Stream.of(file.toPath()) : files(file.toPath(), name).stream())
+        .flatMap(file ->
+            file.getName().matches(name)
+                ? Stream.of(file.toPath())
+                : files(file.toPath(), name).stream())
         .toList();
   }
 }

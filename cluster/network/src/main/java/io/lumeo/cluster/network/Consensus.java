@@ -28,7 +28,8 @@ public interface Consensus {
   /// @param listen where it takes the connections of other masters
   /// @param electionTimeout a follower stands for election after one to two times this much silence
   /// @param maxLogBytes the log is cut by snapshots before it is larger
-  record Settings(Path folder, InetSocketAddress listen, Duration electionTimeout, long maxLogBytes) {}
+  record Settings(
+      Path folder, InetSocketAddress listen, Duration electionTimeout, long maxLogBytes) {}
 
   /// An open log. Closing it hands leadership over; the event loop must still be running, and the
   /// caller must not be on it.

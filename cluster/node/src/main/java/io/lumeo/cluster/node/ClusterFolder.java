@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
-
 import java.util.List;
 
 /// The folder from which a cluster is managed: an administrator's credentials, and a configuration

@@ -2,6 +2,7 @@ package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.datanode.Datanode;
+import io.lumeo.cluster.datanode.Datanode.Counters;
 import io.lumeo.cluster.network.CertificateRenewal;
 import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.network.TlsNetwork;
@@ -10,13 +11,11 @@ import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.store.ExtentStore;
 import io.lumeo.cluster.store.LoggedStore;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.util.ArrayList;
-import java.util.TreeMap;
-
-import io.lumeo.cluster.datanode.Datanode.Counters;
-import java.lang.System.Logger.Level;
 import java.util.List;
+import java.util.TreeMap;
 
 /// Puts a datanode together, and reports on it.
 final class DatanodeWiring implements NodeReport {
@@ -41,7 +40,8 @@ final class DatanodeWiring implements NodeReport {
     var disks = openDisks(node, role.disks());
     var loop = node.openLoop();
     var network =
-        new HeartbeatWatch(loop, node.own(new TlsNetwork(loop, credentials)), configuration.timings());
+        new HeartbeatWatch(
+            loop, node.own(new TlsNetwork(loop, credentials)), configuration.timings());
     var datanode =
         new Datanode(
             loop,
@@ -71,7 +71,9 @@ final class DatanodeWiring implements NodeReport {
     var disks = new ArrayList<Datanode.Disk>();
     for (var disk : wanted) {
       try {
-        disks.add(new Datanode.Disk(disk.name(), disk.performance(), node.own(open(node.configuration(), disk))));
+        disks.add(
+            new Datanode.Disk(
+                disk.name(), disk.performance(), node.own(open(node.configuration(), disk))));
       } catch (IOException e) {
         if (disks.isEmpty() && disk.equals(wanted.getLast())) {
           throw e;
@@ -136,10 +138,12 @@ final class DatanodeWiring implements NodeReport {
     metrics.gauges("disk_failed", "1 for a disk that was taken out.", "disk", failed);
     var total = datanode.counters();
     metrics.gauge("chunk_count", "The replicas of extents that it holds.", total.replicas());
-    metrics.gauge("damaged_chunks", "Replicas with a checksum that does not match.", total.damagedReplicas());
+    metrics.gauge(
+        "damaged_chunks", "Replicas with a checksum that does not match.", total.damagedReplicas());
     metrics.counter("read_bytes_total", "Bytes read for gateways.", total.readBytes());
     metrics.counter("write_bytes_total", "Bytes written for gateways.", total.writtenBytes());
-    metrics.counter("repair_bytes_total", "Bytes copied here from other datanodes.", total.syncedBytes());
+    metrics.counter(
+        "repair_bytes_total", "Bytes copied here from other datanodes.", total.syncedBytes());
     metrics.gauge(
         "read_throughput_mbps",
         "Megabytes read a second, over a minute.",

@@ -30,7 +30,8 @@ public final class FolderLock implements Closeable {
       trusted.requireOwn();
     }
     var channel =
-        FileChannel.open(folder.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        FileChannel.open(
+            folder.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     try {
       if (!tryLock(channel)) {
         throw new StorageException.Busy(

@@ -13,9 +13,8 @@ import java.net.URLEncoder;
 import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.concurrent.CompletableFuture;
-
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /// Puts a gateway together, and reports on it.
 final class GatewayWiring implements NodeReport {
@@ -35,7 +34,8 @@ final class GatewayWiring implements NodeReport {
     var configuration = node.configuration();
     var loop = node.openLoop();
     var network =
-        new HeartbeatWatch(loop, node.own(new TlsNetwork(loop, credentials)), configuration.timings());
+        new HeartbeatWatch(
+            loop, node.own(new TlsNetwork(loop, credentials)), configuration.timings());
     var gateway =
         new Gateway(
             loop,
@@ -52,7 +52,8 @@ final class GatewayWiring implements NodeReport {
       gateway.start();
       CertificateRenewal.start(loop, network, credentials, configuration.masters());
     });
-    node.atStop(() -> CompletableFuture.supplyAsync(gateway::stop, loop).thenCompose(stop -> stop));
+    node.atStop(
+        () -> CompletableFuture.completedFuture(gateway).thenComposeAsync(Gateway::stop, loop));
     var nbd = node.own(serve(gateway, role));
     node.listen(loop, credentials, gateway, new GatewayWiring(network, nbd));
   }

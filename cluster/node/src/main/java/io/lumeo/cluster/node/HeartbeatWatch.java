@@ -4,13 +4,12 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.Network;
-import io.lumeo.cluster.protocol.Timings;
-import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
-
 import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.Timings;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /// A network that notes whether the masters answer this node's heartbeats, and logs when that
 /// changes. For use on the event loop.

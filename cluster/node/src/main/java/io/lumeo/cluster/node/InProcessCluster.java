@@ -2,6 +2,7 @@ package io.lumeo.cluster.node;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,9 +12,6 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-
-import java.lang.System.Logger.Level;
-import java.util.List;
 
 /// A [LocalCluster] whose nodes all run in this process, with real TLS, Raft and disks: for tests,
 /// and to train the cache of classes. Nodes are called `master-1`, `datanode-1`, `gateway-1` and so

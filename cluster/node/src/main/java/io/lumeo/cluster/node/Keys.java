@@ -2,7 +2,9 @@ package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.storage.InvalidJson;
+import io.lumeo.storage.Json;
 import io.lumeo.storage.Suggestions;
+import io.lumeo.storage.Units;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.net.InetSocketAddress;
@@ -10,14 +12,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-
-import io.lumeo.storage.Json;
-import io.lumeo.storage.Units;
-import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.api.Load;
@@ -218,7 +217,8 @@ final class Keys {
     } catch (MarkedYamlEngineException e) {
       throw new StorageException.InvalidArgument(
           "%s:%d: this is not YAML: %s"
-              .formatted(file, e.getProblemMark().map(at -> at.getLine() + 1).orElse(1), e.getProblem()));
+              .formatted(
+                  file, e.getProblemMark().map(at -> at.getLine() + 1).orElse(1), e.getProblem()));
     } catch (YamlEngineException e) {
       throw new StorageException.InvalidArgument(
           "%s is not YAML: %s".formatted(file, e.getMessage()));

@@ -6,6 +6,7 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.RetryWindow;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -26,9 +28,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
-
-import io.lumeo.storage.Json;
-import java.util.List;
 
 /// A whole cluster on one machine: a [ClusterFolder] with a configuration file and a data folder
 /// for each node. The nodes pretend to be on different machines, `machine-1` and so on.
@@ -82,7 +81,8 @@ public final class LocalCluster {
       var keys = common(Peer.Role.DATANODE, number, shape, 10_000, taken);
       keys.put("master_address", String.join(",", masters));
       keys.put("zone", "zone-" + (1 + (number - 1) % ZONES));
-      keys.put("disks", List.of(new TreeMap<>(Map.of("name", "disk-1", "capacity", DISK_CAPACITY))));
+      keys.put(
+          "disks", List.of(new TreeMap<>(Map.of("name", "disk-1", "capacity", DISK_CAPACITY))));
       write(folder, keys);
     }
     for (int number = 1; number <= shape.gateways(); number++) {
@@ -220,7 +220,8 @@ public final class LocalCluster {
   }
 
   private static Map<String, Object> common(
-      Peer.Role role, int number, Shape shape, int basePort, Set<Integer> taken) throws IOException {
+      Peer.Role role, int number, Shape shape, int basePort, Set<Integer> taken)
+      throws IOException {
     var name = name(role, number);
     var address = shape.address().apply(name);
     var keys = new LinkedHashMap<String, Object>();
@@ -244,7 +245,8 @@ public final class LocalCluster {
   }
 
   private static void write(ClusterFolder folder, Map<String, Object> keys) throws IOException {
-    ClusterFolder.write(file(folder, String.valueOf(keys.get("node_id"))), Json.pretty(keys) + "\n");
+    ClusterFolder.write(
+        file(folder, String.valueOf(keys.get("node_id"))), Json.pretty(keys) + "\n");
   }
 
   private static String name(Peer.Role role, int number) {

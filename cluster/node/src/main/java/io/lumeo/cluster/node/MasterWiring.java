@@ -15,13 +15,12 @@ import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
-
-import java.lang.System.Logger.Level;
-import java.util.List;
 
 /// Puts a master together, and reports on it.
 final class MasterWiring implements NodeReport {
@@ -54,7 +53,8 @@ final class MasterWiring implements NodeReport {
     var own = new Master.Settings(credentials.clusterUuid(), configuration.timings());
     // On the loop, where entries are being applied already.
     var master =
-        CompletableFuture.supplyAsync(() -> new Master(loop, network, log, state, own), loop).join();
+        CompletableFuture.supplyAsync(() -> new Master(loop, network, log, state, own), loop)
+            .join();
     loop.execute(() -> {
       master.start();
       CertificateRenewal.start(loop, network, credentials, List.of(configuration.endpoint()));
@@ -76,7 +76,8 @@ final class MasterWiring implements NodeReport {
                 "the libraries of a cluster are not on the class path; start it by bin/lumeo"));
   }
 
-  private static void askForAdmission(EventLoop loop, MasterClient others, ReplicatedLog.Member self) {
+  private static void askForAdmission(
+      EventLoop loop, MasterClient others, ReplicatedLog.Member self) {
     loop.when(
         others.call(new AdminRequest.AddMaster(self), ADMISSION_TIMEOUT, ADMISSION_TIMEOUT),
         _ -> LOG.log(Level.INFO, "{0} is one of the masters now", self.node()),
@@ -102,10 +103,12 @@ final class MasterWiring implements NodeReport {
     metrics.gauge("raft_term", "The current Raft term.", status.term());
     metrics.gauge("raft_is_leader", "1 on the leading master.", log.leadingTerm() > 0 ? 1 : 0);
     metrics.gauge("raft_applied_index", "The last log entry applied.", status.appliedIndex());
-    metrics.gauge("raft_silent_members", "Masters that the leader does not hear.", status.silent().size());
+    metrics.gauge(
+        "raft_silent_members", "Masters that the leader does not hear.", status.silent().size());
     metrics.gauge("metadata_count", "Volumes, snapshots and extents.", figures.metadataCount());
     metrics.counter("api_requests_total", "Requests answered.", figures.requests());
-    metrics.gauge("api_latency_ms", "The recent mean time to answer a request.", figures.apiLatencyMillis());
+    metrics.gauge(
+        "api_latency_ms", "The recent mean time to answer a request.", figures.apiLatencyMillis());
     metrics.gauge(
         "heartbeat_failure_ratio",
         "The recent share of heartbeats that were due and did not reach the leader.",

@@ -27,7 +27,8 @@ final class Metrics {
 
   void gauges(String name, String help, String label, Map<String, Double> values) {
     family(name, help, "gauge");
-    values.forEach((key, value) -> sample(name, "%s,%s=\"%s\"".formatted(labels, label, key), value));
+    values.forEach(
+        (key, value) -> sample(name, "%s,%s=\"%s\"".formatted(labels, label, key), value));
   }
 
   void counter(String name, String help, long total) {

@@ -14,6 +14,7 @@ import io.lumeo.storage.Records;
 import io.lumeo.storage.Units;
 import java.io.Closeable;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -25,8 +26,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-
-import java.lang.System.Logger.Level;
 
 /// A running master, datanode or gateway.
 ///
@@ -129,7 +128,11 @@ public final class Node implements Closeable {
           "%s has no certificate yet; give it 'master_address' and a 'join_token' from 'lumeo cluster token', or found a cluster with 'lumeo cluster init'"
               .formatted(configuration.id()));
     }
-    Enrollment.join(JoinToken.parse(token), configuration.peer(), configuration.masters(), configuration.certificates());
+    Enrollment.join(
+        JoinToken.parse(token),
+        configuration.peer(),
+        configuration.masters(),
+        configuration.certificates());
     LOG.log(Level.INFO, "{0} has joined; its token is spent", configuration.id());
   }
 
@@ -151,7 +154,8 @@ public final class Node implements Closeable {
       } catch (ExecutionException e) {
         throw ClusterException.of(e);
       } catch (TimeoutException _) {
-        throw new IOException("what was written could not be flushed within " + Units.text(STOP_TIMEOUT));
+        throw new IOException(
+            "what was written could not be flushed within " + Units.text(STOP_TIMEOUT));
       }
     });
   }

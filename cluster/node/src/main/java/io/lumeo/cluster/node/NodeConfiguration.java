@@ -11,7 +11,6 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -51,7 +50,8 @@ public record NodeConfiguration(
   ///
   /// @param maxConcurrentWrites on one disk
   /// @param readThreads of one disk
-  public record DatanodeRole(String zone, List<Disk> disks, int maxConcurrentWrites, int readThreads) implements Role {}
+  public record DatanodeRole(
+      String zone, List<Disk> disks, int maxConcurrentWrites, int readThreads) implements Role {}
 
   /// The settings of a gateway.
   ///

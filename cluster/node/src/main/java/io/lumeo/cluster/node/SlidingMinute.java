@@ -43,6 +43,7 @@ final class SlidingMinute<T> {
   }
 
   private double increase(ToLongFunction<T> counter) {
-    return (double) (counter.applyAsLong(counters.get()) - counter.applyAsLong(samples.getFirst().counters()));
+    return (double)
+        (counter.applyAsLong(counters.get()) - counter.applyAsLong(samples.getFirst().counters()));
   }
 }

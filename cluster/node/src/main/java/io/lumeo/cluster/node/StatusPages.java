@@ -2,23 +2,22 @@ package io.lumeo.cluster.node;
 
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.System.Logger.Level;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-
-import io.lumeo.storage.Json;
-import java.lang.System.Logger.Level;
-import java.util.List;
 
 /// Answers one plain HTTP request a connection: `/metrics` and `/api/v1/health`. Anybody may ask,
 /// so nothing here names a volume or changes anything.
@@ -35,7 +34,8 @@ final class StatusPages implements Consumer<Socket> {
   private final NodeReport report;
 
   /// The body of `/api/v1/health`.
-  public record Health(String node, Peer.Role role, String cluster, boolean healthy, List<String> problems) {}
+  public record Health(
+      String node, Peer.Role role, String cluster, boolean healthy, List<String> problems) {}
 
   private record Response(String status, String type, String body) {}
 

@@ -1,15 +1,14 @@
 package io.lumeo.cluster.node;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.Peer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,7 +37,8 @@ class NodeConfigurationTest {
     assertThat(master.endpoint()).isEqualTo("[fd00::2]:9000");
     assertThat(master.dataFolder()).isEqualTo(folder.resolve("state"));
     assertThat(master.masters()).containsExactly("m1:9000", "[fd00::3]:9000");
-    assertThat(master.role()).isEqualTo(new NodeConfiguration.MasterRole(9100, Duration.ofSeconds(5), 2 << 20));
+    assertThat(master.role())
+        .isEqualTo(new NodeConfiguration.MasterRole(9100, Duration.ofSeconds(5), 2 << 20));
   }
 
   @Test
@@ -64,12 +64,16 @@ class NodeConfigurationTest {
 
     assertThat(datanode.masters()).containsExactly("m1:9000", "m2:9000");
     assertThat(datanode.timings().heartbeat()).hasSeconds(1);
-    assertThat(datanode.notes()).singleElement().asString().contains("'read_cache_size' has no effect");
+    assertThat(datanode.notes())
+        .singleElement()
+        .asString()
+        .contains("'read_cache_size' has no effect");
     var disks =
         List.of(
             new NodeConfiguration.Disk("big", Path.of("/disks/big"), 4L << 40, false),
             new NodeConfiguration.Disk("fast", Path.of("/data/fast"), 0, true));
-    assertThat(datanode.role()).isEqualTo(new NodeConfiguration.DatanodeRole("east", disks, 100, 8));
+    assertThat(datanode.role())
+        .isEqualTo(new NodeConfiguration.DatanodeRole("east", disks, 100, 8));
   }
 
   @ParameterizedTest

@@ -1,6 +1,9 @@
 package io.lumeo.cluster.node;
 
-import io.lumeo.cluster.protocol.VolumeChange;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.network.JoinToken;
@@ -21,14 +24,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.TreeSet;
 import java.util.UUID;
-
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
-
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -42,7 +40,9 @@ class NodeTest {
     try (var cluster = InProcessCluster.start(folder, 1, 1, 1);
         var admin = AdminClient.open(cluster.credentials())) {
       var options = new VolumeChange.Options(1, 1, false, null, false);
-      var create = new VolumeChange.Create(UUID.randomUUID().toString(), "v", 1 << 20, options, new TreeSet<>());
+      var create =
+          new VolumeChange.Create(
+              UUID.randomUUID().toString(), "v", 1 << 20, options, new TreeSet<>());
       patiently(admin, new AdminRequest.Submit("create", create));
       try (var client = connect(cluster)) {
         client.write(0, MemorySegment.ofArray(BYTES));
@@ -72,7 +72,9 @@ class NodeTest {
           .containsPattern("(?m)^lumeofs_read_throughput_mbps\\{.*} 0\\.\\d+$")
           .contains("disk_usage_percent{", "write_throughput_mbps{", "io_latency_ms{");
       for (var node : layout.nodes()) {
-        await().atMost(Timeouts.HANG).until(() -> get(node, "/api/v1/health").matches("(?s)200 .*\"healthy\":true.*"));
+        await()
+            .atMost(Timeouts.HANG)
+            .until(() -> get(node, "/api/v1/health").matches("(?s)200 .*\"healthy\":true.*"));
       }
       assertThat(get(layout.node("gateway-1"), "/api/v1/nodes")).startsWith("404");
     }
@@ -97,7 +99,8 @@ class NodeTest {
       var second = joining(first, Peer.Role.DATANODE, "e", 20_003, token);
       assertThatThrownBy(() -> cluster.start(second))
           .isInstanceOfSatisfying(
-              ClusterException.class, e -> assertThat(e.code()).isEqualTo(ClusterException.Code.DENIED));
+              ClusterException.class,
+              e -> assertThat(e.code()).isEqualTo(ClusterException.Code.DENIED));
     }
   }
 
@@ -109,12 +112,14 @@ class NodeTest {
     try (var _ = Node.start(gateway, _ -> {})) {
       assertThat(get(gateway, "/api/v1/health")).startsWith("503").contains("no leader answers");
       assertThatThrownBy(() -> Node.start(gateway, _ -> {})).hasMessageContaining("is in use");
-      assertThatThrownBy(() -> Node.start(Records.with(gateway, "dataFolder", folder.resolve("other")), _ -> {}))
+      assertThatThrownBy(() ->
+              Node.start(Records.with(gateway, "dataFolder", folder.resolve("other")), _ -> {}))
           .hasMessageContaining("cannot listen on");
     }
     assertThatThrownBy(() -> Node.start(Records.with(gateway, "id", "other"), _ -> {}))
         .hasMessageContaining("belongs to the gateway gateway-1");
-    assertThatThrownBy(() -> Node.start(Records.with(gateway, "dataFolder", folder.resolve("other")), _ -> {}))
+    assertThatThrownBy(
+            () -> Node.start(Records.with(gateway, "dataFolder", folder.resolve("other")), _ -> {}))
         .hasMessageContaining("has no certificate yet");
     assertThatThrownBy(() -> LocalCluster.create(new ClusterFolder(folder), shape))
         .isInstanceOf(StorageException.AlreadyExists.class);
@@ -141,16 +146,23 @@ class NodeTest {
   @Test
   void aNewClusterAvoidsPortsThatAreTaken() throws IOException {
     var address = LocalCluster.randomLoopback();
-    int usual = LocalCluster.create(new ClusterFolder(folder.resolve("a")), new LocalCluster.Shape(1, 0, 0, address)).node("master-1").port();
+    int usual =
+        LocalCluster.create(
+                new ClusterFolder(folder.resolve("a")), new LocalCluster.Shape(1, 0, 0, address))
+            .node("master-1")
+            .port();
 
     try (var _ = new ServerSocket(usual, 1, InetAddress.getByName(address))) {
-      var cluster = LocalCluster.create(new ClusterFolder(folder.resolve("b")), new LocalCluster.Shape(1, 0, 0, address));
+      var cluster =
+          LocalCluster.create(
+              new ClusterFolder(folder.resolve("b")), new LocalCluster.Shape(1, 0, 0, address));
 
       assertThat(cluster.node("master-1").port()).isGreaterThan(usual);
     }
   }
 
-  private NodeConfiguration joining(NodeConfiguration master, Peer.Role role, String id, int port, JoinToken token)
+  private NodeConfiguration joining(
+      NodeConfiguration master, Peer.Role role, String id, int port, JoinToken token)
       throws IOException {
     var text =
         "{node_id: %s, address: %s, port: %d, data_dir: %1$s, master_address: '%s', join_token: %s%s}"
@@ -170,18 +182,25 @@ class NodeTest {
     return token;
   }
 
-  private static <R extends Record> R patiently(AdminClient admin, AdminRequest<R> request) throws IOException {
+  private static <R extends Record> R patiently(AdminClient admin, AdminRequest<R> request)
+      throws IOException {
     return admin.call(request, Timeouts.HANG, Timeouts.HANG);
   }
 
   private static NbdClient connect(InProcessCluster cluster) throws IOException {
-    return NbdClient.connect(UnixDomainSocketAddress.of(cluster.layout().folder().nbdSocket()), "v");
+    return NbdClient.connect(
+        UnixDomainSocketAddress.of(cluster.layout().folder().nbdSocket()), "v");
   }
 
   /// The status code, a space, and the body.
   private static String get(NodeConfiguration node, String path) throws IOException {
     try (var socket = new Socket(node.address(), node.port())) {
-      socket.getOutputStream().write("GET %s HTTP/1.1\r\nHost: n\r\n\r\n".formatted(path).getBytes(StandardCharsets.UTF_8));
+      socket
+          .getOutputStream()
+          .write(
+              "GET %s HTTP/1.1\r\nHost: n\r\n\r\n"
+                  .formatted(path)
+                  .getBytes(StandardCharsets.UTF_8));
       var response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       return response.replaceFirst("(?s)^HTTP/1.1 (\\d+ ).*?\r\n\r\n", "$1");
     }
