@@ -39,6 +39,9 @@ hosts:
   - name: images                     # a pool of Lumeo's own
     kind: pool
     folder: /srv/lumeo/images
+  - name: fs                         # a cluster
+    kind: lumeofs
+    credentials: /etc/lumeofs/admin  # an administrator's certificate, and the masters' addresses
 
 # Snapshots.
 policies:

@@ -26,6 +26,14 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>gateway</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>pools</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>testing</artifactId>
       <scope>test</scope>
     </dependency>

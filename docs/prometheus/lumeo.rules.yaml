@@ -753,6 +753,66 @@ groups:
           summary: "A tool of the host complains: {{ $labels.host }}"
           description: "One of the host's own tools says so."
           next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: NoMajority
+        expr: "lumeo_trouble{code=\"no-majority\"} >= 1"
+        for: 120s
+        labels:
+          severity: critical
+          threshold: "1"
+        annotations:
+          summary: "The masters of a cluster have no majority: {{ $labels.host }}"
+          description: "Nothing can be changed or repaired, and a volume stops as soon as it needs a decision."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: DataUnavailable
+        expr: "lumeo_trouble{code=\"data-unavailable\"} >= 1"
+        for: 120s
+        labels:
+          severity: critical
+          threshold: "1"
+        annotations:
+          summary: "Data has no current replica that is up: {{ $labels.object }} on {{ $labels.host }}"
+          description: "It can be neither read nor written until one of its datanodes is back."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: NodeDown
+        expr: "lumeo_trouble{code=\"node-down\"} >= 1"
+        for: 120s
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "A node of a cluster is down: {{ $labels.object }} on {{ $labels.host }}"
+          description: "The others do its work, and the cluster survives one failure less."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: DiskFailed
+        expr: "lumeo_trouble{code=\"disk-failed\"} >= 1"
+        for: 120s
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "A disk of a datanode has failed: {{ $labels.object }} on {{ $labels.host }}"
+          description: "Its space is gone, and its replicas are made again on other disks."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: ReplicasMissing
+        expr: "lumeo_trouble{code=\"replicas-missing\"} >= 1"
+        for: 120s
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "Data lacks replicas, and repair cannot go on: {{ $labels.object }} on {{ $labels.host }}"
+          description: "The next failure may take the last replica."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
+      - alert: ReplicaDamaged
+        expr: "lumeo_trouble{code=\"replica-damaged\"} >= 1"
+        for: 120s
+        labels:
+          severity: warning
+          threshold: "1"
+        annotations:
+          summary: "A replica fails its checksums and is not mended yet: {{ $labels.object }} on {{ $labels.host }}"
+          description: "Damaged blocks are never returned, and are lost if no other replica has them."
+          next_steps: "lumeo doctor --host {{ $labels.host }} # only looks"
       - alert: SnapshotStoreFullSoon
         expr: "lumeo_snapshot_cow_time_to_full_seconds{quantile=\"0.1\"} < 86400"
         for: 300s

@@ -37,6 +37,12 @@
       <artifactId>jackson-databind</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- The published schema and the example have the kind that it provides. -->
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>driver</artifactId>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
       <artifactId>testing</artifactId>

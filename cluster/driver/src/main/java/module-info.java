@@ -4,8 +4,13 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.lumeo.cluster.driver {
   requires transitive io.lumeo.cluster.network;
-  requires transitive io.lumeo.nbd;
+  requires io.lumeo.cluster.gateway;
+  requires io.lumeo.nbd;
+  requires io.lumeo.pools;
   requires static transitive org.jspecify;
 
   exports io.lumeo.cluster.driver;
+
+  provides io.lumeo.storage.StorageDriver with
+      io.lumeo.cluster.driver.ClusterDriver;
 }

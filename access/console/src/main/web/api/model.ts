@@ -134,6 +134,16 @@ export interface Pool extends StorageObject {
   virtualBytes: number;
   promisedBytes: number;
   options: { discards: string; zeroNewBlocks: boolean; errorIfNoSpace: boolean } | null;
+  volumeOptions: VolumeOption[];
+}
+
+/** An option that the new volumes of a pool take, as its driver declares it. */
+export interface VolumeOption {
+  name: string;
+  description: string;
+  /** Empty for any text. */
+  choices: string[];
+  defaultValue: string;
 }
 
 /** A volume or a snapshot. */

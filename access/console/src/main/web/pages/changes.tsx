@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import type { Pool, Volume } from '../api/model.ts';
+import type { Pool, Volume, VolumeOption } from '../api/model.ts';
 import { bytes, moment, parseBytes } from '../format.ts';
 import { nameNow, safeOnHost } from '../lineage.ts';
 import { Counted, wouldFree } from '../parts/counted.tsx';
@@ -21,10 +21,14 @@ export function CreateVolume({ onClose }: Closing) {
   const [chosen, setChosen] = useState('');
   const [name, setName] = useState('');
   const [size, setSize] = useState('10 GiB');
+  const [options, setOptions] = useState<Record<string, string>>({});
   const idOf = (each: Located<Pool>): string => `${each.system}:${each.uuid}`;
   const pool = chosen ? pools.find((each) => idOf(each) === chosen) : (pools.find(({ thin }) => thin) ?? pools[0]);
   const sizeBytes = parseBytes(size);
-  const body = { name, pool: pool?.uuid, sizeBytes };
+  const declared = pool?.volumeOptions ?? [];
+  // What was chosen for another pool is not sent.
+  const given = Object.entries(options).filter(([option, value]) => value && declared.some((each) => each.name === option));
+  const body = { name, pool: pool?.uuid, sizeBytes, ...(given.length > 0 ? { options: Object.fromEntries(given) } : {}) };
   return (
     <Planned
       title={t.volumes.create}
@@ -38,7 +42,23 @@ export function CreateVolume({ onClose }: Closing) {
       )}
       <TextField label={t.name} value={name} onChange={setName} />
       <TextField label={t.size} value={size} onChange={setSize} hint={t.volumes.sizeHint} mistake={sizeBytes ? null : t.sizeMistake} />
+      {declared.map((option) => (
+        <OptionField key={option.name} option={option} value={options[option.name] ?? option.defaultValue} onChange={(value) => setOptions({ ...options, [option.name]: value })} />
+      ))}
     </Planned>
+  );
+}
+
+function OptionField({ option, value, onChange }: { option: VolumeOption; value: string; onChange: (value: string) => void }) {
+  const { say } = useWords();
+  const label = say(option.description);
+  if (option.choices.join() === 'false,true') {
+    return <Check label={label} value={value === 'true'} onChange={(isOn) => onChange(String(isOn))} />;
+  }
+  return option.choices.length > 0 ? (
+    <Choice label={label} value={value} onChange={onChange} of={option.choices.map((each) => [each, each])} />
+  ) : (
+    <TextField label={label} value={value} onChange={onChange} />
   );
 }
 

@@ -33,6 +33,9 @@ class EveryOperationTest {
           "POST /api/v1/systems/{system}/snapshots/{snapshot}/copy",
           "POST /api/v1/systems/{system}/snapshots/{snapshot}/download");
 
+  /// What it has not either, and `ClusterApiTest` asks of a cluster.
+  private static final Pattern OF_CLUSTERS = Pattern.compile("/(cluster|nodes|explanation)\\b");
+
   /// Things are looked at first, then made and changed, and removed in the end.
   private static final List<String> METHODS = List.of("GET", "POST", "PUT", "PATCH", "DELETE");
 
@@ -72,7 +75,9 @@ class EveryOperationTest {
         wrong.add("%s, as valid-requests.txt has it: %s".formatted(operation, flaw));
       }
       var reply = ask(operation, valid, names);
-      if (reply.status() != (OF_HOSTS.contains(operation.toString()) ? 422 : operation.status())) {
+      var isLacking =
+          OF_HOSTS.contains(operation.toString()) || OF_CLUSTERS.matcher(operation.path()).find();
+      if (reply.status() != (isLacking ? 422 : operation.status())) {
         wrong.add("%s answered %d: %s".formatted(operation, reply.status(), reply.body()));
       }
       for (var flaw : document.flaws(operation, reply)) {

@@ -277,6 +277,7 @@ final class SmallServer implements AutoCloseable {
     names.put("snapshot", "db-before");
     names.put("earlier", "db-empty");
     names.put("system", "local");
+    names.put("node", "datanode-1");
     names.put("policy", "nightly");
     names.put("by", "anna");
     names.put("user", "ada");

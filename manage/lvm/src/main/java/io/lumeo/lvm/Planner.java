@@ -5,6 +5,7 @@ import io.lumeo.storage.Draft;
 import io.lumeo.storage.PlanId;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.VolumeOption;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +28,7 @@ record Planner(String system, DriverRules rules) {
     var pools = new PoolPlans(context, builder);
     var groups = new GroupPlans(context, builder);
     var trash = new TrashPlans(context, builder);
+    VolumeOption.checkNone(change);
     return switch (change) {
       case Change.CreateSnapshot c -> snapshots.create(c);
       case Change.CreateClone c when isQuota(c.quotaBytes()) -> throw noQuotas();

@@ -13,6 +13,7 @@ import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.UnfinishedPlan;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeInspector;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,27 +33,37 @@ public final class PoolInspections {
   private static final String PREFIX = "lumeo-verify-";
 
   private final StorageSystem system;
-  private final @Nullable Connections connections;
-  private final FileSystemInspector host;
+  private final Viewer viewer;
+  private final VolumeInspector host;
   private final ChangeLocks locks;
   private final Supplier<PlanId> ids;
 
-  /// @param connections open the pool in this process; null if another process has it
-  PoolInspections(
+  /// Shows the clone of an inspection to the host.
+  @FunctionalInterface
+  public interface Viewer {
+    Inspection lookInto(
+        String inspection, Volume clone, InspectionRequest request, Progress progress)
+        throws StorageFailure;
+  }
+
+  /// Inspections of any system that can clone and purge.
+  ///
+  /// @param host is asked to remove what interrupted ones have left
+  public PoolInspections(
       StorageSystem system,
-      @Nullable Connections connections,
-      FileSystemInspector host,
+      Viewer viewer,
+      VolumeInspector host,
       ChangeLocks locks,
       Supplier<PlanId> ids) {
     this.system = system;
-    this.connections = connections;
+    this.viewer = viewer;
     this.host = host;
     this.locks = locks;
     this.ids = ids;
   }
 
   /// Whether a clone is that of an inspection: no other may have its tag.
-  static boolean isOfInspection(Change.CreateClone clone) {
+  public static boolean isOfInspection(Change.CreateClone clone) {
     return clone.name().startsWith(PREFIX) && clone.tags().equals(Set.of(OwnTags.VERIFY));
   }
 
@@ -82,28 +93,32 @@ public final class PoolInspections {
                 new StorageFailure.NotFound(
                     "the clone of inspection %s is gone already".formatted(inspection)));
     try {
-      var address = clone.attributes().address();
-      return address == null
-          ? lookIntoUnserved(inspection, clone, request, progress)
-          : host.inspect(inspection, address, request, progress);
+      return viewer.lookInto(inspection, clone, request, progress);
     } finally {
       remove(new Change.Purge(clone.uuid()));
     }
   }
 
-  /// The pool stays open in this process until the host is done.
-  private Inspection lookIntoUnserved(
-      String inspection, Volume clone, InspectionRequest request, Progress progress)
-      throws StorageFailure {
-    if (connections == null) {
-      throw notServed();
-    }
-    try (var use = connections.open();
-        var device = use.pool().volumes().open(clone.name())) {
-      return host.inspectUnserved(inspection, device, request, progress);
-    } catch (IOException e) {
-      throw PoolFailures.of("open a volume of " + system.name(), e);
-    }
+  /// The viewer of a pool: by the clone's address, else with the pool open in this process until
+  /// the host is done.
+  ///
+  /// @param connections open the pool in this process; null if another process has it
+  static Viewer viewer(String system, @Nullable Connections connections, FileSystemInspector host) {
+    return (inspection, clone, request, progress) -> {
+      var address = clone.attributes().address();
+      if (address != null) {
+        return host.inspect(inspection, address, request, progress);
+      }
+      if (connections == null) {
+        throw notServed();
+      }
+      try (var use = connections.open();
+          var device = use.pool().volumes().open(clone.name())) {
+        return host.inspectUnserved(inspection, device, request, progress);
+      } catch (IOException e) {
+        throw PoolFailures.of("open a volume of " + system, e);
+      }
+    };
   }
 
   static StorageFailure notServed() {

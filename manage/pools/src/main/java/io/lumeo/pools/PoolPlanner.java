@@ -23,6 +23,7 @@ import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.InvalidArgument;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.VolumeOption;
 import io.lumeo.storage.Words;
 import io.lumeo.thin.Volume;
 import io.lumeo.thin.Volumes;
@@ -56,6 +57,7 @@ final class PoolPlanner {
     if (!(change instanceof SetPoolOptions || change instanceof Activate)) {
       PoolGuards.canBeChanged(pool);
     }
+    VolumeOption.checkNone(change);
     var trash = new PoolTrash(state, draft, id);
     return switch (change) {
       case CreateVolume c -> createVolume(c);

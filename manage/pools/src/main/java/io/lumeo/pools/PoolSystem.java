@@ -463,7 +463,7 @@ public final class PoolSystem implements StorageSystem {
   public PoolInspections inspections(StorageSystem pool) {
     return new PoolInspections(
         pool,
-        pool.equals(this) ? connections : null,
+        PoolInspections.viewer(pool.name(), pool.equals(this) ? connections : null, host),
         host,
         locks,
         () -> PlanId.at(clock.instant(), random));

@@ -29,5 +29,9 @@ public enum Capability {
   /// A new volume of the pool can read a file or device where it has not been written.
   EXTERNAL_ORIGIN,
   /// The system can extend the pool itself, by its own rules.
-  EXTENDS_ITSELF
+  EXTENDS_ITSELF,
+  /// The system can say what the volume costs and what would change that.
+  EXPLAIN,
+  /// The pool lies on several nodes, which can be listed and administered.
+  NODES
 }

@@ -4,8 +4,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.SortedMap;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
@@ -55,9 +57,25 @@ public sealed interface Change {
   /// not activated at boot, as its file system has the UUID of the source's.
   ///
   /// @param quotaBytes the most it may take of its pool; null for the quota of its source
+  /// @param options as in [CreateVolume]; what is not given is as in its source
   record CreateClone(
-      String source, String name, boolean active, SortedSet<String> tags, @Nullable Long quotaBytes)
+      String source,
+      String name,
+      boolean active,
+      SortedSet<String> tags,
+      @Nullable Long quotaBytes,
+      SortedMap<String, String> options)
       implements Change {
+    /// One with the options of its source.
+    public CreateClone(
+        String source,
+        String name,
+        boolean active,
+        SortedSet<String> tags,
+        @Nullable Long quotaBytes) {
+      this(source, name, active, tags, quotaBytes, Collections.emptySortedMap());
+    }
+
     /// One with the quota of its source.
     public CreateClone(String source, String name, boolean active, SortedSet<String> tags) {
       this(source, name, active, tags, null);
@@ -72,6 +90,7 @@ public sealed interface Change {
   /// @param quotaBytes the most it may take of its pool; null or 0 for no limit
   /// @param externalOrigin the absolute path of a file or device that is read where the volume has
   ///   not been written, or null
+  /// @param options values of the pool's [PoolTraits#volumeOptions], by their names
   record CreateVolume(
       String pool,
       String name,
@@ -79,8 +98,29 @@ public sealed interface Change {
       SortedSet<String> tags,
       @Nullable String keyFile,
       @Nullable Long quotaBytes,
-      @Nullable String externalOrigin)
+      @Nullable String externalOrigin,
+      SortedMap<String, String> options)
       implements Change {
+    /// One without options.
+    public CreateVolume(
+        String pool,
+        String name,
+        long sizeBytes,
+        SortedSet<String> tags,
+        @Nullable String keyFile,
+        @Nullable Long quotaBytes,
+        @Nullable String externalOrigin) {
+      this(
+          pool,
+          name,
+          sizeBytes,
+          tags,
+          keyFile,
+          quotaBytes,
+          externalOrigin,
+          Collections.emptySortedMap());
+    }
+
     /// One without a quota or an external origin.
     public CreateVolume(
         String pool,

@@ -4,6 +4,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -77,6 +78,16 @@ public abstract class ForwardingSystem implements StorageSystem {
   public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
       throws StorageFailure {
     return forward(to -> to.exclusiveBytes(volumes, progress));
+  }
+
+  @Override
+  public SpaceExplanation explain(String volume) throws StorageFailure {
+    return forward(to -> to.explain(volume));
+  }
+
+  @Override
+  public <T> Optional<T> extension(Class<T> type) {
+    return system.extension(type);
   }
 
   @Override

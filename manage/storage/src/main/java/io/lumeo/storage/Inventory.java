@@ -23,6 +23,14 @@ public record Inventory(
     List<Device> devices,
     List<String> warnings) {
 
+  /// The warning of an inventory that [is stale][#isStale].
+  public static final String STALE = "the system could not confirm its answer, which may be old";
+
+  /// Whether it may lack changes that were made before it was taken.
+  public boolean isStale() {
+    return warnings.contains(STALE);
+  }
+
   /// A physical device under a pool.
   ///
   /// @param pool the uuid of the pool it belongs to, or empty when it is free

@@ -1,5 +1,6 @@
 package io.lumeo.storage;
 
+import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// @param metadataLimitBytes the largest size of its metadata, or null if there is no known limit
 /// @param hiddenMetadataReserve whether its metadata can run out while some still shows as free
 /// @param snapshotLimits null if the system takes snapshots however full the pool is
+/// @param volumeOptions what its new volumes take besides a name and a size
 public record PoolTraits(
     String term,
     boolean thin,
@@ -21,7 +23,29 @@ public record PoolTraits(
     boolean hiddenMetadataReserve,
     @Nullable SnapshotLimits snapshotLimits,
     SnapshotNames snapshotNames,
-    PoolRemedies remedies) {
+    PoolRemedies remedies,
+    List<VolumeOption> volumeOptions) {
+  /// Those of a pool whose volumes take no options.
+  public PoolTraits(
+      String term,
+      boolean thin,
+      boolean foreignVolumes,
+      @Nullable Long metadataLimitBytes,
+      boolean hiddenMetadataReserve,
+      @Nullable SnapshotLimits snapshotLimits,
+      SnapshotNames snapshotNames,
+      PoolRemedies remedies) {
+    this(
+        term,
+        thin,
+        foreignVolumes,
+        metadataLimitBytes,
+        hiddenMetadataReserve,
+        snapshotLimits,
+        snapshotNames,
+        remedies,
+        List.of());
+  }
 
   /// The system refuses snapshots while the pool's data or metadata are over its self-extension
   /// threshold, or while too little metadata is free: the smaller of two amounts.

@@ -25,4 +25,15 @@ public interface StorageDriver {
   /// @throws StorageFailure if the options are wrong
   StorageSystem open(String name, Map<String, String> options, Path state, InstantSource clock)
       throws StorageFailure;
+
+  /// The same where this host can look into volumes, for a system that sees only their bytes.
+  default StorageSystem open(
+      String name,
+      Map<String, String> options,
+      Path state,
+      InstantSource clock,
+      VolumeInspector host)
+      throws StorageFailure {
+    return open(name, options, state, clock);
+  }
 }

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -75,6 +76,24 @@ public interface StorageSystem {
   default Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
       throws StorageFailure {
     return Map.of();
+  }
+
+  /// What a volume or snapshot costs and why, and what would change that. Nothing is changed.
+  ///
+  /// @param volume its uuid
+  /// @throws StorageFailure.Unsupported unless it has [Capability#EXPLAIN]
+  default SpaceExplanation explain(String volume) throws StorageFailure {
+    throw new StorageFailure.Unsupported(
+        "%s cannot explain what a volume costs; 'lumeo volume show' says what deleting it would free"
+            .formatted(name()));
+  }
+
+  /// An interface that only some drivers have, for the commands and resources that only they have.
+  /// The system is not asked.
+  ///
+  /// @return empty if this system lacks it
+  default <T> Optional<T> extension(Class<T> type) {
+    return Optional.empty();
   }
 
   /// Where a thin snapshot may differ from another one of the same volume.

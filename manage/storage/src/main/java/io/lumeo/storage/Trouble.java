@@ -72,6 +72,13 @@ public enum Trouble {
   REPAIR_COPY_KEPT,
   TOOL_WARNING,
 
+  // Of systems that have several nodes.
+  NO_MAJORITY,
+  DATA_UNAVAILABLE,
+  NODE_DOWN,
+  DISK_FAILED,
+  REPLICAS_MISSING,
+  REPLICA_DAMAGED,
   // Only an agent sees these: they need a history or a configuration.
   SNAPSHOT_STORE_FULL_SOON,
   SNAPSHOT_STORE_FILLING_FAST,

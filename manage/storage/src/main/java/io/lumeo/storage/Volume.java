@@ -45,8 +45,18 @@ public record Volume(
   /// @param address where a client reaches it: an NBD URI while it is served, or a device path
   /// @param quotaBytes the most it may take of its pool
   /// @param externalOrigin the file or device that is read where it has not been written
+  /// @param exclusiveBytes what deleting it alone would free, where its system keeps count of that
   public record Attributes(
-      @Nullable String address, @Nullable Long quotaBytes, @Nullable String externalOrigin) {}
+      @Nullable String address,
+      @Nullable Long quotaBytes,
+      @Nullable String externalOrigin,
+      @Nullable Long exclusiveBytes) {
+    /// Those of a volume whose blocks have to be counted.
+    public Attributes(
+        @Nullable String address, @Nullable Long quotaBytes, @Nullable String externalOrigin) {
+      this(address, quotaBytes, externalOrigin, null);
+    }
+  }
 
   /// A volume that is reached by its device, and has no quota and no external origin.
   public Volume(

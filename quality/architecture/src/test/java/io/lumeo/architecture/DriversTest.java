@@ -26,6 +26,13 @@ class DriversTest {
   }
 
   @Test
+  void onlyItsOwnCommandsAndResourcesKnowTheCluster() {
+    onlyKnownTo(
+        "cluster\\..*",
+        "(cluster|cli.cluster|server|benchmarks|simulation|testing)\\..*|rest.operations.ClusterResources");
+  }
+
+  @Test
   void theSharedCommandsKnowNoDriver() {
     noClasses()
         .that()

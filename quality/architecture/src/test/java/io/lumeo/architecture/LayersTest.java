@@ -98,7 +98,14 @@ class LayersTest {
                       "block")),
               entry(
                   "cluster.driver",
-                  Set.of("cluster.network", "nbd", "cluster.protocol", "storage", "block")),
+                  Set.of(
+                      "cluster.gateway",
+                      "cluster.network",
+                      "nbd",
+                      "pools",
+                      "cluster.protocol",
+                      "storage",
+                      "block")),
               entry("accounts", Set.of("state", "block")),
               entry("oidc", Set.of()),
               entry(
@@ -109,6 +116,8 @@ class LayersTest {
               entry(
                   "rest.operations",
                   Set.of(
+                      "cluster.driver",
+                      "cluster.protocol",
                       "rest",
                       "rest.client",
                       "accounts",
@@ -143,6 +152,7 @@ class LayersTest {
               entry(
                   "cli.cluster",
                   Set.of(
+                      "agent",
                       "cli",
                       "cli.storage",
                       "cluster.driver",

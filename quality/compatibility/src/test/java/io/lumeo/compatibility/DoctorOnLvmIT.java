@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Objects;
@@ -156,6 +157,8 @@ class DoctorOnLvmIT {
       assertThat(Trouble.values())
           .filteredOn(trouble ->
               trouble.compareTo(Trouble.TOOL_WARNING) <= 0 || Rules.of(trouble).isChecked())
+          .filteredOn(trouble ->
+              !EnumSet.range(Trouble.NO_MAJORITY, Trouble.REPLICA_DAMAGED).contains(trouble))
           .filteredOn(trouble -> find(all, trouble, subject(trouble)).isEmpty())
           .as("not found")
           .isEmpty();

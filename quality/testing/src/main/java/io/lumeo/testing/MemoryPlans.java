@@ -10,6 +10,7 @@ import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.StorageFailure.Unsupported;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeOption;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,6 +60,7 @@ final class MemoryPlans {
     if (store.lacking.contains(needed(change))) {
       throw unsupported(change);
     }
+    VolumeOption.checkNone(change);
     return switch (change) {
       case Change.CreateSnapshot c -> snapshot(c);
       case Change.CreateClone c -> copy(c);

@@ -1,22 +1,278 @@
 package io.lumeo.cli.cluster;
 
+import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
-import io.lumeo.cli.storage.StorageSession;
+import io.lumeo.cli.Printer;
+import io.lumeo.cli.Size;
+import io.lumeo.cli.storage.StorageSystems;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Words;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /// `lumeo cluster`: the commands that only a cluster has. Those that run its processes are added by
 /// the server.
-@Command(name = "cluster", synopsisSubcommandLabel = "COMMAND")
+@Command(name = "cluster", addMethodSubcommands = false, synopsisSubcommandLabel = "COMMAND")
 public final class ClusterCommands {
-  private ClusterCommands() {}
+  private static final String DATANODE = "The name of a datanode.";
 
-  /// The entries of the group and of its administrative commands.
-  public static List<Entry> entries(StorageSession session) {
+  private final StorageSystems systems;
+  private final Console console;
+
+  private ClusterCommands(StorageSystems systems, Console console) {
+    this.systems = systems;
+    this.console = console;
+  }
+
+  /// The entry of the group, with its administrative commands.
+  public static List<Entry> entries(StorageSystems systems, Console console) {
     return List.of(
         new Entry(
             "cluster",
             "Run and look after a cluster, whose volumes survive their machines.",
-            ClusterCommands::new));
+            () -> new ClusterCommands(systems, console)));
+  }
+
+  /// The roles that a token can be for.
+  enum Role {
+    DATANODE,
+    GATEWAY,
+    MASTER,
+    ADMIN
+  }
+
+  /// What `token` prints for programs.
+  record Token(String token, Role role, long validForSeconds) {}
+
+  /// What `remove` prints for programs.
+  record Removed(String removed) {}
+
+  @Command(
+      name = "status",
+      description =
+          "Shows the cluster's health, space and nodes, what is being healed, and what needs you.")
+  void status(@Mixin ClusterOptions options) throws StorageFailure, IOException {
+    var status = cluster(options).administration().status();
+    var printer = printer(options);
+    printer.document(status, () -> ClusterText.status(status, printer));
+  }
+
+  @Command(name = "nodes", description = "Lists the masters, datanodes and gateways.")
+  void nodes(@Mixin ClusterOptions options) throws StorageFailure, IOException {
+    var status = cluster(options).administration().status();
+    if (status.stale()) {
+      console.warn(status.healthReason());
+    }
+    printer(options).list(status.nodes(), ClusterText.NODES);
+  }
+
+  @Command(
+      name = "extents",
+      description = "Lists the extents of a volume or snapshot, with their costs and replicas.")
+  void extents(
+      @Mixin ClusterOptions options,
+      @Parameters(paramLabel = "VOLUME", description = "The name of a volume or snapshot.")
+          String volume)
+      throws StorageFailure, IOException {
+    var cluster = cluster(options);
+    var uuid = new NameResolver(cluster.system().outline()).volumeOrSnapshot(volume).uuid();
+    printer(options).list(cluster.administration().extents(uuid), ClusterText.EXTENTS);
+  }
+
+  @Command(name = "token", description = "Prints a secret with which one new node joins, once.")
+  void token(
+      @Mixin ClusterOptions options,
+      @Parameters(
+              paramLabel = "ROLE",
+              description = "What the node is: datanode, gateway, master or admin.")
+          Role role,
+      @Option(
+              names = "--valid-for",
+              paramLabel = "TIME",
+              defaultValue = "1h",
+              description = "How long it can be used (default: 1h).")
+          Duration validFor)
+      throws StorageFailure, IOException {
+    var cluster = cluster(options);
+    var token =
+        cluster.change(
+            "cluster.token",
+            "cluster",
+            "make a token for one " + Records.word(role),
+            () -> cluster.administration().newToken(Peer.Role.valueOf(role.name()), validFor));
+    printer(options).done(token, new Token(token, role, validFor.toSeconds()));
+  }
+
+  @Command(
+      name = "maintenance",
+      description = {
+        "Lets a datanode be stopped for a while, and waits until that is safe.",
+        "It gets no new extents and is not replaced while it is away. Afterwards it copies only what has changed."
+      })
+  void maintenance(
+      @Mixin WaitOptions options,
+      @Parameters(paramLabel = "NODE", description = DATANODE) String node,
+      @Option(names = "--stop", description = "End the maintenance.") boolean stop)
+      throws StorageFailure, IOException {
+    if (stop) {
+      changes(options).resume(node);
+    } else {
+      changes(options).maintenance(node);
+    }
+  }
+
+  @Command(
+      name = "decommission",
+      description = "Moves all replicas of a datanode to others, and says what is left and why.")
+  void decommission(
+      @Mixin WaitOptions options,
+      @Parameters(paramLabel = "NODE", description = DATANODE) String node,
+      @Option(names = "--stop", description = "Stop; what has been moved stays moved.")
+          boolean stop)
+      throws StorageFailure, IOException {
+    if (stop) {
+      changes(options).resume(node);
+    } else {
+      changes(options).decommission(node);
+    }
+  }
+
+  @Command(name = "rebalance", description = "Moves replicas until the datanodes are evenly full.")
+  void rebalance(
+      @Mixin WaitOptions options,
+      @Option(names = "--stop", description = "Stop; what has been moved stays moved.")
+          boolean stop)
+      throws StorageFailure, IOException {
+    changes(options).rebalance(!stop);
+  }
+
+  @Command(
+      name = "repair",
+      description = {
+        "Waits until every extent has all its replicas, or limits the speed of repair.",
+        "Repair starts by itself."
+      })
+  void repair(
+      @Mixin WaitOptions options,
+      @Option(
+              names = "--limit",
+              paramLabel = "SIZE",
+              description = "The most that is copied to one datanode in a second; 0 for no limit.")
+          @Nullable Size limit)
+      throws StorageFailure, IOException {
+    if (limit == null) {
+      changes(options).repair();
+      return;
+    }
+    var cluster = cluster(options);
+    var words =
+        limit.bytes() == 0
+            ? "repair has no limit"
+            : "repair is limited to %s a second for each datanode"
+                .formatted(Words.bytes(limit.bytes()));
+    printer(options)
+        .done(
+            words,
+            cluster.change(
+                "cluster.change",
+                "cluster",
+                words,
+                () -> cluster.administration().limitRepair(limit.bytes())));
+  }
+
+  @Command(
+      name = "scrub",
+      description = {
+        "Has datanodes prove every checksum now, as they do each night.",
+        "Damage is mended from other replicas; the exit code is 14 if there was any."
+      })
+  int scrub(
+      @Mixin WaitOptions options,
+      @Parameters(paramLabel = "NODE", arity = "0..*", description = "Only these datanodes.")
+          @Nullable List<String> nodes)
+      throws StorageFailure, IOException {
+    return changes(options).scrub(nodes == null ? List.of() : nodes);
+  }
+
+  @Command(
+      name = "scan",
+      description = "Counts the space of all volumes now, as the masters do every few seconds.")
+  void scan(@Mixin ClusterOptions options) throws StorageFailure, IOException {
+    var space = cluster(options).administration().scan().space();
+    printer(options).done(ClusterText.space(space), space);
+  }
+
+  @Command(
+      name = "add-master",
+      description = "Makes a new master that runs a member of the group; no other restarts.")
+  void addMaster(
+      @Mixin ClusterOptions options,
+      @Parameters(paramLabel = "NODE", description = "Its name.") String node,
+      @Parameters(paramLabel = "ADDRESS", description = "HOST:PORT where it takes requests.")
+          String address,
+      @Parameters(
+              paramLabel = "RAFT_ADDRESS",
+              description = "HOST:PORT where it talks to the other masters.")
+          String raftAddress)
+      throws StorageFailure, IOException {
+    var cluster = cluster(options);
+    var added =
+        cluster.change(
+            "node.create",
+            "nodes/" + node,
+            "add the master " + node,
+            () -> cluster.administration().addMaster(node, address, raftAddress));
+    printer(options).done(node + " is a master", added);
+  }
+
+  @Command(
+      name = "remove",
+      description = {
+        "Removes a master, datanode or gateway from the cluster, and asks first.",
+        "Refused if it has the only current replica of anything, or if the masters would be left without a majority."
+      })
+  void remove(
+      @Mixin ClusterOptions options,
+      @Parameters(paramLabel = "NODE", description = "Its name.") String node,
+      @Option(
+              names = {"-y", "--yes"},
+              description = "Do it without asking.")
+          boolean yes)
+      throws StorageFailure, IOException {
+    var cluster = cluster(options);
+    int extents = Objects.requireNonNullElse(cluster.administration().node(node).extents(), 0);
+    console.requireConsent(
+        yes,
+        node
+            + " leaves the cluster"
+            + (extents == 0 ? "" : ", and its %d replicas are lost".formatted(extents)));
+    cluster.change(
+        "node.delete",
+        "nodes/" + node,
+        "remove " + node,
+        () -> cluster.administration().remove(node));
+    printer(options).done(node + " is removed", new Removed(node));
+  }
+
+  private ChosenCluster cluster(ClusterOptions options) throws StorageFailure, IOException {
+    return ChosenCluster.of(options, systems, console);
+  }
+
+  private NodeChanges changes(WaitOptions options) throws StorageFailure, IOException {
+    return new NodeChanges(cluster(options), options, printer(options));
+  }
+
+  private Printer printer(ClusterOptions options) {
+    return options.output().to(console);
   }
 }

@@ -30,7 +30,7 @@ public final class AllCommands {
     return Stream.of(
             StorageCommands.entries(storage),
             PoolVerbs.entries(storage, new LocalPoolAudit(environment, console), console),
-            ClusterCommands.entries(storage),
+            ClusterCommands.entries(session, console),
             List.of(LvmCommands.entry(storage)),
             operations(session, monitoring))
         .flatMap(List::stream)

@@ -186,12 +186,21 @@ public final class ConfiguredHosts {
               DriverRules.defaults());
       case LumeoPool pool ->
           pool(settings, pool.folder(), environment.connections().local(sudo), folder);
-      case HostSettings.Provided(var driver, var options) ->
-          new HostSetup(
-              settings,
-              driver.open(settings.name(), options, folder, environment.time()),
-              new InstrumentedCommands(environment.connections().local(sudo), environment.time()));
+      case HostSettings.Provided provided ->
+          provided(settings, provided, environment.connections().local(sudo), folder);
     };
+  }
+
+  private HostSetup provided(
+      HostSettings settings, HostSettings.Provided provided, Commands commands, Path state)
+      throws StorageFailure {
+    var heard = new InstrumentedCommands(commands, environment.time());
+    var inspector = ServedVolumes.seenBy(heard, commands instanceof HelperCommands);
+    var system =
+        provided
+            .driver()
+            .open(settings.name(), provided.options(), state, environment.time(), inspector);
+    return new HostSetup(settings, system, heard);
   }
 
   private HostSetup pool(HostSettings settings, Path pool, Commands commands, Path state) {

@@ -36,6 +36,7 @@ final class CloneCommand implements Callable<Integer> {
   private boolean inactive;
 
   @Mixin private Tags tags = new Tags();
+  @Mixin private DriverOptions driverOptions = new DriverOptions();
 
   CloneCommand(StorageSession session) {
     this.session = session;
@@ -50,7 +51,12 @@ final class CloneCommand implements Callable<Integer> {
           var source = names.volumeOrSnapshot(origin.path());
           return Request.of(
                   new Change.CreateClone(
-                      source.uuid(), name, !inactive, new TreeSet<>(tags.list())))
+                      source.uuid(),
+                      name,
+                      !inactive,
+                      new TreeSet<>(tags.list()),
+                      null,
+                      driverOptions.values()))
               .saying("'%s' is a clone of '%s'".formatted(name, source.name()));
         });
   }

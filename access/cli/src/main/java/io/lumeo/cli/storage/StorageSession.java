@@ -11,6 +11,7 @@ import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.storage.StorageSystems.Target;
 import io.lumeo.storage.Address;
 import io.lumeo.storage.Change;
+import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Outcome;
 import io.lumeo.storage.Plan;
@@ -106,9 +107,13 @@ public final class StorageSession {
     return read(locate(options, address), reading);
   }
 
-  private static <T> T read(Target target, Reading<T> reading) throws StorageFailure, IOException {
+  private <T> T read(Target target, Reading<T> reading) throws StorageFailure, IOException {
     try (var _ = target.reader().keepOpen()) {
-      return reading.of(target, target.names(target.reader().outline()));
+      var names = target.names(target.reader().outline());
+      if (names.inventory().isStale()) {
+        console.warn(names.systemName() + ": " + Inventory.STALE);
+      }
+      return reading.of(target, names);
     }
   }
 

@@ -49,6 +49,7 @@ final class VolumeCommands {
           Address address,
       @Parameters(paramLabel = "SIZE", description = "Its size: 10G, 512MiB, 4096s, …") Size size,
       @Mixin Tags tags,
+      @Mixin DriverOptions driverOptions,
       @Option(
               names = "--quota",
               paramLabel = "SIZE",
@@ -77,7 +78,8 @@ final class VolumeCommands {
                         new TreeSet<>(tags.list()),
                         encryption == null ? null : encryption.keyFile,
                         quota == null ? null : quota.bytes(),
-                        externalOrigin == null ? null : externalOrigin.toAbsolutePath().toString()))
+                        externalOrigin == null ? null : externalOrigin.toAbsolutePath().toString(),
+                        driverOptions.values()))
                 .saying("volume '%s' of %s created".formatted(name, Size.human(size.bytes()))));
   }
 
@@ -130,6 +132,26 @@ final class VolumeCommands {
                 address.path().contains("@")
                     ? StorageCommands.select(names, address)
                     : names.volume(address.path()));
+  }
+
+  @Command(
+      name = "explain",
+      description = {
+        "Says what a volume or snapshot costs and why, and what a snapshot, a clone, its deletion or a lost disk would change.",
+        "Nothing is changed. Only some systems can tell, such as a cluster."
+      })
+  void explain(
+      @Mixin SystemOptions options,
+      @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
+      throws StorageFailure, IOException {
+    var explanation =
+        session.read(
+            options,
+            address,
+            (target, names) ->
+                target.reader().explain(names.volumeOrSnapshot(address.path()).uuid()));
+    var printer = session.printer(options);
+    printer.document(explanation, () -> new ExplanationText(explanation, printer).print());
   }
 
   /// A snapshot is accepted only where the address says that one is meant.

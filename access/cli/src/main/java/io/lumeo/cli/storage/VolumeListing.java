@@ -116,10 +116,10 @@ final class VolumeListing {
     fields.put("tags", shown(row.tags()));
     var mapped = row.mappedBytes();
     var exclusive = row.exclusiveBytes();
-    fields.put(
-        "sharedBytes",
-        mapped == null || exclusive == null ? null : Math.max(0, mapped - exclusive));
-    target.reader().details(volume.uuid()).forEach(fields::putIfAbsent);
+    var details = target.reader().details(volume.uuid());
+    Long shared = mapped == null || exclusive == null ? null : Math.max(0, mapped - exclusive);
+    fields.put("sharedBytes", details.getOrDefault("sharedBytes", shared));
+    details.forEach(fields::putIfAbsent);
     return fields;
   }
 
@@ -158,6 +158,9 @@ final class VolumeListing {
         keep(target, pool, known);
       }
       counts.putAll(known.byUuid());
+    }
+    if (!exact) {
+      counts.putAll(SpaceCounts.in(inventory));
     }
     return counts;
   }

@@ -143,7 +143,8 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
           wanted.name(),
           true,
           tags,
-          wanted.quotaBytes());
+          wanted.quotaBytes(),
+          wanted.optionsAsText());
     }
     if (wanted.externalOrigin() != null && !call.caller().role().includes(Role.ADMINISTRATOR)) {
       // Through the volume one reads what the server can, the token of its owner too.
@@ -158,7 +159,8 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
         tags,
         wanted.keyFile(),
         wanted.quotaBytes(),
-        wanted.externalOrigin());
+        wanted.externalOrigin(),
+        wanted.optionsAsText());
   }
 
   private static Pool onlyPool(Inventory inventory) throws StorageFailure {

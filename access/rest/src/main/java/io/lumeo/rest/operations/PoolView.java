@@ -8,6 +8,7 @@ import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.OwnTags;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.VolumeOption;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// @param status the worst of its health and its own alerts
 /// @param thresholds of its data; null where being full is no trouble, as in a volume group
 /// @param options the settings of a thin pool; null for a volume group
+/// @param volumeOptions what its new volumes take as `options`
 public record PoolView(
     String name,
     String path,
@@ -47,7 +49,8 @@ public record PoolView(
     @Nullable Thresholds thresholds,
     @Nullable Thresholds metadataThresholds,
     List<Capability> capabilities,
-    Pool.@Nullable Options options) {
+    Pool.@Nullable Options options,
+    List<VolumeOption> volumeOptions) {
 
   static List<PoolView> of(Inventory inventory, StatusBoard statuses) {
     return inventory.pools().stream().map(pool -> of(inventory, pool, statuses)).toList();
@@ -84,6 +87,7 @@ public record PoolView(
         pool.isThin() ? statuses.poolData() : null,
         pool.isThin() && metadata != null ? statuses.poolMetadata() : null,
         pool.capabilities().stream().sorted().toList(),
-        pool.options());
+        pool.options(),
+        pool.traits().volumeOptions());
   }
 }

@@ -13,7 +13,11 @@ public final class Resources {
   ///
   /// @param pool that the server serves
   public static ResourceGroup ofStorage(ServedSystems systems, Optional<? extends OpenPool> pool) {
-    var all = join(new SystemResources(systems), new ChangeResources(systems));
+    var all =
+        join(
+            new SystemResources(systems),
+            new ChangeResources(systems),
+            new ClusterResources(systems));
     return pool.isEmpty()
         ? all
         : join(all, new ServedPoolResources(systems, pool.get()), new DriverResources(systems));

@@ -153,6 +153,7 @@ public final class ServedSystems {
   Map<String, Count> counts(Member member, Inventory seen) {
     var all = new HashMap<String, Count>();
     seen.pools().forEach(one -> all.putAll(SpaceCounts.read(state(member), one.uuid()).byUuid()));
+    all.putAll(SpaceCounts.in(seen));
     return all;
   }
 

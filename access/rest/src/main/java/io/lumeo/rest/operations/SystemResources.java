@@ -12,6 +12,7 @@ import io.lumeo.rest.client.DriverBodies.UsageView;
 import io.lumeo.storage.ChangedExtent;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.SpaceExplanation;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import java.io.IOException;
@@ -54,6 +55,8 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
             .giving(Shape.one(PoolView.class)),
         list(SYSTEM + "/volumes", "its volumes", false),
         one(SYSTEM + "/volumes/{volume}", "one volume"),
+        explanation(SYSTEM + "/volumes/{volume}"),
+        explanation(SNAPSHOT),
         list(SYSTEM + "/snapshots", "its snapshots", true),
         one(SNAPSHOT, "one snapshot"),
         Route.of("GET", SNAPSHOT + "/changes", "where it differs from another", this::changes)
@@ -84,6 +87,21 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
         .asking(USAGE, "boolean")
         .within(Route.LONG_DEADLINE)
         .giving(Shape.one(VolumeView.class));
+  }
+
+  private Route explanation(String object) {
+    return Route.of(
+            "GET",
+            object + "/explanation",
+            "what it costs, and what would change that",
+            this::explain)
+        .giving(Shape.one(SpaceExplanation.class));
+  }
+
+  private Answer explain(Call call) throws StorageFailure, IOException {
+    var member = systems.member(call);
+    var volume = find(new NameResolver(member.seen()), call);
+    return Answer.ok(member.setup().system().explain(volume.uuid()));
   }
 
   private Answer pools(Call call) throws IOException {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// @param where its folder, or how `ssh` calls it; `this machine` for its own volume groups
 /// @param status that of its worst alert; at least a warning while it does not answer
 /// @param served whether it is the pool that this server serves, which has exports and details
-/// @param problem why it could not be looked at, or null
+/// @param problem why it could not be looked at, or that its answer may be old; or null
 /// @param lookedAt when it last answered, or null if it never did
 /// @param sizeBytes of its groups, and of its pools that draw from none
 public record SystemView(
@@ -68,7 +68,9 @@ public record SystemView(
         served,
         state(member),
         statuses.of(member.name()).or(state(member) == State.FAILING ? Status.WARNING : Status.OK),
-        member.look().orElse(null) instanceof PollResult.Missed missed ? missed.reason() : null,
+        member.look().orElse(null) instanceof PollResult.Missed missed
+            ? missed.reason()
+            : inventory.filter(Inventory::isStale).map(_ -> Inventory.STALE).orElse(null),
         inventory.map(Inventory::takenAt).orElse(null),
         inventory.map(seen -> seen.pools().size()).orElse(0),
         volumes.size() - snapshots,

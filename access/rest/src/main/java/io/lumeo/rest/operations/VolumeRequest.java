@@ -1,6 +1,9 @@
 package io.lumeo.rest.operations;
 
 import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// A volume to be made: an empty one of `sizeBytes`, or a clone of `origin`.
@@ -13,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// @param quotaBytes the most it may take of its pool, or null
 /// @param externalOrigin a file or device of the host that is read where the volume has not been
 ///   written, or null; for administrators only
+/// @param options values of the pool's `volumeOptions` by their names, or null
 public record VolumeRequest(
     String name,
     @Nullable String pool,
@@ -21,7 +25,8 @@ public record VolumeRequest(
     @Nullable String origin,
     @Nullable String keyFile,
     @Nullable Long quotaBytes,
-    @Nullable String externalOrigin) {
+    @Nullable String externalOrigin,
+    @Nullable Map<String, Object> options) {
   public VolumeRequest {
     if ((sizeBytes == null) == (origin == null)) {
       throw new IllegalArgumentException(
@@ -31,5 +36,14 @@ public record VolumeRequest(
       throw new IllegalArgumentException(
           "a clone has the pool, the key and the external origin of its origin; leave them out");
     }
+  }
+
+  /// A value may be given as a string, a number or a truth value.
+  SortedMap<String, String> optionsAsText() {
+    var texts = new TreeMap<String, String>();
+    if (options != null) {
+      options.forEach((option, value) -> texts.put(option, value.toString()));
+    }
+    return texts;
   }
 }

@@ -247,6 +247,43 @@ public final class ChangeService {
     return note(intent, new ActionResult.Done(Outcome.Result.UNCHANGED, reason), reason);
   }
 
+  /// A change that has no plan, such as one of the nodes of a cluster.
+  @FunctionalInterface
+  public interface Unplanned<T> {
+    T run() throws StorageFailure;
+  }
+
+  /// Makes such a change between its two audit lines. Not for a dry run.
+  ///
+  /// @throws StorageFailure also if it cannot be recorded: `Refused` before, `Partial` afterwards
+  public <T> T perform(Intent intent, String reason, Unplanned<T> change) throws StorageFailure {
+    if (recorders == null) {
+      return change.run();
+    }
+    var isBegun = false;
+    try (var open = recorders.open()) {
+      var recorder = open.recorder();
+      var pending = recorder.announce(intent, reason);
+      isBegun = true;
+      try {
+        var result = change.run();
+        pending.end(List.of(recorder.line(intent, AuditResult.DONE, reason)));
+        return result;
+      } catch (StorageFailure failure) {
+        var words = "%s; %s".formatted(reason, failure.getMessage());
+        pending.end(List.of(recorder.line(intent, ActionResult.of(failure).auditResult(), words)));
+        throw failure;
+      }
+    } catch (IOException e) {
+      throw isBegun
+          ? new StorageFailure.Partial(
+              "%s has ended, and its end could not be recorded: %s"
+                  .formatted(intent.verb(), e.getMessage()),
+              e)
+          : notRecorded(e);
+    }
+  }
+
   /// Finishes an interrupted plan. Not for a dry run.
   public Outcome finish(StorageSystem system, Author author, UnfinishedPlan half, Progress progress)
       throws StorageFailure {

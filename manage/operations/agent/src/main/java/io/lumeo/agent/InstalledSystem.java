@@ -81,7 +81,7 @@ final class InstalledSystem extends ForwardingSystem {
           new Change.CreateSnapshots(c.snapshots().stream().map(this::signedSnapshot).toList());
       case Change.CreateClone c ->
           new Change.CreateClone(
-              c.source(), c.name(), c.active(), signed(c.tags()), c.quotaBytes());
+              c.source(), c.name(), c.active(), signed(c.tags()), c.quotaBytes(), c.options());
       case Change.CreateVolume c ->
           new Change.CreateVolume(
               c.pool(),
@@ -90,7 +90,8 @@ final class InstalledSystem extends ForwardingSystem {
               signed(c.tags()),
               c.keyFile(),
               c.quotaBytes(),
-              c.externalOrigin());
+              c.externalOrigin(),
+              c.options());
       case Change.BeginCopy c ->
           new Change.BeginCopy(
               c.pool(),

@@ -31,6 +31,18 @@ public record SpaceCounts(Map<String, Count> byUuid, Map<String, Long> endingByt
     return counts;
   }
 
+  /// The counts that a system keeps itself, and tells with its inventory.
+  public static Map<String, Count> in(Inventory inventory) {
+    var counts = new HashMap<String, Count>();
+    for (var volume : inventory.volumes()) {
+      var bytes = volume.attributes().exclusiveBytes();
+      if (bytes != null) {
+        counts.put(volume.uuid(), new Count(bytes, inventory.takenAt()));
+      }
+    }
+    return counts;
+  }
+
   /// The stored counts of a pool; none if it was never counted.
   public static SpaceCounts read(Path state, String pool) {
     var file = file(state, pool);

@@ -245,13 +245,16 @@ public final class Observations {
   }
 
   /// A thin pool is degraded by the needs-check flag, or by a missing device of its group, which
-  /// has its own alert.
+  /// has its own alert. One without metadata needs no check: its driver's symptoms name the
+  /// trouble.
   private String state(Pool pool) {
     return switch (pool.health().state()) {
       case OK, UNKNOWN -> "rw";
       case DEGRADED -> {
         var parent = pool.parent();
-        yield parent != null && missingDevices(parent) > 0 ? "rw" : "needs_check";
+        yield pool.metadata() == null || (parent != null && missingDevices(parent) > 0)
+            ? "rw"
+            : "needs_check";
       }
       case OUT_OF_SPACE -> "out_of_data";
       case READ_ONLY -> "ro";

@@ -377,6 +377,30 @@ public final class Rules {
       case TOOL_WARNING ->
           noteOrWarningCheck(
               "A tool of the host complains: {host}", "One of the host's own tools says so.");
+      case NO_MAJORITY ->
+          criticalCheck(
+              "The masters of a cluster have no majority: {host}",
+              "Nothing can be changed or repaired, and a volume stops as soon as it needs a decision.");
+      case DATA_UNAVAILABLE ->
+          criticalCheck(
+              "Data has no current replica that is up: {object} on {host}",
+              "It can be neither read nor written until one of its datanodes is back.");
+      case NODE_DOWN ->
+          warningCheck(
+              "A node of a cluster is down: {object} on {host}",
+              "The others do its work, and the cluster survives one failure less.");
+      case DISK_FAILED ->
+          warningCheck(
+              "A disk of a datanode has failed: {object} on {host}",
+              "Its space is gone, and its replicas are made again on other disks.");
+      case REPLICAS_MISSING ->
+          warningCheck(
+              "Data lacks replicas, and repair cannot go on: {object} on {host}",
+              "The next failure may take the last replica.");
+      case REPLICA_DAMAGED ->
+          warningCheck(
+              "A replica fails its checksums and is not mended yet: {object} on {host}",
+              "Damaged blocks are never returned, and are lost if no other replica has them.");
       // Such snapshots live for hours: a week's horizon would alert on ones gone tomorrow.
       case SNAPSHOT_STORE_FULL_SOON ->
           fullSoon(Metric.SNAPSHOT_COW_TIME_TO_FULL_SECONDS, DAY)

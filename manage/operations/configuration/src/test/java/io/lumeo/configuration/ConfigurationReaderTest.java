@@ -92,7 +92,8 @@ class ConfigurationReaderTest {
     assertThat(read.state()).isEqualTo(Path.of("/var/lib/lumeo"));
     assertThat(read.audit().anchor()).contains(Path.of("/mnt/other/lumeo.anchor"));
     assertThat(read.audit().rotateAtBytes()).isEqualTo(64L << 20);
-    assertThat(read.hosts())
+    assertThat(read.hosts().getLast().location().kind()).isEqualTo("lumeofs");
+    assertThat(read.hosts().subList(0, read.hosts().size() - 1))
         .containsExactly(
             new HostSettings("this-host", new HostSettings.LocalLvm(Duration.ofMinutes(2))),
             new HostSettings(
@@ -253,7 +254,7 @@ class ConfigurationReaderTest {
             "2:1: host: there is no such key here; did you mean 'hosts'?",
             "5:11: hosts[this host].name: 'this host' is not a name (letters, digits and . _ - +, a"
                 + " letter or digit first)",
-            "8:11: hosts[pool1].kind: expected one of lvm, pool and found the text 'pol'; did you"
+            "8:11: hosts[pool1].kind: expected one of lvm, pool, lumeofs and found the text 'pol'; did you"
                 + " mean 'pool'?",
             "9:5: hosts[2]: the key 'name' is missing: what the other sections call it",
             "10:13: hosts[2].folder: '/srv/../etc' has . or .. in it; write where it really is",

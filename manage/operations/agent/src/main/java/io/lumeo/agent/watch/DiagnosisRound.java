@@ -3,26 +3,30 @@ package io.lumeo.agent.watch;
 import io.lumeo.agent.ForecastSource;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.PeriodicJob;
+import io.lumeo.agent.PollResult;
 import io.lumeo.agent.runs.GrowthItem;
 import io.lumeo.alerts.Observation;
 import io.lumeo.alerts.Observations;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.doctor.Doctor;
 import io.lumeo.policies.GrowthRule;
+import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Symptom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/// Runs the doctor's checks on each host every quarter of an hour, for the alerts. Safe for use by
-/// several threads.
+/// Runs the doctor's checks on each host for the alerts: every quarter of an hour, and when one of
+/// its pools becomes degraded or stops being so. Safe for use by several threads.
 final class DiagnosisRound implements PeriodicJob {
   private static final System.Logger LOG = System.getLogger(DiagnosisRound.class.getName());
   private static final Duration EVERY = Duration.ofMinutes(15);
@@ -34,6 +38,9 @@ final class DiagnosisRound implements PeriodicJob {
   private final Supplier<Configuration> configuration;
   private final Map<String, Instant> due = new ConcurrentHashMap<>();
   private final Map<String, List<Observation>> found = new ConcurrentHashMap<>();
+
+  /// What was wrong with the degraded pools of each host in the last round.
+  private final Map<String, List<Health>> degraded = new ConcurrentHashMap<>();
 
   DiagnosisRound(Monitors monitors, Supplier<Configuration> configuration) {
     this.monitors = monitors;
@@ -51,14 +58,27 @@ final class DiagnosisRound implements PeriodicJob {
     var hosts = monitors.watched();
     due.keySet().retainAll(hosts.stream().map(HostStatus::host).toList());
     found.keySet().retainAll(due.keySet());
+    degraded.keySet().retainAll(due.keySet());
     for (var host : hosts) {
       var at = due.computeIfAbsent(host.host(), _ -> now.plus(EVERY));
       boolean wasClockSetBack = at.isAfter(now.plus(EVERY));
-      if (host.isReachable() && (!at.isAfter(now) || wasClockSetBack)) {
+      if (host.isReachable() && (hasHealthChanged(host) || !at.isAfter(now) || wasClockSetBack)) {
         check(host.look().host(), now);
       }
     }
     return now.plus(AGAIN);
+  }
+
+  private boolean hasHealthChanged(HostStatus host) {
+    if (!(host.look() instanceof PollResult.Seen seen)) {
+      return false;
+    }
+    var now =
+        seen.inventory().withUsage(seen.usage()).pools().stream()
+            .map(Pool::health)
+            .filter(health -> health.state() == Health.State.DEGRADED)
+            .toList();
+    return !now.equals(Objects.requireNonNullElse(degraded.put(host.host(), now), List.of()));
   }
 
   /// What the last check of a host found.

@@ -1,0 +1,129 @@
+package io.lumeo.cli.cluster;
+
+import io.lumeo.cli.Printer;
+import io.lumeo.cli.Printer.Column;
+import io.lumeo.cluster.driver.ClusterView;
+import io.lumeo.cluster.driver.ExtentView;
+import io.lumeo.cluster.driver.NodeView;
+import io.lumeo.cluster.driver.ScrubView;
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.Words;
+import java.util.List;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/// Prints the state of a cluster for people.
+final class ClusterText {
+  static final List<Column<NodeView>> NODES =
+      List.of(
+          Column.text("NODE", NodeView::name),
+          Column.text("ROLE", node -> Records.word(node.role())),
+          Column.text("STATE", ClusterText::state),
+          Column.text("ADDRESS", NodeView::address),
+          Column.text("ZONE", NodeView::zone),
+          Column.<NodeView>text("HOST", NodeView::host).ifWide(),
+          Column.number("SIZE", node -> size(node, ClusterStatus.Space::validBytes)),
+          Column.number("ALLOCATED", node -> size(node, ClusterStatus.Space::allocatedBytes)),
+          Column.<NodeView>number("ON DISK", node -> size(node, ClusterStatus.Space::usedBytes))
+              .ifWide(),
+          Column.number("EXTENTS", NodeView::extents),
+          Column.number("VOLUMES", NodeView::volumes),
+          Column.<NodeView>text("URI", NodeView::uri).ifWide());
+
+  static final List<Column<ExtentView>> EXTENTS =
+      List.of(
+          Column.number("SLOT", ExtentView::slot),
+          Column.number("PID", ExtentView::pid),
+          Column.number("ORIGIN", ExtentView::origin),
+          Column.number("GENERATION", ExtentView::generation),
+          Column.text("PROVISION", extent -> extent.thin() ? "thin" : "thick"),
+          Column.text(
+              "STATE",
+              extent -> extent.open() ? "open" : extent.written() ? "closed" : "unwritten"),
+          Column.number("REFERRERS", ExtentView::referrers),
+          Column.number("COST", extent -> Words.bytes(extent.costBytes())),
+          Column.text("REPLICAS", ClusterText::replicas));
+
+  static final List<Column<ScrubView>> SCRUBS =
+      List.of(
+          Column.text("NODE", ScrubView::node),
+          Column.text("SCRUB", scrub -> scrub.running() ? "running" : "idle"),
+          Column.number("CHECKED", scrub -> Words.bytes(scrub.checkedBytes())),
+          Column.number("DAMAGED BLOCKS", ScrubView::damagedBlocks));
+
+  private ClusterText() {}
+
+  static void status(ClusterView cluster, Printer printer) {
+    printer.line(
+        "health:   "
+            + (cluster.healthReason().isEmpty()
+                ? "ok"
+                : Records.word(cluster.health()) + ": " + cluster.healthReason()));
+    printer.line(
+        "masters:  "
+            + (cluster.leader() == null
+                ? "none leads"
+                : "%s leads, in term %d".formatted(cluster.leader(), cluster.term())));
+    printer.line("space:    " + space(cluster.space()));
+    printer.line("extents:  " + healing(cluster));
+    printer.line("");
+    printer.table(cluster.nodes(), NODES);
+    if (!cluster.attention().isEmpty()) {
+      printer.line("");
+      printer.steps("Needs you:", cluster.attention());
+    }
+  }
+
+  static String space(ClusterStatus.Space space) {
+    return "%s of %s allocated"
+            .formatted(Words.bytes(space.allocatedBytes()), Words.bytes(space.validBytes()))
+        + unlessZero(space.promisedBytes(), ", %s promised")
+        + ", %s on disk, %s kept for repair"
+            .formatted(Words.bytes(space.usedBytes()), Words.bytes(space.reserveBytes()))
+        + unlessZero(space.failedBytes(), ", %s failed");
+  }
+
+  private static String unlessZero(long bytes, String clause) {
+    return bytes == 0 ? "" : clause.replace("%s", Words.bytes(bytes));
+  }
+
+  static String healing(ClusterView cluster) {
+    var healing = cluster.healing();
+    return "%d, of them %d degraded, %d unavailable, %d damaged"
+            .formatted(
+                healing.extents(), healing.degraded(), healing.unavailable(), healing.damaged())
+        + (healing.mendedReplicas() == 0
+            ? ""
+            : "; %d replicas mended".formatted(healing.mendedReplicas()))
+        + (cluster.rebalancing() ? "; rebalancing" : "")
+        + Waiting.activity(cluster)
+        + unlessZero(cluster.repairBytesPerSecond(), "; repair is limited to %s a second");
+  }
+
+  private static String state(NodeView node) {
+    var mode = node.mode();
+    return Records.word(node.state())
+        + (node.leader() ? ", leader" : "")
+        + (mode == null || mode == NodeMode.IN_SERVICE ? "" : ", " + Records.word(mode))
+        + (node.disks().stream().anyMatch(disk -> disk.failure() != null) ? ", disk failed" : "");
+  }
+
+  private static @Nullable String size(NodeView node, ToLongFunction<ClusterStatus.Space> figure) {
+    var space = node.space();
+    return space == null ? null : Words.bytes(figure.applyAsLong(space));
+  }
+
+  private static String replicas(ExtentView extent) {
+    return String.join(
+        " ", extent.located().stream().map(node -> node + remark(extent, node)).toList());
+  }
+
+  private static String remark(ExtentView extent, String node) {
+    if (extent.generation() == 0 || extent.alive().contains(node)) {
+      return "";
+    }
+    return extent.current().contains(node) ? "(down)" : "(behind)";
+  }
+}

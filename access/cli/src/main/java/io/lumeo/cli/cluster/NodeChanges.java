@@ -1,0 +1,158 @@
+package io.lumeo.cli.cluster;
+
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.Printer;
+import io.lumeo.cluster.driver.ClusterView;
+import io.lumeo.cluster.driver.NodeView;
+import io.lumeo.cluster.driver.ScrubView;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Words;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+
+/// The commands that set the cluster long work, and wait for it.
+record NodeChanges(ChosenCluster cluster, WaitOptions options, Printer printer) {
+  void maintenance(String node) throws StorageFailure, IOException {
+    setMode("node.maintenance", node, NodeMode.MAINTENANCE);
+    await(
+        node,
+        (_, seen) ->
+            Boolean.TRUE.equals(seen.safeToStop())
+                ? Optional.empty()
+                : Optional.of(
+                    "do not stop %s yet: it has the only current replica of some extents"
+                        .formatted(node)),
+        "%s is in maintenance and can be stopped; every extent has a current replica elsewhere"
+            .formatted(node));
+  }
+
+  void decommission(String node) throws StorageFailure, IOException {
+    setMode("node.decommission", node, NodeMode.DECOMMISSIONING);
+    await(
+        node,
+        (status, seen) ->
+            !status.stale() && Objects.equals(seen.remainingExtents(), 0)
+                ? Optional.empty()
+                : Optional.of("%s has %d extents left".formatted(node, seen.remainingExtents())),
+        "%s holds nothing any more; stop it, then run: lumeo cluster remove %s"
+            .formatted(node, node));
+  }
+
+  void resume(String node) throws StorageFailure, IOException {
+    printer.done(node + " is in service", setMode("node.resume", node, NodeMode.IN_SERVICE));
+  }
+
+  private NodeView setMode(String verb, String node, NodeMode mode)
+      throws StorageFailure, IOException {
+    return cluster.change(
+        verb,
+        "nodes/" + node,
+        "set %s to %s".formatted(node, Records.word(mode)),
+        () -> cluster.administration().setMode(node, mode));
+  }
+
+  private record Look(ClusterView status, NodeView node) {}
+
+  private void await(
+      String node, BiFunction<ClusterView, NodeView, Optional<String>> left, String done)
+      throws StorageFailure {
+    Function<Look, Optional<String>> line =
+        look ->
+            left.apply(look.status(), look.node())
+                .map(text -> text + Waiting.activity(look.status()));
+    var last =
+        new Waiting(options, printer)
+            .until(
+                () -> {
+                  var status = cluster.administration().status();
+                  return new Look(status, status.node(node));
+                },
+                line);
+    printer.done(line.apply(last).orElse(done), last.node());
+  }
+
+  void rebalance(boolean running) throws StorageFailure, IOException {
+    var administration = cluster.administration();
+    cluster.change(
+        "cluster.change",
+        "cluster",
+        running ? "start a rebalance" : "stop the rebalance",
+        () -> administration.rebalance(running));
+    Function<ClusterView, Optional<String>> left =
+        status ->
+            status.rebalancing()
+                ? Optional.of("rebalancing" + Waiting.activity(status))
+                : Optional.empty();
+    var last = new Waiting(options, printer).until(administration::status, left);
+    printer.done(
+        left.apply(last)
+            .orElse(running ? "the datanodes are evenly full" : "the rebalance is stopped"),
+        last);
+  }
+
+  /// Waits until every extent has its replicas.
+  void repair() throws StorageFailure {
+    Function<ClusterView, Optional<String>> left =
+        status -> {
+          var healing = status.healing();
+          return status.stale()
+                  || healing.degraded() + healing.unavailable() + healing.damaged() > 0
+              ? Optional.of("extents: " + ClusterText.healing(status))
+              : Optional.empty();
+        };
+    var last = new Waiting(options, printer).until(cluster.administration()::status, left);
+    printer.done(left.apply(last).orElse("every extent has all its replicas"), last);
+  }
+
+  /// Starts scrubs and waits for them.
+  ///
+  /// @param named empty for all datanodes that are up
+  /// @return the exit code
+  int scrub(List<String> named) throws StorageFailure, IOException {
+    var administration = cluster.administration();
+    var nodes = named.isEmpty() ? liveDatanodes() : named;
+    for (var node : nodes) {
+      cluster.change(
+          "node.scrub", "nodes/" + node, "scrub " + node, () -> administration.scrub(node, true));
+    }
+    var scrubs = new Waiting(options, printer).until(() -> scrubs(nodes), NodeChanges::running);
+    printer.list(scrubs, ClusterText.SCRUBS);
+    return (scrubs.stream().anyMatch(scrub -> scrub.damagedBlocks() > 0)
+            ? ExitCode.DAMAGED
+            : ExitCode.OK)
+        .code();
+  }
+
+  private List<String> liveDatanodes() throws StorageFailure {
+    return cluster.administration().status().nodes().stream()
+        .filter(node -> node.role() == Peer.Role.DATANODE && node.state() != NodeView.State.DOWN)
+        .map(NodeView::name)
+        .toList();
+  }
+
+  private List<ScrubView> scrubs(List<String> nodes) throws StorageFailure {
+    var scrubs = new ArrayList<ScrubView>();
+    for (var node : nodes) {
+      scrubs.add(cluster.administration().scrub(node, false));
+    }
+    return scrubs;
+  }
+
+  private static Optional<String> running(List<ScrubView> scrubs) {
+    long running = scrubs.stream().filter(ScrubView::running).count();
+    long checked = scrubs.stream().mapToLong(ScrubView::checkedBytes).sum();
+    return running == 0
+        ? Optional.empty()
+        : Optional.of(
+            "%d of %d datanodes are scrubbing; %s checked"
+                .formatted(running, scrubs.size(), Words.roughBytes(checked)));
+  }
+}

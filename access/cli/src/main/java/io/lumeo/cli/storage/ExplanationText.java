@@ -1,0 +1,87 @@
+package io.lumeo.cli.storage;
+
+import io.lumeo.cli.Printer;
+import io.lumeo.cli.Printer.Column;
+import io.lumeo.storage.SpaceExplanation;
+import io.lumeo.storage.SpaceExplanation.DiskLoss;
+import io.lumeo.storage.SpaceExplanation.Effect;
+import io.lumeo.storage.SpaceExplanation.Part;
+import io.lumeo.storage.Words;
+import java.util.List;
+
+/// Prints a [SpaceExplanation] for people.
+record ExplanationText(SpaceExplanation volume, Printer printer) {
+  void print() {
+    printer.line(
+        "%s has a size of %s, holds about %s, and costs %s: %s alone and %s shared."
+            .formatted(
+                volume.name(),
+                Words.bytes(volume.sizeBytes()),
+                Words.bytes(volume.mappedBytes()),
+                Words.bytes(volume.uniqueBytes() + volume.sharedBytes()),
+                Words.bytes(volume.uniqueBytes()),
+                Words.bytes(volume.sharedBytes())));
+    if (volume.debtBytes() > 0) {
+      printer.line(
+          "%s of it could not be reserved, so writes may find no space; free or add some."
+              .formatted(Words.bytes(volume.debtBytes())));
+    }
+    table(
+        volume.parts(),
+        List.of(
+            Column.number("EXTENTS", Part::extents),
+            Column.number("REPLICAS", Part::replicas),
+            Column.number("HOLD", part -> Words.bytes(part.heldBytes())),
+            Column.number("COST", part -> Words.bytes(part.costBytes())),
+            Column.text("BECAUSE", ExplanationText::because)));
+    table(
+        volume.effects(),
+        List.of(
+            Column.text("IF YOU", ExplanationText::action),
+            Column.number("AT ONCE", effect -> signed(effect.atOnceBytes())),
+            Column.number("IN THE END", effect -> signed(effect.settledBytes())),
+            Column.number("ON FIRST WRITES", effect -> signed(effect.firstWriteBytes())),
+            Column.text("REFUSED", Effect::refusal)));
+    table(
+        volume.diskLosses(),
+        List.of(
+            Column.text("IF THIS DISK FAILS", loss -> loss.node() + "/" + loss.disk()),
+            Column.number("EXTENTS THERE", DiskLoss::extents),
+            Column.number("CAPACITY LEFT", loss -> Words.bytes(loss.remainingBytes())),
+            Column.text("THEN", ExplanationText::consequence)));
+  }
+
+  private <T> void table(List<T> rows, List<Column<T>> columns) {
+    if (!rows.isEmpty()) {
+      printer.line("");
+      printer.table(rows, columns);
+    }
+  }
+
+  private static String because(Part part) {
+    return (part.thin() ? "thin: costs what it holds" : "thick: reserved whole")
+        + (part.shared() ? "; shared with a snapshot or clone" : "; its own");
+  }
+
+  private static String action(Effect effect) {
+    return switch (effect.action()) {
+      case SNAPSHOT -> "take a snapshot";
+      case THIN_CLONE -> "make a thin clone";
+      case THICK_CLONE -> "make a thick clone";
+      case DELETE -> "delete it for good";
+    };
+  }
+
+  private static String signed(long bytes) {
+    return (bytes > 0 ? "+" : "") + Words.bytes(bytes);
+  }
+
+  private static String consequence(DiskLoss loss) {
+    if (loss.onlyReplicas() > 0) {
+      return "DATA IS LOST: up to %d extents have no other replica".formatted(loss.onlyReplicas());
+    }
+    return loss.repairable()
+        ? "repaired by itself"
+        : "nothing is lost, but there is no room to repair";
+  }
+}

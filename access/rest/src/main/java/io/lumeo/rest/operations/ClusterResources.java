@@ -1,0 +1,116 @@
+package io.lumeo.rest.operations;
+
+import static io.lumeo.rest.operations.SystemResources.SYSTEM;
+
+import io.lumeo.accounts.Role;
+import io.lumeo.cluster.driver.ClusterAdministration;
+import io.lumeo.cluster.driver.ClusterView;
+import io.lumeo.cluster.driver.NodeView;
+import io.lumeo.cluster.driver.ScrubView;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.rest.Answer;
+import io.lumeo.rest.Call;
+import io.lumeo.rest.ResourceGroup;
+import io.lumeo.rest.Route;
+import io.lumeo.rest.Shape;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The resources that only a system of several nodes has: its state, its nodes, and what operators
+/// do to them. Changes return at once; their progress is in the state.
+record ClusterResources(ServedSystems systems) implements ResourceGroup {
+  private static final String CLUSTER = SYSTEM + "/cluster";
+  private static final String NODES = SYSTEM + "/nodes";
+  private static final String NODE = NODES + "/{node}";
+
+  /// What to change of a cluster. What is null stays as it is.
+  ///
+  /// @param rebalancing whether replicas are moved until the datanodes are evenly full
+  /// @param repairBytesPerSecond the most that repair copies to one datanode; 0 for no limit
+  public record ClusterChange(@Nullable Boolean rebalancing, @Nullable Long repairBytesPerSecond) {}
+
+  @Override
+  public List<Route> routes() {
+    return List.of(
+        Route.of(
+                "GET",
+                CLUSTER,
+                "its nodes, space and healing",
+                call -> Answer.ok(cluster(call).status()))
+            .versionedBy("uuid", "rebalancing", "repairBytesPerSecond")
+            .giving(Shape.one(ClusterView.class)),
+        Route.of("PATCH", CLUSTER, "starts or stops a rebalance, or limits repair", this::change)
+            .taking(Shape.one(ClusterChange.class))
+            .giving(Shape.one(ClusterView.class)),
+        Route.of("POST", CLUSTER + "/scan", "counts its space now", this::scan)
+            .giving(Shape.one(ClusterView.class)),
+        Route.of(
+                "GET",
+                NODES,
+                "its masters, datanodes and gateways",
+                call -> Answer.ok(cluster(call).status().nodes()))
+            .giving(Shape.many(NodeView.class)),
+        Route.of(
+                "GET",
+                NODE,
+                "one of them",
+                call -> Answer.ok(cluster(call).node(call.segment("node"))))
+            .versionedBy("name", "role", "mode")
+            .giving(Shape.one(NodeView.class)),
+        mode("maintenance", "lets a datanode be stopped for a while", NodeMode.MAINTENANCE),
+        mode("decommission", "moves its replicas to other datanodes", NodeMode.DECOMMISSIONING)
+            .needs(Role.ADMINISTRATOR),
+        mode("resume", "ends its maintenance or decommission", NodeMode.IN_SERVICE),
+        scrub("GET", "how far its scrub is"),
+        scrub("POST", "has a datanode prove every checksum"),
+        Route.of("DELETE", NODE, "removes a node from the cluster", this::remove)
+            .needs(Role.ADMINISTRATOR));
+  }
+
+  private Route mode(String verb, String summary, NodeMode mode) {
+    return Route.of(
+            "POST",
+            NODE + "/" + verb,
+            summary,
+            call -> Answer.ok(cluster(call).setMode(call.segment("node"), mode)))
+        .giving(Shape.one(NodeView.class));
+  }
+
+  private Route scrub(String method, String summary) {
+    var start = method.equals("POST");
+    return Route.of(
+            method,
+            NODE + "/scrub",
+            summary,
+            call -> Answer.ok(cluster(call).scrub(call.segment("node"), start)))
+        .giving(Shape.one(ScrubView.class));
+  }
+
+  private Answer change(Call call) throws StorageFailure, IOException {
+    var cluster = cluster(call);
+    var wanted = call.body(ClusterChange.class);
+    if (wanted.repairBytesPerSecond() != null) {
+      cluster.limitRepair(wanted.repairBytesPerSecond());
+    }
+    if (wanted.rebalancing() != null) {
+      cluster.rebalance(wanted.rebalancing());
+    }
+    return Answer.ok(cluster.status());
+  }
+
+  private Answer scan(Call call) throws StorageFailure, IOException {
+    return Answer.ok(cluster(call).scan());
+  }
+
+  private Answer remove(Call call) throws StorageFailure, IOException {
+    cluster(call).remove(call.segment("node"));
+    systems.refresh(call.segment("system"), call);
+    return Answer.nothing();
+  }
+
+  private ClusterAdministration cluster(Call call) throws StorageFailure, IOException {
+    return ClusterAdministration.of(systems.member(call).setup().system());
+  }
+}

@@ -1,0 +1,37 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.cluster.protocol.VolumeInfo;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Words;
+import java.util.Optional;
+
+/// The volumes that a plan can look up: by asking the masters, or in the last inventory. A plan
+/// reads only those that it names, so it costs the same among 10,000.
+@FunctionalInterface
+interface Catalogue {
+  Optional<VolumeInfo> find(String uuid) throws StorageFailure;
+
+  /// The volume or snapshot of that uuid.
+  ///
+  /// @throws StorageFailure.NotFound if it is not there
+  default VolumeInfo get(String uuid) throws StorageFailure {
+    return find(uuid)
+        .orElseThrow(() ->
+            new StorageFailure.NotFound(
+                "there is no volume %s in the pool; look at the inventory"
+                    .formatted(Words.printable(uuid))));
+  }
+
+  /// A volume that is neither a snapshot nor in the trash.
+  default VolumeInfo writable(String uuid) throws StorageFailure {
+    var volume = get(uuid);
+    if (volume.snapshot()) {
+      throw new StorageFailure.Refused(
+          "'%s' is a snapshot, and those do not change; clone it and change the clone"
+              .formatted(volume.name()));
+    }
+    OwnTags.checkNotInTrash(volume.tags());
+    return volume;
+  }
+}

@@ -1,0 +1,141 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.cluster.network.JoinToken;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import java.time.Duration;
+import java.util.List;
+
+/// What operators do to the nodes of a cluster: the [extension][StorageSystem#extension] of its
+/// system. A change returns when the masters have decided it; [#status] shows the work that
+/// follows.
+///
+/// All methods throw [StorageFailure.Unreachable] if no master leads, except [#status] and [#node],
+/// which need any one master. Safe for use by several threads.
+public final class ClusterAdministration {
+  private final Masters masters;
+
+  ClusterAdministration(Masters masters) {
+    this.masters = masters;
+  }
+
+  /// That of a system.
+  ///
+  /// @throws StorageFailure.Unsupported if it has no nodes
+  public static ClusterAdministration of(StorageSystem system) throws StorageFailure {
+    return system
+        .extension(ClusterAdministration.class)
+        .orElseThrow(() ->
+            new StorageFailure.Unsupported(
+                "%s is no cluster, and has no nodes".formatted(system.name())));
+  }
+
+  public ClusterView status() throws StorageFailure {
+    return ClusterView.of(masters.status());
+  }
+
+  /// One node.
+  ///
+  /// @throws StorageFailure.NotFound if there is none of that name
+  public NodeView node(String name) throws StorageFailure {
+    return status().node(name);
+  }
+
+  /// The table of the volume or snapshot of that uuid.
+  public List<ExtentView> extents(String volume) throws StorageFailure {
+    return masters.extents(volume).stream().map(ExtentView::of).toList();
+  }
+
+  /// Makes a secret with which one node of this role can join, once.
+  public String newToken(Peer.Role role, Duration validFor) throws StorageFailure {
+    if (!validFor.isPositive()) {
+      throw new StorageFailure.InvalidArgument(
+          "a token must be valid for some time; give one such as 1h");
+    }
+    return masters.with(
+        "make a token",
+        client -> {
+          var token = JoinToken.create(client.credentials());
+          client.call(new AdminRequest.AddToken(token.secretHash(), role, validFor));
+          return token.toString();
+        });
+  }
+
+  /// Begins or ends the maintenance or decommission of a datanode, and returns it as it is then.
+  public NodeView setMode(String node, NodeMode mode) throws StorageFailure {
+    requireDatanode(node);
+    masters.call("change the mode of " + node, new AdminRequest.SetMode(node, mode));
+    return node(node);
+  }
+
+  /// Removes a node of any role, and returns it as it was.
+  ///
+  /// @throws StorageFailure.Refused if data would be lost, or the masters their majority
+  public NodeView remove(String node) throws StorageFailure {
+    var what = "remove the node " + node;
+    var known = node(node);
+    if (known.role() == Peer.Role.MASTER) {
+      masters.call(what, new AdminRequest.RemoveMaster(node));
+    } else {
+      masters.call(what, new AdminRequest.RemoveNode(node));
+    }
+    return known;
+  }
+
+  /// Makes a master that runs a member of the group.
+  ///
+  /// @param address where it takes requests: `host:port`
+  /// @param raftAddress where it talks to other masters
+  public NodeView addMaster(String node, String address, String raftAddress) throws StorageFailure {
+    masters.call(
+        "add the master " + node,
+        new AdminRequest.AddMaster(new ReplicatedLog.Member(node, address, raftAddress)));
+    return node(node);
+  }
+
+  /// Starts or stops moving replicas until the datanodes are evenly full.
+  public ClusterView rebalance(boolean running) throws StorageFailure {
+    masters.call("start or stop the rebalance", new AdminRequest.Rebalance(running));
+    return status();
+  }
+
+  /// Limits what repair copies to one datanode.
+  ///
+  /// @param bytesPerSecond 0 for no limit
+  public ClusterView limitRepair(long bytesPerSecond) throws StorageFailure {
+    if (bytesPerSecond < 0) {
+      throw new StorageFailure.InvalidArgument("a limit cannot be negative; give 0 for none");
+    }
+    masters.call("limit repair", new AdminRequest.LimitRepair(bytesPerSecond));
+    return status();
+  }
+
+  /// Counts space now, and returns when that is done.
+  public ClusterView scan() throws StorageFailure {
+    masters.call("count the space of the cluster", new AdminRequest.Scan());
+    return status();
+  }
+
+  /// How far a datanode's scrub is.
+  ///
+  /// @param start whether to start one, unless one runs
+  public ScrubView scrub(String node, boolean start) throws StorageFailure {
+    requireDatanode(node);
+    var scrub =
+        masters.call(
+            "ask %s about its scrub".formatted(node), new AdminRequest.ScrubNode(node, start));
+    return new ScrubView(
+        node, scrub.running(), scrub.checkedBytes(), scrub.damagedBlocks(), scrub.lastFinished());
+  }
+
+  private void requireDatanode(String node) throws StorageFailure {
+    if (node(node).role() != Peer.Role.DATANODE) {
+      throw new StorageFailure.InvalidArgument(
+          "%s is no datanode; name one that is".formatted(node));
+    }
+  }
+}

@@ -1,0 +1,126 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.Explanation;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Difference;
+import io.lumeo.storage.Outcome;
+import io.lumeo.storage.Plan;
+import io.lumeo.storage.PlanId;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Words;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/// Plans and applies the changes of a cluster's volumes. Each is one decision of the masters, so
+/// there is no journal, no lock and nothing half done. Safe for use by several threads.
+///
+/// @param system its name
+record ClusterChanges(String system, Masters masters, VolumeContent content) {
+  /// Drafts the change, and asks the masters whether they would make it and what it does to space.
+  Plan plan(Change change, PlanId id) throws StorageFailure {
+    // First: whatever changes while the plan is made then counts as after it.
+    long sequence = masters.get().sequence();
+    var draft = draft(change, id);
+    var batch = draft.batch();
+    if (batch.isPresent()) {
+      describe(masters.call(draft.what(), new AdminRequest.Preview(batch.get())), draft);
+    }
+    return draft.plan(system, change, masters.uuid(), sequence);
+  }
+
+  private Drafting draft(Change change, PlanId id) throws StorageFailure {
+    return new ClusterPlanner(masters.uuid(), masters::find, new Drafting(id)).plan(change);
+  }
+
+  private static void describe(Explanation.Effect effect, Drafting draft) throws StorageFailure {
+    if (effect.refusal() != null) {
+      throw new StorageFailure.Refused(
+          "could not %s: %s".formatted(draft.what(), effect.refusal()));
+    }
+    if (effect.settledBytes() > 0) {
+      draft.expect(
+          "it takes %s of the cluster, over all replicas", Words.bytes(effect.settledBytes()));
+    } else if (effect.settledBytes() < 0) {
+      draft.expect(
+          "it frees %s of the cluster at the next scan", Words.bytes(-effect.settledBytes()));
+    }
+    if (effect.firstWriteBytes() > 0) {
+      draft.note(
+          "the first write to each extent that is then shared takes more, %s for all of them",
+          Words.bytes(effect.firstWriteBytes()));
+    }
+  }
+
+  /// Drafts the plan again, and does it only if it is still the same. It survives changes to other
+  /// volumes, so that clients who work side by side do not fail each other.
+  Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+    if (!plan.system().equals(system)
+        || !PlanId.isOne(plan.id())
+        || !plan.pool().equals(masters.uuid())) {
+      throw new StorageFailure.NotFound(
+          "the plan %s is none of %s's".formatted(Words.printable(plan.id()), system));
+    }
+    if (plan.isEmpty()) {
+      return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), List.of(), List.of());
+    }
+    var draft = draft(plan.change(), new PlanId(plan.id()));
+    var again = draft.plan(system, plan.change(), plan.pool(), plan.sequence());
+    if (!again.steps().equals(plan.steps())
+        || !again.preconditions().equals(plan.preconditions())) {
+      throw new StorageFailure.Moved(
+          "the pool has changed, and the plan would be another now; plan again");
+    }
+    progress.report(draft.what(), 0, 1);
+    if (progress.isCancelled()) {
+      throw new StorageFailure.Cancelled(
+          "plan %s was stopped before it could %s".formatted(plan.id(), draft.what()));
+    }
+    var effects = new ArrayList<>(plan.expected());
+    if (plan.change() instanceof Change.Trim(var uuid)) {
+      var volume = ((Catalogue) masters::find).get(uuid);
+      effects.add(
+          "%s given back by '%s'"
+              .formatted(Words.bytes(content.trim(volume, progress)), volume.name()));
+    } else {
+      submit(draft);
+    }
+    progress.report("done", 1, 1);
+    return new Outcome(
+        plan.id(),
+        Outcome.Result.DONE,
+        draft.volumes(),
+        effects,
+        List.of(),
+        null,
+        difference(plan, draft));
+  }
+
+  private void submit(Drafting draft) throws StorageFailure {
+    try {
+      masters.call(
+          draft.what(), new AdminRequest.Submit(draft.id().text(), draft.batch().orElseThrow()));
+    } catch (StorageFailure.Unreachable unanswered) {
+      throw new StorageFailure.TimedOut(
+          "%s; it may have been done all the same, so look before you try again"
+              .formatted(unanswered.getMessage()));
+    }
+  }
+
+  private Difference difference(Plan plan, Drafting draft) {
+    try {
+      var now = masters.get(draft.volumes().toArray(String[]::new));
+      var after = new TreeMap<>(Map.of(Difference.SEQUENCE, now.sequence()));
+      now.volumes().forEach(volume -> after.put(volume.uuid(), volume.sizeBytes()));
+      var before = draft.sizesBefore();
+      before.put(Difference.SEQUENCE, plan.sequence());
+      return Difference.between(before, after);
+    } catch (StorageFailure _) {
+      // The change is made; that its figures are missing from the record must not say otherwise.
+      return Difference.NONE;
+    }
+  }
+}

@@ -1,0 +1,58 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.storage.StorageDriver;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.VolumeInspector;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.Map;
+
+/// The driver of `kind: lumeofs`. Every reading of a configuration loads this class, so it refers
+/// to the rest of the cluster only when a system is opened.
+public final class ClusterDriver implements StorageDriver {
+  private static final String CREDENTIALS = "credentials";
+
+  /// For the [java.util.ServiceLoader].
+  public ClusterDriver() {}
+
+  @Override
+  public String kind() {
+    return "lumeofs";
+  }
+
+  @Override
+  public Map<String, String> options() {
+    return Map.of(
+        CREDENTIALS,
+        "the absolute path of the folder with an administrator's certificate and the addresses of the masters; required");
+  }
+
+  @Override
+  public StorageSystem open(
+      String name, Map<String, String> options, Path state, InstantSource clock)
+      throws StorageFailure {
+    return new ClusterSystem(name, credentials(name, options), null, state, clock);
+  }
+
+  @Override
+  public StorageSystem open(
+      String name,
+      Map<String, String> options,
+      Path state,
+      InstantSource clock,
+      VolumeInspector host)
+      throws StorageFailure {
+    return new ClusterSystem(name, credentials(name, options), host, state, clock);
+  }
+
+  private static Path credentials(String name, Map<String, String> options) throws StorageFailure {
+    var folder = options.getOrDefault(CREDENTIALS, "");
+    if (!folder.startsWith("/")) {
+      throw new StorageFailure.InvalidArgument(
+          "the cluster %s has no credentials; give it 'credentials', the absolute path of an administrator's folder"
+              .formatted(name));
+    }
+    return Path.of(folder);
+  }
+}

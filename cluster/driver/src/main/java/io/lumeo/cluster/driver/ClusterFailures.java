@@ -1,0 +1,32 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.pools.PoolFailures;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+
+/// The one place that maps the failures of a cluster to those of the storage model.
+final class ClusterFailures {
+  private ClusterFailures() {}
+
+  /// @param what could not be done: `take snapshot 'day'`
+  static StorageFailure of(String what, IOException failure) {
+    if (!(failure instanceof ClusterException known)) {
+      return PoolFailures.of(what, failure);
+    }
+    var text = "could not %s: %s".formatted(what, known.getMessage());
+    return switch (known.code()) {
+      case UNREACHABLE, NOT_LEADER -> new StorageFailure.Unreachable(text, failure);
+      case BUSY, LEASE_LOST -> new StorageFailure.Busy(text);
+      case STALE -> new StorageFailure.Moved(text);
+      case NOT_FOUND -> new StorageFailure.NotFound(text);
+      case ALREADY_EXISTS -> new StorageFailure.AlreadyExists(text);
+      case INVALID -> new StorageFailure.InvalidArgument(text);
+      case REFUSED -> new StorageFailure.Refused(text);
+      case DENIED -> new StorageFailure.Denied(text);
+      case NO_SPACE -> new StorageFailure.OutOfSpace(text, 0);
+      case DAMAGED -> new StorageFailure.Damaged(text, failure);
+      case NO_SESSION, OUT_OF_ORDER, FAILED -> new StorageFailure.CommandFailed(text, failure);
+    };
+  }
+}

@@ -1,0 +1,201 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.cluster.protocol.AdminRequest.Volumes;
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.VolumeInfo;
+import io.lumeo.storage.Capability;
+import io.lumeo.storage.Health;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Layout;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolRemedies;
+import io.lumeo.storage.PoolTraits;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.SnapshotNames;
+import io.lumeo.storage.Usage;
+import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeOption;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/// Converts a cluster to the storage model: one thin pool, whose sizes count every replica.
+record ClusterInventory(ClusterStatus status) {
+  static final String POOL = "pool";
+
+  private static final PoolTraits TRAITS =
+      new PoolTraits(
+          "cluster",
+          true,
+          false,
+          null,
+          false,
+          null,
+          SnapshotNames.PLAIN,
+          new PoolRemedies(
+              Map.of(),
+              "The cluster checks and mends itself; its status says what it waits for.",
+              "lumeo cluster status",
+              "Add a disk or a datanode to the cluster."),
+          VolumeOptions.ALL);
+
+  /// Volumes are in the order of their creation.
+  Inventory of(String system, Volumes volumes, Instant now) {
+    var ordered =
+        volumes.volumes().stream()
+            .sorted(Comparator.comparing(VolumeInfo::createdAt).thenComparing(VolumeInfo::name));
+    return new Inventory(
+        system,
+        now,
+        List.of(pool(volumes.sequence())),
+        ordered.map(this::volume).toList(),
+        List.of(),
+        status.stale() || volumes.stale() ? List.of(Inventory.STALE) : List.of());
+  }
+
+  /// Of the pool. What is promised counts as used, since nobody else can have it.
+  UsageSample usage() {
+    return new UsageSample(status.uuid(), data(), null, ClusterTroubles.of(status).health());
+  }
+
+  private Usage data() {
+    var space = status.space();
+    return usage(space.validBytes(), space.allocatedBytes() + space.promisedBytes());
+  }
+
+  private static Usage usage(long sizeBytes, long usedBytes) {
+    return new Usage(sizeBytes, Math.clamp(usedBytes, 0, sizeBytes));
+  }
+
+  private Pool pool(long sequence) {
+    return new Pool(
+        status.uuid(),
+        POOL,
+        TRAITS,
+        null,
+        data(),
+        null,
+        status.geometry().blockBytes(),
+        sequence,
+        null,
+        new TreeSet<>(),
+        ClusterTroubles.of(status).health(),
+        EnumSet.of(Capability.THIN_SNAPSHOT, Capability.NODES));
+  }
+
+  private Volume volume(VolumeInfo volume) {
+    return new Volume(
+        volume.uuid(),
+        volume.name(),
+        status.uuid(),
+        kind(volume),
+        volume.sizeBytes(),
+        null,
+        usage(volume.sizeBytes(), volume.mappedBytes()),
+        origin(volume),
+        OwnTags.createdIn(volume.tags()).orElse(volume.createdAt()),
+        volume.tags(),
+        true,
+        volume.gateway() != null,
+        volume.snapshot(),
+        null,
+        health(volume),
+        capabilities(volume),
+        new Layout(1, volume.options().replicas()),
+        new Volume.Attributes(
+            address(volume), null, null, volume.uniqueBytes() < 0 ? null : volume.uniqueBytes()));
+  }
+
+  private static Volume.Kind kind(VolumeInfo volume) {
+    if (volume.snapshot()) {
+      return Volume.Kind.THIN_SNAPSHOT;
+    }
+    return volume.options().thick() ? Volume.Kind.THICK : Volume.Kind.THIN;
+  }
+
+  /// The masters' origin of a volume changes with a rollback, which would make it look like a clone
+  /// of its own snapshot; and they know nothing of the origin of a copy.
+  static @Nullable String origin(VolumeInfo volume) {
+    return OwnTags.originIn(volume.tags()).orElse(volume.snapshot() ? volume.origin() : null);
+  }
+
+  private static Health health(VolumeInfo volume) {
+    int wanted = volume.options().replicas();
+    if (volume.fewestReplicas() >= wanted) {
+      return Health.ok();
+    }
+    return volume.fewestReplicas() == 0
+        ? new Health(Health.State.FAILED, "a part of it has no current replica that is up")
+        : new Health(
+            Health.State.DEGRADED,
+            "a part of it has %d of its %d replicas".formatted(volume.fewestReplicas(), wanted));
+  }
+
+  private static Set<Capability> capabilities(VolumeInfo volume) {
+    var can =
+        EnumSet.of(
+            Capability.THIN_SNAPSHOT, Capability.CLONE, Capability.TRASH, Capability.EXPLAIN);
+    if (!volume.snapshot()) {
+      can.add(Capability.EXTEND_ONLINE);
+      // A trim needs the lease.
+      if (volume.gateway() == null && !volume.trashed()) {
+        can.add(Capability.TRIM);
+      }
+    } else if (origin(volume) != null && OwnTags.copiedIn(volume.tags()).isEmpty()) {
+      can.add(Capability.ROLL_BACK);
+    }
+    return can;
+  }
+
+  /// At the gateway that has its lease, else at any that is up.
+  private @Nullable String address(VolumeInfo volume) {
+    if (volume.trashed()) {
+      return null;
+    }
+    return status.gateways().stream()
+        .filter(ClusterStatus.Gateway::up)
+        .min(Comparator.comparing(gateway -> !gateway.node().equals(volume.gateway())))
+        .map(gateway ->
+            gateway
+                .uri()
+                .replace("{name}", URLEncoder.encode(volume.name(), StandardCharsets.UTF_8)))
+        .orElse(null);
+  }
+
+  /// What `pool show` adds.
+  Map<String, @Nullable Object> details() {
+    var fields = Records.fields(status.space());
+    fields.remove("usedBytes");
+    fields.put("onDiskBytes", status.space().usedBytes());
+    fields.put("datanodes", status.datanodes().size());
+    fields.put(
+        "volumeOptions", VolumeOptions.ALL.stream().map(ClusterInventory::synopsis).toList());
+    return fields;
+  }
+
+  private static String synopsis(VolumeOption option) {
+    return option.name()
+        + "="
+        + (option.choices().isEmpty() ? "NAME" : String.join("|", option.choices()));
+  }
+
+  /// What `volume show` adds.
+  static Map<String, @Nullable Object> details(VolumeInfo volume) {
+    var fields = Records.fields(volume.options());
+    fields.put("fewestReplicas", volume.fewestReplicas());
+    fields.put("sharedBytes", volume.sharedBytes() < 0 ? null : volume.sharedBytes());
+    fields.put("debtBytes", volume.debtBytes());
+    fields.put("gateway", volume.gateway());
+    fields.put("basedOn", volume.origin());
+    return fields;
+  }
+}

@@ -1,0 +1,176 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageFailure.Unsupported;
+import io.lumeo.storage.Words;
+import java.util.List;
+import java.util.TreeSet;
+
+/// Plans one change of a cluster's volumes. The same volumes, change and plan id give the same
+/// steps, so a plan is checked before it is applied by making it again.
+///
+/// Whether a name is free, whether there is space and whether a volume is in use is for the masters
+/// to say: only they can say it at the moment of the change.
+///
+/// @param pool the uuid of the cluster
+record ClusterPlanner(String pool, Catalogue volumes, Drafting draft) {
+  Drafting plan(Change change) throws StorageFailure {
+    var creation = new CreationPlans(pool, volumes, draft);
+    var trash = new TrashPlans(volumes, draft);
+    return switch (change) {
+      case Change.CreateVolume c -> creation.volume(c);
+      case Change.CreateSnapshot c -> creation.snapshots(List.of(c));
+      case Change.CreateSnapshots c -> creation.snapshots(c.snapshots());
+      case Change.CreateClone c -> creation.cloneOf(c);
+      case Change.BeginCopy c -> creation.beginCopy(c);
+      case Change.CompleteCopy c -> creation.completeCopy(c);
+      case Change.ExtendVolume c -> extend(c);
+      case Change.RollBack c -> rollBack(c, creation);
+      case Change.Trim c -> trim(c);
+      case Change.Rename c -> rename(c);
+      case Change.SetTags c -> setTags(c);
+      case Change.Trash c -> trash.trash(c);
+      case Change.RestoreFromTrash c -> trash.restore(c);
+      case Change.Purge c -> trash.purge(c);
+      case Change.Delete c -> trash.delete(c);
+      case Change.Activate c when c.active() ->
+          draft.note("'%s' can be used already", volumes.get(c.volume()).name());
+      case Change.GrowFileSystem _ -> throw seesNoFileSystems();
+      case Change.ExtendPoolData _, Change.AddDevices _, Change.SetSelfExtension _ ->
+          throw new Unsupported("a cluster grows with its disks; add a disk or a datanode");
+      case Change.Activate _,
+          Change.ShrinkVolume _,
+          Change.SetQuota _,
+          Change.ExtendSnapshotStore _,
+          Change.Unlock _,
+          Change.Lock _,
+          Change.CreateThinPool _,
+          Change.ExtendPoolMetadata _,
+          Change.RepairPoolMetadata _,
+          Change.RestoreGroupMetadata _,
+          Change.SetDiscards _,
+          Change.SetErrorIfNoSpace _,
+          Change.SetPoolOptions _,
+          Change.SendPoolMessage _,
+          Change.Maintain _ ->
+          throw new Unsupported(
+              "a cluster cannot make a change of the kind '%s'".formatted(change.kind()));
+    };
+  }
+
+  private static Unsupported seesNoFileSystems() {
+    return new Unsupported(
+        "a cluster does not see the file system on a volume; extend the volume alone, then let the file system grow where it is mounted");
+  }
+
+  private Drafting extend(Change.ExtendVolume change) throws StorageFailure {
+    var volume = volumes.writable(change.volume());
+    var from = Words.bytes(volume.sizeBytes());
+    var to = Words.bytes(change.sizeBytes());
+    if (change.fileSystem() == Change.WithFileSystem.GROW) {
+      throw seesNoFileSystems();
+    }
+    if (change.sizeBytes() < volume.sizeBytes()) {
+      throw new StorageFailure.InvalidArgument(
+          "%s has %s and is not made smaller to %s: what lies beyond would be lost"
+              .formatted(volume.name(), from, to));
+    }
+    draft.touching(volume);
+    if (change.sizeBytes() == volume.sizeBytes()) {
+      return draft.note("'%s' is as large as that already", volume.name());
+    }
+    Forms.checkSize(change.sizeBytes());
+    return draft
+        .require("'%s' has %d bytes", volume.name(), volume.sizeBytes())
+        .step(
+            "extend '%s' to %s".formatted(volume.name(), to),
+            new VolumeChange.Grow(volume.uuid(), change.sizeBytes()))
+        .expect("'%s' has %s instead of %s", volume.name(), to, from)
+        .note("clients see the new size when they connect anew; its file system stays as it is");
+  }
+
+  private Drafting rollBack(Change.RollBack change, CreationPlans creation) throws StorageFailure {
+    var volume = volumes.writable(change.volume());
+    var snapshot = volumes.get(change.snapshot());
+    draft.touching(volume).require("'%s' is %s", snapshot.name(), snapshot.uuid());
+    var safety = change.safetySnapshot();
+    if (safety == null) {
+      draft.note("what '%s' holds now is lost; a safety snapshot would keep it", volume.name());
+    } else {
+      creation.snapshots(
+          List.of(
+              new Change.CreateSnapshot(volume.uuid(), safety, null, true, true, new TreeSet<>())));
+    }
+    draft
+        .step(
+            "roll '%s' back to '%s'".formatted(volume.name(), snapshot.name()),
+            new VolumeChange.Rollback(volume.uuid(), snapshot.uuid()))
+        .expect("'%s' is what '%s' is", volume.name(), snapshot.name());
+    if (snapshot.sizeBytes() != volume.sizeBytes()) {
+      draft.note("'%s' has %s then", volume.name(), Words.bytes(snapshot.sizeBytes()));
+    }
+    if (!change.keepSnapshot()) {
+      OwnTags.checkNotHeld(snapshot.name(), snapshot.tags());
+      draft.delete(snapshot);
+    }
+    return draft;
+  }
+
+  private Drafting trim(Change.Trim change) throws StorageFailure {
+    var volume = volumes.writable(change.volume());
+    return draft
+        .touching(volume)
+        .step("give the blocks of zeroes of '%s' back to the pool".formatted(volume.name()))
+        .expect("whole blocks of '%s' that hold only zeroes are free again", volume.name())
+        .note("no client can use it meanwhile")
+        .note(
+            "what a file system has freed and not zeroed it gives back itself: fstrim where it is mounted");
+  }
+
+  private Drafting rename(Change.Rename change) throws StorageFailure {
+    var volume = volumes.get(change.volume());
+    var name = change.newName();
+    draft.touching(volume);
+    if (volume.name().equals(name)) {
+      return draft.note("'%s' is called so already", name);
+    }
+    OwnTags.checkNotInTrash(volume.tags());
+    Forms.checkName(name);
+    return draft
+        .step(
+            "rename '%s' to '%s'".formatted(volume.name(), name),
+            new VolumeChange.Update(volume.uuid(), name, List.of(), List.of(), null, null))
+        .expect("'%s' is called '%s'", volume.name(), name)
+        .note("clients that are connected stay so; who connects anew uses the new name");
+  }
+
+  private Drafting setTags(Change.SetTags change) throws StorageFailure {
+    var volume = volumes.get(change.volume());
+    OwnTags.checkNotReserved(change.add());
+    OwnTags.checkNotReserved(change.remove());
+    Forms.checkTags(change.add());
+    var tags = new TreeSet<>(volume.tags());
+    tags.removeAll(change.remove());
+    tags.addAll(change.add());
+    draft.touching(volume);
+    if (tags.equals(volume.tags())) {
+      return draft.note("the tags of '%s' are so already", volume.name());
+    }
+    var removed = change.remove().stream().filter(tag -> !tags.contains(tag)).toList();
+    draft.step(
+        "change the tags of '%s'".formatted(volume.name()),
+        new VolumeChange.Update(
+            volume.uuid(), null, List.copyOf(change.add()), removed, null, null));
+    var holder = OwnTags.holderIn(change.add());
+    if (holder.isPresent()) {
+      return draft.expect("'%s' is held by %s", volume.name(), holder.get());
+    }
+    var former = OwnTags.holderIn(removed);
+    return former.isPresent()
+        ? draft.expect("'%s' is released by %s", volume.name(), former.get())
+        : draft.expect("'%s' has %s", volume.name(), OwnTags.inWords(tags));
+  }
+}

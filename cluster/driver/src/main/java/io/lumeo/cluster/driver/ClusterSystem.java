@@ -1,0 +1,271 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.VolumeInfo;
+import io.lumeo.pools.FileSystemInspector;
+import io.lumeo.pools.PoolInspections;
+import io.lumeo.pools.PoolParts;
+import io.lumeo.storage.Advisor;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.ChangeLocks;
+import io.lumeo.storage.CheckResult;
+import io.lumeo.storage.Delta;
+import io.lumeo.storage.Extent;
+import io.lumeo.storage.Inspection;
+import io.lumeo.storage.InspectionRequest;
+import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Outcome;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Plan;
+import io.lumeo.storage.PlanId;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.SnapshotSpace;
+import io.lumeo.storage.SpaceExplanation;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.UnfinishedPlan;
+import io.lumeo.storage.UsageSample;
+import io.lumeo.storage.VolumeInspector;
+import io.lumeo.storage.VolumeParts;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// A cluster as a [StorageSystem]. Safe for use by several threads.
+///
+/// When no master has a majority, inventories come from any master and are [marked as
+/// stale][Inventory#isStale]; nothing is planned by such an answer.
+final class ClusterSystem implements StorageSystem {
+  /// Up to so many volumes, an inventory is one request to the masters.
+  private static final int CHEAP_VOLUMES = 1000;
+
+  private final String name;
+  private final Masters masters;
+  private final VolumeContent content;
+  private final ClusterChanges changes;
+  private final @Nullable VolumeInspector host;
+  private final Path state;
+  private final InstantSource clock;
+
+  /// The last inventory, for advice.
+  private volatile @Nullable Look lastLook;
+
+  private volatile boolean isCheap = true;
+
+  private record Look(ClusterStatus status, Inventory inventory, Map<String, VolumeInfo> volumes) {}
+
+  /// @param host looks into volumes; null if none does
+  /// @param state the folder of the locks of inspections
+  ClusterSystem(
+      String name,
+      Path credentials,
+      @Nullable VolumeInspector host,
+      Path state,
+      InstantSource clock) {
+    this.name = name;
+    this.masters = new Masters(credentials);
+    this.content = new VolumeContent(masters);
+    this.changes = new ClusterChanges(name, masters, content);
+    this.host = host;
+    this.state = state;
+    this.clock = clock;
+  }
+
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public <T> Optional<T> extension(Class<T> type) {
+    return Optional.of(new ClusterAdministration(masters)).filter(type::isInstance).map(type::cast);
+  }
+
+  // --- looking
+
+  @Override
+  public Inventory inventory() throws StorageFailure {
+    return look().inventory();
+  }
+
+  /// Not while the masters are away either: each request would wait for them.
+  @Override
+  public boolean isInventoryCheap() {
+    return isCheap;
+  }
+
+  private Look look() throws StorageFailure {
+    var isQuick = false;
+    try {
+      var status = masters.status();
+      var volumes = masters.volumes(status.stale());
+      var byUuid = new HashMap<String, VolumeInfo>();
+      volumes.volumes().forEach(volume -> byUuid.put(volume.uuid(), volume));
+      var look =
+          new Look(status, new ClusterInventory(status).of(name, volumes, clock.instant()), byUuid);
+      lastLook = look;
+      isQuick = !status.stale() && byUuid.size() < CHEAP_VOLUMES;
+      return look;
+    } finally {
+      isCheap = isQuick;
+    }
+  }
+
+  @Override
+  public CheckResult diagnose(Function<Inventory, Advisor> advisors) throws StorageFailure {
+    var look = look();
+    return new CheckResult(
+        look.inventory(),
+        ClusterTroubles.of(look.status()).symptoms(advisors.apply(look.inventory())));
+  }
+
+  /// Only of the pool: the figures of volumes change with a scan, and come with the inventory.
+  @Override
+  public List<UsageSample> usage() throws StorageFailure {
+    return List.of(new ClusterInventory(masters.status()).usage());
+  }
+
+  @Override
+  public Map<String, @Nullable Object> details(String uuid) throws StorageFailure {
+    var look = look();
+    if (uuid.equals(look.status().uuid())) {
+      return new ClusterInventory(look.status()).details();
+    }
+    return ClusterInventory.details(catalogue(look).get(uuid));
+  }
+
+  private static Catalogue catalogue(Look look) {
+    return uuid -> Optional.ofNullable(look.volumes().get(uuid));
+  }
+
+  private VolumeInfo volume(String uuid) throws StorageFailure {
+    Catalogue live = masters::find;
+    return live.get(uuid);
+  }
+
+  // --- space
+
+  @Override
+  public List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
+    return masters.volumes(false).volumes().stream()
+        .filter(volume -> volume.snapshot() && volume.uniqueBytes() >= 0)
+        .map(volume -> new SnapshotSpace(volume.uuid(), volume.uniqueBytes(), volume.uniqueBytes()))
+        .toList();
+  }
+
+  @Override
+  public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
+      throws StorageFailure {
+    masters.call("count the space of the cluster", new AdminRequest.Scan());
+    return masters.volumes(false).volumes().stream()
+        .filter(volume -> volumes.contains(volume.uuid()) && volume.uniqueBytes() >= 0)
+        .collect(Collectors.toMap(VolumeInfo::uuid, VolumeInfo::uniqueBytes));
+  }
+
+  @Override
+  public SpaceExplanation explain(String volume) throws StorageFailure {
+    masters.call("count the space of the cluster", new AdminRequest.Scan());
+    var explanation = masters.call("explain a volume", new AdminRequest.Explain(volume));
+    return Explanations.of(explanation, masters.status().geometry());
+  }
+
+  // --- content
+
+  @Override
+  public Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
+    return content.delta(volume(snapshot), base == null ? null : volume(base));
+  }
+
+  @Override
+  public VolumeParts open(String volume, List<Extent> parts, boolean writable)
+      throws StorageFailure {
+    var found = volume(volume);
+    PoolParts.checkAccess(found.name(), found.tags(), writable);
+    return content.open(found, parts);
+  }
+
+  @Override
+  public Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure {
+    if (host == null) {
+      throw new StorageFailure.Unsupported(
+          "no host looks into the volumes of this pool; mount the snapshot with 'lumeo volume mount' and look yourself");
+    }
+    return inspections().inspect(request, progress);
+  }
+
+  private PoolInspections inspections() {
+    var inspector = Objects.requireNonNullElse(host, FileSystemInspector.NONE);
+    return new PoolInspections(
+        this,
+        (inspection, clone, request, progress) ->
+            content.serve(
+                clone, address -> inspector.inspect(inspection, address, request, progress)),
+        inspector,
+        new ChangeLocks(state.resolve("locks").resolve(name)),
+        this::newPlanId);
+  }
+
+  // --- changing
+
+  private PlanId newPlanId() {
+    return PlanId.at(clock.instant(), new SecureRandom());
+  }
+
+  @Override
+  public Plan plan(Change change) throws StorageFailure {
+    return changes.plan(change, newPlanId());
+  }
+
+  @Override
+  public Plan preview(Change change) throws StorageFailure {
+    var look = lastLook;
+    if (look == null) {
+      return StorageSystem.super.preview(change);
+    }
+    var pool = look.inventory().pools().getFirst();
+    return new ClusterPlanner(pool.uuid(), catalogue(look), new Drafting(newPlanId()))
+        .plan(change)
+        .plan(name, change, pool.uuid(), pool.sequence());
+  }
+
+  @Override
+  public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+    return changes.apply(plan, progress);
+  }
+
+  /// Only the clones of inspections that were killed. The locks that tell so are this machine's;
+  /// one that another machine looks into has a lease, which keeps it.
+  @Override
+  public List<UnfinishedPlan> unfinished() throws StorageFailure {
+    return unfinished(inventory());
+  }
+
+  @Override
+  public List<UnfinishedPlan> unfinished(Inventory seen) throws StorageFailure {
+    var idle =
+        seen.volumes().stream()
+            .filter(volume -> volume.tags().contains(OwnTags.VERIFY) && !volume.open())
+            .map(volume -> new Change.Purge(volume.uuid()))
+            .collect(Collectors.<Change>toSet());
+    return idle.isEmpty() || seen.isStale()
+        ? List.of()
+        : inspections().leftovers().stream()
+            .filter(left -> idle.contains(left.plan().change()))
+            .toList();
+  }
+
+  @Override
+  public Outcome finish(UnfinishedPlan plan, Progress progress) throws StorageFailure {
+    return inspections().removeLeftover(plan);
+  }
+}

@@ -1,0 +1,145 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.storage.Advice;
+import io.lumeo.storage.Advisor;
+import io.lumeo.storage.Health;
+import io.lumeo.storage.Symptom;
+import io.lumeo.storage.Symptoms;
+import io.lumeo.storage.Trouble;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/// What is wrong with a cluster, by its status: a pure function.
+///
+/// @param problems the worst first
+record ClusterTroubles(ClusterStatus status, List<Problem> problems) {
+  /// One thing that is wrong.
+  ///
+  /// @param object a node or disk, or the pool
+  /// @param remedy a sentence
+  record Problem(Trouble trouble, String object, String detail, String remedy) {}
+
+  static ClusterTroubles of(ClusterStatus status) {
+    var found = new ClusterTroubles(status, new ArrayList<>());
+    if (status.stale()) {
+      // All else that this master knows may be old.
+      found.add(
+          Trouble.NO_MAJORITY,
+          ClusterInventory.POOL,
+          "no master has a majority, so what is shown may be old",
+          "Start the masters that are down, or mend the network between them.");
+    } else {
+      found.extents(status.healing());
+      found.nodes();
+      found.problems.sort(Comparator.comparing(Problem::trouble));
+    }
+    return found;
+  }
+
+  /// Never worse than degraded while there is space: the volumes that a failure has not hit can
+  /// still be used and snapshotted.
+  Health health() {
+    var space = status.space();
+    if (!status.stale() && space.validBytes() > 0 && space.usedBytes() >= space.validBytes()) {
+      return new Health(
+          Health.State.OUT_OF_SPACE,
+          "the disks of the cluster are full; delete something, or add a disk or a datanode");
+    }
+    if (!problems.isEmpty()) {
+      return new Health(Health.State.DEGRADED, problems.getFirst().detail());
+    }
+    int degraded = status.healing().degraded();
+    return degraded == 0
+        ? Health.ok()
+        : new Health(Health.State.DEGRADED, "%d extents are being repaired".formatted(degraded));
+  }
+
+  /// The problems as symptoms. Those of single volumes are ruled out: one datanode that is down
+  /// would be thousands of alerts.
+  List<Symptom> symptoms(Advisor advisor) {
+    var symptoms = new Symptoms(advisor.inventory());
+    for (var problem : problems) {
+      symptoms.add(
+          problem.trouble(),
+          problem.object(),
+          problem.detail(),
+          List.of(Advice.manual(problem.remedy()), advisor.look("lumeo cluster status")));
+    }
+    for (var volume : advisor.inventory().volumes()) {
+      if (!volume.health().isOk()) {
+        symptoms.ruleOut(Trouble.VOLUME_DEGRADED, volume.uuid());
+        symptoms.ruleOut(Trouble.VOLUME_FAILED, volume.uuid());
+      }
+    }
+    return symptoms.all();
+  }
+
+  private void extents(ClusterStatus.Healing healing) {
+    if (healing.unavailable() > 0) {
+      add(
+          Trouble.DATA_UNAVAILABLE,
+          ClusterInventory.POOL,
+          "%d extents have no current replica that is up".formatted(healing.unavailable()),
+          "Start the datanodes that are down; do not remove them or wipe their disks.");
+    }
+    if (healing.degraded() > 0 && healing.copies().isEmpty() && !healing.waiting().isEmpty()) {
+      add(
+          Trouble.REPLICAS_MISSING,
+          ClusterInventory.POOL,
+          "%d extents lack a replica; %s"
+              .formatted(healing.degraded(), healing.waiting().getFirst().reason()),
+          "Bring a datanode back, or add one with free space.");
+    }
+    if (healing.damaged() > 0) {
+      add(
+          Trouble.REPLICA_DAMAGED,
+          ClusterInventory.POOL,
+          "%d replicas have damaged blocks".formatted(healing.damaged()),
+          "If they are not mended, no replica has those blocks; restore the volume from a copy.");
+    }
+  }
+
+  private void nodes() {
+    for (var datanode : status.datanodes()) {
+      var node = datanode.status().node();
+      if (!datanode.up() && !isExpectedAway(datanode)) {
+        down(node);
+      }
+      for (var disk : datanode.status().disks()) {
+        if (disk.failure() != null) {
+          add(
+              Trouble.DISK_FAILED,
+              node + "/" + disk.name(),
+              "disk %s of %s has failed: %s".formatted(disk.name(), node, disk.failure()),
+              "Replace the disk and restart its datanode.");
+        }
+      }
+    }
+    status.masters().silent().forEach(this::down);
+    status.gateways().stream()
+        .filter(gateway -> !gateway.up())
+        .forEach(gateway -> down(gateway.node()));
+  }
+
+  private static boolean isExpectedAway(ClusterStatus.Datanode datanode) {
+    return switch (datanode.mode()) {
+      case IN_SERVICE -> false;
+      case MAINTENANCE -> true;
+      case DECOMMISSIONING -> datanode.remainingExtents() == 0;
+    };
+  }
+
+  private void down(String node) {
+    add(
+        Trouble.NODE_DOWN,
+        node,
+        "%s is down".formatted(node),
+        "Start %s again, or remove it if it is gone for good.".formatted(node));
+  }
+
+  private void add(Trouble trouble, String object, String detail, String remedy) {
+    problems.add(new Problem(trouble, object, detail, remedy));
+  }
+}

@@ -1,0 +1,149 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.VolumeInfo;
+import io.lumeo.pools.PoolInspections;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Words;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
+
+/// Plans that make something: volumes, snapshots, clones, and copies from other systems.
+///
+/// @param pool the uuid of the cluster
+record CreationPlans(String pool, Catalogue volumes, Drafting draft) {
+  Drafting volume(Change.CreateVolume change) throws StorageFailure {
+    if (change.keyFile() != null
+        || change.externalOrigin() != null
+        || isQuota(change.quotaBytes())) {
+      throw unsupportedAttribute();
+    }
+    checkPool(change.pool());
+    OwnTags.checkOfNew(change.tags());
+    return create(
+        change.name(),
+        change.sizeBytes(),
+        VolumeOptions.ofNew(change.options()),
+        draft.newTags(change.tags(), null));
+  }
+
+  private Drafting create(
+      String name, long sizeBytes, VolumeChange.Options options, SortedSet<String> tags)
+      throws StorageFailure {
+    Forms.checkSize(sizeBytes);
+    var size = Words.bytes(sizeBytes);
+    return draft
+        .step(
+            "make volume '%s' of %s (%s)".formatted(name, size, VolumeOptions.text(options)),
+            new VolumeChange.Create(draft.made(name), name, sizeBytes, options, tags))
+        .expect("an empty volume '%s' of %s", name, size);
+  }
+
+  Drafting snapshots(List<Change.CreateSnapshot> changes) throws StorageFailure {
+    var snapshots = new ArrayList<VolumeChange.SnapshotOf>();
+    var title = "take %d snapshots at one instant".formatted(changes.size());
+    for (var change : changes) {
+      if (change.store() != null) {
+        throw new StorageFailure.Unsupported(
+            "the snapshots of a cluster are thin and need no store; leave the store's size out");
+      }
+      OwnTags.checkOfNew(change.tags());
+      var origin = volumes.get(change.volume());
+      var name = change.name();
+      snapshots.add(
+          new VolumeChange.SnapshotOf(
+              origin.uuid(), draft.made(name), name, draft.newTags(change.tags(), origin.uuid())));
+      draft.touching(origin).expect("a snapshot '%s' of '%s'", name, origin.name());
+      if (changes.size() == 1) {
+        title = "take snapshot '%s' of '%s'".formatted(name, origin.name());
+      }
+    }
+    return draft.step(title, new VolumeChange.Snapshot(snapshots));
+  }
+
+  Drafting cloneOf(Change.CreateClone change) throws StorageFailure {
+    if (isQuota(change.quotaBytes())) {
+      throw unsupportedAttribute();
+    }
+    var isThrowAway = PoolInspections.isOfInspection(change);
+    if (!isThrowAway) {
+      OwnTags.checkOfNew(change.tags());
+    }
+    var source = volumes.get(change.source());
+    var tags = draft.newTags(change.tags(), source.uuid());
+    tags.add(OwnTags.CLONE);
+    var thick = isThrowAway ? Boolean.FALSE : VolumeOptions.isCloneThick(change.options());
+    return share(source, change.name(), thick, tags)
+        .expect("a writable clone '%s' of '%s'", change.name(), source.name());
+  }
+
+  private Drafting share(
+      VolumeInfo source, String name, @Nullable Boolean thick, SortedSet<String> tags)
+      throws StorageFailure {
+    return draft
+        .touching(source)
+        .step(
+            "clone '%s' as '%s'".formatted(source.name(), name),
+            new VolumeChange.Clone(source.uuid(), draft.made(name), name, thick, tags));
+  }
+
+  /// A copy begins as a clone of the previous one, and is tagged as arriving until it is complete.
+  Drafting beginCopy(Change.BeginCopy change) throws StorageFailure {
+    checkPool(change.pool());
+    OwnTags.checkOfNew(change.tags());
+    var tags = draft.newTags(change.tags(), change.origin());
+    tags.add(OwnTags.copy(change.snapshot()));
+    tags.add(OwnTags.created(change.createdAt()));
+    if (change.base() == null) {
+      tags.add(OwnTags.arriving(null));
+      return create(change.name(), change.sizeBytes(), VolumeOptions.ofNew(Map.of()), tags);
+    }
+    var base = volumes.get(change.base());
+    var copied = OwnTags.copiedIn(base.tags());
+    if (copied.isEmpty() || OwnTags.isArriving(base.tags())) {
+      throw new StorageFailure.Refused(
+          "'%s' is no whole copy of a snapshot, so nothing can be built on it"
+              .formatted(base.name()));
+    }
+    tags.add(OwnTags.arriving(copied.get()));
+    return share(base, change.name(), false, tags)
+        .expect(
+            "a volume '%s' that begins as '%s', which a copy is written to",
+            change.name(), base.name());
+  }
+
+  Drafting completeCopy(Change.CompleteCopy change) throws StorageFailure {
+    var volume = volumes.get(change.volume());
+    var arriving = volume.tags().stream().filter(tag -> OwnTags.isArriving(List.of(tag))).toList();
+    draft.touching(volume);
+    if (arriving.isEmpty()) {
+      return draft.note("'%s' is not about to become a copy", volume.name());
+    }
+    return draft
+        .step(
+            "make a snapshot of '%s' itself".formatted(volume.name()),
+            new VolumeChange.Update(volume.uuid(), null, List.of(), arriving, null, true))
+        .expect("'%s' is a snapshot, and nobody writes to it", volume.name());
+  }
+
+  private void checkPool(String uuid) throws StorageFailure.NotFound {
+    if (!pool.equals(uuid)) {
+      throw new StorageFailure.NotFound(
+          "there is no pool %s here; look at the inventory".formatted(Words.printable(uuid)));
+    }
+  }
+
+  private static boolean isQuota(@Nullable Long bytes) {
+    return bytes != null && bytes != 0;
+  }
+
+  private static StorageFailure unsupportedAttribute() {
+    return new StorageFailure.Unsupported(
+        "the volumes of a cluster have no encryption, quota or external origin; leave that out");
+  }
+}

@@ -1,0 +1,183 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.AdminRequest.ExtentInfo;
+import io.lumeo.cluster.protocol.AdminRequest.Volumes;
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.VolumeInfo;
+import io.lumeo.storage.StorageFailure;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// Blocking requests to the masters of one cluster. It connects at the first request, and hangs up
+/// when none has come for a minute: a [StorageSystem] is never closed. Safe for use by several
+/// threads.
+final class Masters {
+  private static final Duration LINGER = Duration.ofMinutes(1);
+  private static final int PAGE = 1000;
+
+  /// Long enough for the masters to elect a leader, if they can.
+  private static final Duration ELECTION = Duration.ofSeconds(4);
+
+  /// How often a list is read again because a change came between its pages.
+  private static final int ATTEMPTS = 3;
+
+  private final Path folder;
+
+  // Guarded by this.
+  private @Nullable AdminClient client;
+  private int users;
+  private boolean wasUsed;
+
+  /// @param folder of an administrator's credentials
+  Masters(Path folder) {
+    this.folder = folder;
+  }
+
+  /// Work with a connected client.
+  @FunctionalInterface
+  interface Work<T> {
+    T with(AdminClient client) throws IOException;
+  }
+
+  /// @param what is done, for the message of a failure: `list the volumes`
+  <R extends Record> R call(String what, AdminRequest<R> request) throws StorageFailure {
+    return with(what, open -> open.call(request));
+  }
+
+  <T> T with(String what, Work<T> work) throws StorageFailure {
+    var open = acquire();
+    try {
+      return work.with(open);
+    } catch (IOException e) {
+      throw ClusterFailures.of(what, e);
+    } finally {
+      release();
+    }
+  }
+
+  /// The cluster's uuid, as the credentials have it.
+  String uuid() throws StorageFailure {
+    return with("read the credentials", open -> open.credentials().clusterUuid());
+  }
+
+  /// The leader's status; without a leader that of any master, marked as stale.
+  ClusterStatus status() throws StorageFailure {
+    var what = "ask the cluster's masters";
+    try {
+      return with(what, open -> open.call(new AdminRequest.Status(false), ELECTION, ELECTION));
+    } catch (StorageFailure.Unreachable _) {
+      // If no master answers at all, this fails in the same way.
+      var any = call(what, new AdminRequest.Status(true));
+      return any.stale() && any.masters().leader() != null ? ofLeaderElse(any) : any;
+    }
+  }
+
+  /// A master that knows a leader suggests that the first attempt was only slow.
+  private ClusterStatus ofLeaderElse(ClusterStatus stale) throws StorageFailure {
+    try {
+      return call("ask the cluster's masters", new AdminRequest.Status(false));
+    } catch (StorageFailure.Unreachable _) {
+      return stale;
+    }
+  }
+
+  /// All volumes and snapshots. They are of one moment unless changes keep coming; then each is of
+  /// some moment during the call, and the sequence is that of the first.
+  Volumes volumes(boolean stale) throws StorageFailure {
+    for (int attempt = 1; ; attempt++) {
+      var first = page(null, stale);
+      var all = new ArrayList<>(first.volumes());
+      var last = first;
+      var isStale = first.stale();
+      while (last.volumes().size() >= PAGE) {
+        last = page(all.getLast().uuid(), stale);
+        all.addAll(last.volumes());
+        isStale |= last.stale();
+      }
+      if (last.sequence() == first.sequence() || attempt == ATTEMPTS) {
+        return new Volumes(all, first.sequence(), isStale);
+      }
+    }
+  }
+
+  private Volumes page(@Nullable String after, boolean stale) throws StorageFailure {
+    return call("list the cluster's volumes", new AdminRequest.ListVolumes(after, PAGE, stale));
+  }
+
+  /// Those of these volumes and snapshots that exist.
+  Volumes get(String... uuids) throws StorageFailure {
+    return call("ask the cluster's masters", new AdminRequest.GetVolumes(List.of(uuids)));
+  }
+
+  Optional<VolumeInfo> find(String uuid) throws StorageFailure {
+    return get(uuid).volumes().stream().findFirst();
+  }
+
+  /// The whole table of a volume or snapshot.
+  List<ExtentInfo> extents(String volume) throws StorageFailure {
+    var all = new ArrayList<ExtentInfo>();
+    while (true) {
+      var page =
+          call(
+                  "list the extents of a volume",
+                  new AdminRequest.ListExtents(volume, all.size(), PAGE))
+              .extents();
+      all.addAll(page);
+      if (page.size() < PAGE) {
+        return all;
+      }
+    }
+  }
+
+  private synchronized AdminClient acquire() throws StorageFailure {
+    if (client == null) {
+      try {
+        client = AdminClient.open(folder);
+      } catch (NoSuchFileException e) {
+        throw new StorageFailure.NotFound(
+            "%s holds no administrator's credentials, as there is no %s; name the folder that 'lumeo cluster init' made"
+                .formatted(folder, e.getFile()));
+      } catch (AccessDeniedException e) {
+        throw new StorageFailure.Denied(
+            "the credentials in %s may not be read; run this as their owner"
+                .formatted(e.getFile()));
+      } catch (IOException e) {
+        throw ClusterFailures.of("read the credentials in " + folder, e);
+      }
+      hangUpLater();
+    }
+    users++;
+    return client;
+  }
+
+  private synchronized void release() {
+    users--;
+    wasUsed = true;
+  }
+
+  private void hangUpLater() {
+    CompletableFuture.delayedExecutor(LINGER.toMillis(), TimeUnit.MILLISECONDS)
+        .execute(this::hangUpIfIdle);
+  }
+
+  private synchronized void hangUpIfIdle() {
+    if (users > 0 || wasUsed) {
+      wasUsed = false;
+      hangUpLater();
+    } else if (client != null) {
+      client.close();
+      client = null;
+    }
+  }
+}

@@ -1,0 +1,123 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.DatanodeStatus;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// A master, datanode or gateway, for commands and REST. What a role lacks is null or empty.
+///
+/// @param role `master`, `datanode` or `gateway`
+/// @param leader whether it is the master that leads
+/// @param mode of a datanode
+/// @param extents how many replicas a datanode holds
+/// @param safeToStop whether every extent of a datanode has a current replica elsewhere that is up
+/// @param remainingExtents what a decommission has still to move
+/// @param volumes how many leases a gateway holds
+/// @param uri what clients of a gateway connect to, with `{name}` for a volume's name
+public record NodeView(
+    String name,
+    Peer.Role role,
+    State state,
+    boolean leader,
+    String address,
+    @Nullable String host,
+    @Nullable String zone,
+    @Nullable NodeMode mode,
+    ClusterStatus.@Nullable Space space,
+    List<DatanodeStatus.Disk> disks,
+    @Nullable Integer extents,
+    @Nullable Boolean safeToStop,
+    @Nullable Integer remainingExtents,
+    @Nullable Integer volumes,
+    @Nullable String uri) {
+  /// Whether it answers the leading master.
+  public enum State {
+    UP,
+    DOWN,
+    /// No master leads.
+    UNKNOWN
+  }
+
+  /// Masters, datanodes and gateways, each by name.
+  static List<NodeView> all(ClusterStatus status) {
+    return Stream.of(
+            status.masters().members().stream().map(member -> of(member, status)),
+            status.datanodes().stream().map(datanode -> of(datanode, status)),
+            status.gateways().stream().map(gateway -> of(gateway, status)))
+        .flatMap(nodes -> nodes.sorted(Comparator.comparing(NodeView::name)))
+        .toList();
+  }
+
+  private static NodeView of(ReplicatedLog.Member member, ClusterStatus status) {
+    var group = status.masters();
+    var name = member.node();
+    return new NodeView(
+        name,
+        Peer.Role.MASTER,
+        name.equals(group.self()) ? State.UP : state(!group.silent().contains(name), status),
+        !status.stale() && name.equals(group.leader()),
+        member.address(),
+        null,
+        null,
+        null,
+        null,
+        List.of(),
+        null,
+        null,
+        null,
+        null,
+        null);
+  }
+
+  private static NodeView of(ClusterStatus.Datanode datanode, ClusterStatus status) {
+    var told = datanode.status();
+    return new NodeView(
+        told.node(),
+        Peer.Role.DATANODE,
+        state(datanode.up(), status),
+        false,
+        told.address(),
+        told.host(),
+        told.zone(),
+        datanode.mode(),
+        datanode.space(),
+        told.disks(),
+        datanode.extents(),
+        datanode.safeToStop() && !status.stale(),
+        datanode.remainingExtents(),
+        null,
+        null);
+  }
+
+  private static NodeView of(ClusterStatus.Gateway gateway, ClusterStatus status) {
+    return new NodeView(
+        gateway.node(),
+        Peer.Role.GATEWAY,
+        state(gateway.up(), status),
+        false,
+        gateway.address(),
+        gateway.host(),
+        null,
+        null,
+        null,
+        List.of(),
+        null,
+        null,
+        null,
+        gateway.volumes(),
+        gateway.uri());
+  }
+
+  private static State state(boolean up, ClusterStatus status) {
+    if (status.stale()) {
+      return State.UNKNOWN;
+    }
+    return up ? State.UP : State.DOWN;
+  }
+}

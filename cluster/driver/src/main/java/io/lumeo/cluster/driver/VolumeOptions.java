@@ -1,0 +1,68 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.VolumeOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// The options of a cluster's volumes, as they are declared to the layers above.
+final class VolumeOptions {
+  private static final List<String> COUNTS = List.of("1", "2", "3");
+
+  private static final VolumeOption REPLICAS =
+      new VolumeOption("replicas", "How many replicas it has", COUNTS, "3");
+  private static final VolumeOption MIN_REPLICAS =
+      new VolumeOption("min-replicas", "Writes wait while it has fewer replicas than", COUNTS, "1");
+  private static final VolumeOption THICK =
+      VolumeOption.flag("thick", "Reserve all of its space now");
+  private static final VolumeOption PINNED =
+      VolumeOption.flag("pinned", "Keep it wholly in the performance tier");
+  private static final VolumeOption PREFER_LOCAL =
+      new VolumeOption(
+          "prefer-local", "A host or datanode that is to hold one replica", List.of(), "");
+
+  static final List<VolumeOption> ALL =
+      List.of(REPLICAS, MIN_REPLICAS, THICK, PINNED, PREFER_LOCAL);
+
+  private VolumeOptions() {}
+
+  /// Those of an empty volume.
+  static VolumeChange.Options ofNew(Map<String, String> given) throws StorageFailure {
+    VolumeOption.check(ALL, given);
+    var local = PREFER_LOCAL.in(given);
+    return new VolumeChange.Options(
+        Integer.parseInt(REPLICAS.in(given)),
+        Integer.parseInt(MIN_REPLICAS.in(given)),
+        Boolean.parseBoolean(THICK.in(given)),
+        local.isEmpty() ? null : local,
+        Boolean.parseBoolean(PINNED.in(given)));
+  }
+
+  /// Whether a clone is to be thick; null for as its source is. It shares extents, so it can differ
+  /// in nothing else.
+  static @Nullable Boolean isCloneThick(Map<String, String> given) throws StorageFailure {
+    VolumeOption.check(List.of(THICK), given);
+    return given.isEmpty() ? null : Boolean.valueOf(THICK.in(given));
+  }
+
+  /// As they are typed: `replicas=2,thick`.
+  static String text(VolumeChange.Options options) {
+    var words = new ArrayList<>(List.of(REPLICAS.name() + "=" + options.replicas()));
+    if (options.minReplicas() > 1) {
+      words.add(MIN_REPLICAS.name() + "=" + options.minReplicas());
+    }
+    if (options.thick()) {
+      words.add(THICK.name());
+    }
+    if (options.pinned()) {
+      words.add(PINNED.name());
+    }
+    if (options.preferLocal() != null) {
+      words.add(PREFER_LOCAL.name() + "=" + options.preferLocal());
+    }
+    return String.join(",", words);
+  }
+}

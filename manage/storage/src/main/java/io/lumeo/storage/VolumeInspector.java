@@ -1,0 +1,17 @@
+package io.lumeo.storage;
+
+/// Inspects the file systems of a volume that is served over NBD. A system that sees only bytes
+/// needs this host for it, which attaches the volume as a block device.
+@FunctionalInterface
+public interface VolumeInspector {
+  /// Looks into one volume.
+  ///
+  /// @param inspection its name: what one that was killed leaves on the host goes by it
+  /// @param address where the volume is served, as NBD clients write it; it may be written to
+  Inspection inspect(
+      String inspection, String address, InspectionRequest request, Progress progress)
+      throws StorageFailure;
+
+  /// Removes what an interrupted inspection has left on the host.
+  default void removeLeftover(String inspection) throws StorageFailure {}
+}
