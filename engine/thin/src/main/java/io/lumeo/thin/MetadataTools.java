@@ -1,5 +1,6 @@
 package io.lumeo.thin;
 
+import io.lumeo.block.BlockDevice;
 import io.lumeo.block.FileDevice;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -16,6 +17,11 @@ public final class MetadataTools {
       device.lockExclusively();
       return new MetadataCheck(device, progress).run();
     }
+  }
+
+  /// As [#check(PoolFiles, Progress)], of a device that the caller has open and locked.
+  public static CheckReport check(BlockDevice metadata, Progress progress) throws IOException {
+    return new MetadataCheck(metadata, progress).run();
   }
 
   /// Checks and, if there is no problem, clears the needs-check flag and rebuilds stale hints.

@@ -219,6 +219,8 @@ class LayersTest {
               entry(
                   "benchmarks",
                   Set.of(
+                      "cluster.store",
+                      "cluster.protocol",
                       "server",
                       "cli",
                       "nbd",

@@ -33,6 +33,7 @@ public final class Benchmarks {
       List.of(
           new Chapter("Over NBD, beside peers", List.of("peers")),
           new Chapter("Flushed writes", List.of("flushes")),
+          new Chapter("A datanode's store", List.of("store")),
           new Chapter("In process", List.of("reads", "trees", "snapshots", "open")),
           new Chapter("The process", List.of("process")),
           new Chapter("Check and dump", List.of("metadata")),
@@ -106,6 +107,7 @@ public final class Benchmarks {
     return switch (name) {
       case "peers" -> new PeerBenchmark(lumeo, scratch).run();
       case "flushes" -> FlushBenchmark.run(lumeo, scratch);
+      case "store" -> StoreBenchmark.run(scratch);
       case "reads" -> EngineBenchmark.reads();
       case "trees" -> EngineBenchmark.trees();
       case "snapshots" -> SnapshotBenchmark.run(scratch);
@@ -120,7 +122,7 @@ public final class Benchmarks {
       case "carry" -> CarryBenchmark.run(scratch);
       default ->
           throw new IllegalArgumentException(
-              ("no part '%s'; there are peers, flushes, reads, trees, snapshots, open, process, metadata, server, and"
+              ("no part '%s'; there are peers, flushes, store, reads, trees, snapshots, open, process, metadata, server, and"
                       + " hosts with its parts digest, doctor, agent, ssh, carry")
                   .formatted(name));
     };

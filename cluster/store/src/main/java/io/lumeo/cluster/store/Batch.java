@@ -56,6 +56,7 @@ final class Batch {
 
   private final ConcurrentHashMap<Long, Page> pages = new ConcurrentHashMap<>();
   private final Queue<Copy> copies = new ConcurrentLinkedQueue<>();
+  private final Set<Long> filledInPlace = ConcurrentHashMap.newKeySet();
   private volatile boolean bypassed;
 
   Batch(long number) {
@@ -101,6 +102,24 @@ final class Batch {
 
   private static long key(Part part, long offset) {
     return offset / PAGE * 5 + part.code;
+  }
+
+  /// Notes a data block that nothing refers to before this batch is durable.
+  void noteFilledInPlace(long block) {
+    filledInPlace.add(block);
+  }
+
+  /// Whether whole pages of one data block may be written past the log.
+  boolean mayBypass(long block, long offset, long lengthBytes) {
+    if (!filledInPlace.contains(block)) {
+      return false;
+    }
+    for (long at = offset; at < offset + lengthBytes; at += PAGE) {
+      if (pages.containsKey(key(Part.DATA, at))) {
+        return false;
+      }
+    }
+    return true;
   }
 
   void noteCopy(Copy copy) {

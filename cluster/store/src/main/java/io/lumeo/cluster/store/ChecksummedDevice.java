@@ -21,6 +21,19 @@ import java.util.zip.CRC32C;
 ///
 /// No read or write crosses the border of a data block: a pool makes none that does.
 final class ChecksummedDevice extends JournaledDevice implements ProvisioningDevice {
+  /// Damaged data, which can be written anew. Its type tells it from damaged metadata.
+  static final class WrongChecksum extends IOException {
+    private static final long serialVersionUID = 1;
+
+    WrongChecksum(String message) {
+      super(message);
+    }
+
+    StorageException.Damaged forCaller() {
+      return new StorageException.Damaged(String.valueOf(getMessage()), this);
+    }
+  }
+
   /// So many bytes of data have one byte of checksum.
   private static final int RATIO = PAGE / Integer.BYTES;
 
@@ -73,7 +86,7 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
     long wrong = stored.mismatch(checksums(target));
     if (wrong >= 0) {
       target.fill((byte) 0);
-      throw new StorageException.Damaged(
+      throw new WrongChecksum(
           "the 4 KiB at %d of %s do not match their checksum; write them anew from another replica"
               .formatted(
                   Part.DATA.contentOffset + offset + wrong / Integer.BYTES * PAGE,
@@ -81,7 +94,7 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
     }
   }
 
-  /// @throws StorageException.Damaged if it covers a part of a damaged page; nothing is changed
+  /// @throws WrongChecksum if it covers a part of a damaged page; nothing is changed
   @Override
   public void write(long offset, MemorySegment source) throws IOException {
     long start = offset - offset % PAGE;
@@ -89,8 +102,8 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
     long stamp = stripe.writeLock();
     try {
       var pages = isAligned(offset, source) ? source : merged(offset, source);
+      journal.writeData(start, pages);
       journal.write(Part.CHECKSUMS, start / RATIO, checksums(pages));
-      journal.write(Part.DATA, start, pages);
     } finally {
       stripe.unlockWrite(stamp);
     }

@@ -157,10 +157,20 @@ final class ExtentTable {
     usedRows.clear(row.id.value());
   }
 
-  /// The extent's thin device, which is closed when the extent is deleted.
-  ThinDevice device(long pid) throws IOException {
-    var device = row(pid).device;
-    return device == null ? open(pid) : device;
+  /// Something asked of an extent's thin device, which is closed when the extent is deleted.
+  @FunctionalInterface
+  interface Question<T> {
+    T ask(ThinDevice device) throws IOException;
+  }
+
+  <T> T ask(long pid, Question<T> question) throws IOException {
+    var row = row(pid);
+    var device = row.device;
+    try {
+      return question.ask(device == null ? open(pid) : device);
+    } catch (StorageException.Failed e) {
+      throw row.equals(rows.get(pid)) ? e : notFound(pid);
+    }
   }
 
   private synchronized ThinDevice open(long pid) throws IOException {
@@ -181,7 +191,7 @@ final class ExtentTable {
     return row;
   }
 
-  StorageException.NotFound notFound(long pid) {
+  private StorageException.NotFound notFound(long pid) {
     return new StorageException.NotFound(
         "extent %d is not in %s; ask the masters where it is".formatted(pid, file.name()));
   }

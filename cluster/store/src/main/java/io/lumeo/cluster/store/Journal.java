@@ -33,6 +33,7 @@ final class Journal {
   private final Log log;
   private final RecentBlocks recent;
   private final Checkpoints checkpoints;
+  private final WriteBehind writeBehind;
   private final Records records = new Records();
   private final AtomicLong freedBytes = new AtomicLong();
   private volatile Batches batches = new Batches(new Batch(1), NONE);
@@ -46,6 +47,7 @@ final class Journal {
     this.blockBytes = label.geometry().blockBytes();
     this.log = new Log(files.get(Part.LOG), label);
     this.recent = new RecentBlocks(files.get(Part.DATA), blockBytes);
+    this.writeBehind = new WriteBehind(files.get(Part.DATA), background, health);
     this.checkpoints = new Checkpoints(files, label, recent, background, health);
   }
 
@@ -65,10 +67,27 @@ final class Journal {
     batches.open().write(part, offset, source, this::read);
   }
 
+  /// Writes whole pages of one data block. A large piece of a block that is new in this batch goes
+  /// past the log: so does a stream whose requests are smaller than a block.
+  void writeData(long offset, MemorySegment pages) throws IOException {
+    if (pages.byteSize() >= blockBytes / 4
+        && batches.open().mayBypass(offset / blockBytes, offset, pages.byteSize())) {
+      file(Part.DATA).write(offset, pages);
+      noteBypass(pages.byteSize());
+    } else {
+      write(Part.DATA, offset, pages);
+    }
+  }
+
+  private void noteBypass(long lengthBytes) {
+    batches.open().noteBypass();
+    writeBehind.written(lengthBytes);
+  }
+
   /// Gives a free data block its content: past the log where that is safe.
   void fillBlock(long block, MemorySegment content) throws IOException {
     if (fillInPlace(block, content)) {
-      batches.open().noteBypass();
+      noteBypass(blockBytes);
     }
   }
 
@@ -84,6 +103,7 @@ final class Journal {
     var open = batches.open();
     if (recent.take(block, open.number)) {
       file(Part.DATA).zero(block * blockBytes, blockBytes);
+      open.noteFilledInPlace(block);
       open.noteCopy(new Batch.Copy(block, ProvisioningDevice.ZEROES));
     } else {
       fillThroughLog(block, Bytes.ZEROES.asSlice(0, blockBytes));
@@ -94,6 +114,7 @@ final class Journal {
   private boolean fillInPlace(long block, MemorySegment content) throws IOException {
     if (recent.take(block, batches.open().number)) {
       file(Part.DATA).write(block * blockBytes, content);
+      batches.open().noteFilledInPlace(block);
       return true;
     }
     fillThroughLog(block, content);
@@ -148,7 +169,7 @@ final class Journal {
     }
     var copies = batch.copies();
     if (batch.hasBypassed() || copies.stream().anyMatch(copy -> changed.contains(copy.origin()))) {
-      file(Part.DATA).flush();
+      writeBehind.flush();
       copies = List.of();
     }
     records.clear();

@@ -103,7 +103,10 @@ final class Log {
       return false;
     }
     long length = Math.min(STEP_SECTORS, Math.min(firstLapEnd - from, sectors - index(from)));
-    file.write(offset(from), Bytes.ZEROES.asSlice(0, length * SECTOR));
+    // Page by page: Linux would cache one large write as one folio, and walk it at every flush.
+    for (long done = 0; done < length; done += PAGE_SECTORS) {
+      file.write(offset(from + done), Bytes.ZEROES.asSlice(0, Bytes.PAGE));
+    }
     zeroedUntil = from + length;
     return true;
   }

@@ -4,8 +4,10 @@ import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
 import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.thin.MetadataTools;
 import io.lumeo.thin.Pool;
 import io.lumeo.thin.PoolOptions;
+import io.lumeo.thin.Progress;
 import io.lumeo.thin.ThinDevice;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -80,7 +82,8 @@ public final class LoggedStore implements ExtentStore {
 
   private static LoggedStore openFiles(StoreFolder folder, StoreFormat format) throws IOException {
     folder.openFiles(format);
-    return new LoggedStore(folder, format, Thread.ofPlatform().name("checkpoint").daemon()::start);
+    return new LoggedStore(
+        folder, format, Thread.ofPlatform().name("store-background").daemon()::start);
   }
 
   private static LoggedStore openFilesOrSetAside(StoreFolder folder, StoreFormat format)
@@ -99,7 +102,7 @@ public final class LoggedStore implements ExtentStore {
     }
   }
 
-  /// @param background runs checkpoints
+  /// @param background runs checkpoints, and flushes of streams
   LoggedStore(StoreFiles files, StoreFormat format, Executor background) throws IOException {
     var geometry = format.geometry();
     this.files = files;
@@ -108,7 +111,7 @@ public final class LoggedStore implements ExtentStore {
     this.journal = new Journal(files, Replay.run(files, geometry), background, health);
     var pool =
         Pool.open(
-            new JournaledDevice(journal, Part.METADATA),
+            checkedMetadata(),
             new ChecksummedDevice(journal, geometry.blockBytes()),
             PoolOptions.DEFAULT.withErrorIfNoSpace(true),
             new StoppedClock());
@@ -120,6 +123,16 @@ public final class LoggedStore implements ExtentStore {
     }
     this.space = new Space(pool, files);
     this.transactions = new Transactions(pool, journal, space, health);
+  }
+
+  /// Damage that was met only later would stop the store again after every start.
+  private JournaledDevice checkedMetadata() throws IOException {
+    var metadata = new JournaledDevice(journal, Part.METADATA);
+    var problems = MetadataTools.check(metadata, Progress.NONE).problems();
+    if (!problems.isEmpty()) {
+      throw files.get(Part.METADATA).damaged(problems.getFirst());
+    }
+    return metadata;
   }
 
   // Extents
@@ -161,7 +174,7 @@ public final class LoggedStore implements ExtentStore {
   private void deleteOrStop(long pid) throws IOException {
     try {
       table.delete(pid);
-    } catch (StorageException.OutOfSpace | StorageException.Damaged e) {
+    } catch (StorageException.OutOfSpace e) {
       throw health.fail(e); // it may be half done
     }
   }
@@ -188,23 +201,16 @@ public final class LoggedStore implements ExtentStore {
     return look(pid, device -> look(other, device::unsharedBlocks));
   }
 
-  @FunctionalInterface
-  private interface Question<T> {
-    T ask(ThinDevice device) throws IOException;
-  }
-
-  private <T> T look(long pid, Question<T> question) throws IOException {
+  private <T> T look(long pid, ExtentTable.Question<T> question) throws IOException {
     health.require();
-    var device = table.device(pid);
     try {
-      var answer = question.ask(device);
+      var answer = table.ask(pid, question);
       transactions.requireServing(); // afterwards: a pool that fails forgets unflushed writes
       return answer;
-    } catch (StorageException.Failed e) {
-      if (table.device(pid) != device) {
-        throw table.notFound(pid); // it was deleted meanwhile
-      }
-      throw e;
+    } catch (ChecksummedDevice.WrongChecksum e) {
+      throw e.forCaller();
+    } catch (StorageException.Damaged e) {
+      throw health.fail(e); // the metadata, which no write can mend
     }
   }
 
@@ -233,7 +239,7 @@ public final class LoggedStore implements ExtentStore {
     changeBlocks(
         offset,
         source.byteSize(),
-        () -> blocksToWrite(device, offset, source.byteSize()),
+        () -> look(pid, _ -> blocksToWrite(device, offset, source.byteSize())),
         (at, length) -> device.write(at, source.asSlice(at - offset, length)));
   }
 
@@ -245,15 +251,17 @@ public final class LoggedStore implements ExtentStore {
         offset,
         lengthBytes,
         () ->
-            punch
-                ? blocksToPunch(device, offset, lengthBytes)
-                : blocksToWrite(device, offset, lengthBytes),
+            look(
+                pid,
+                _ ->
+                    punch
+                        ? blocksToPunch(device, offset, lengthBytes)
+                        : blocksToWrite(device, offset, lengthBytes)),
         (at, length) -> device.writeZeroes(at, length, mode));
   }
 
   private ThinDevice deviceToChange(long pid, long offset, long lengthBytes) throws IOException {
-    health.require();
-    var device = table.device(pid);
+    var device = look(pid, found -> found);
     device.checkRange(offset, lengthBytes);
     return device;
   }

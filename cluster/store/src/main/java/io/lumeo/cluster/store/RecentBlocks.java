@@ -61,8 +61,9 @@ final class RecentBlocks {
     return !origins.isEmpty() && blocks.stream().anyMatch(origins::containsKey);
   }
 
+  /// Also those that are being punched.
   synchronized boolean hasUnpunched() {
-    return !unpunched.isEmpty();
+    return !unpunched.isEmpty() || punching.isLocked();
   }
 
   /// The log holds nothing of `batch` and those before it any more.

@@ -52,11 +52,12 @@ final class Transactions {
     try {
       requireServing();
       change.run();
+    } catch (ChecksummedDevice.WrongChecksum e) {
+      throw e.forCaller();
     } catch (StorageException.NotFound
         | StorageException.AlreadyExists
         | StorageException.InvalidArgument
-        | StorageException.OutOfSpace
-        | StorageException.Damaged refusal) {
+        | StorageException.OutOfSpace refusal) {
       requireServing(refusal);
       throw refusal;
     } catch (IOException | RuntimeException | Error e) {

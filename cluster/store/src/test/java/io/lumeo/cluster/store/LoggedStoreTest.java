@@ -12,6 +12,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.testing.Fault;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.testing.SmallDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -158,6 +159,61 @@ class LoggedStoreTest {
     }
     try (var store = open(8)) {
       assertThat(store.headers()).hasSize(5000);
+    }
+  }
+
+  @Test
+  void aStreamIntoHolesGoesPastTheLogAlsoInHalfBlocks() throws IOException {
+    var disks = Disks.formatted(300, 16);
+    var store = disks.open(Runnable::run);
+    for (long pid = 1; pid <= 70; pid++) {
+      store.create(pid, 0, HEADER);
+    }
+    store.flush();
+    long before = disks.get(Part.EXTENTS).readLabel().position();
+
+    for (long pid = 1; pid <= 70; pid++) {
+      for (long offset = 0; offset < 4 * BLOCK; offset += BLOCK / 2) {
+        store.write(pid, offset, filled(BLOCK / 2, 1));
+      }
+    }
+    store.flush();
+
+    long logged = (disks.get(Part.EXTENTS).readLabel().position() - before) * Bytes.SECTOR;
+    assertThat(logged).isLessThan(store.usedBytes() / 20);
+    assertThat(holds(disks.crash(new Random(1)).open(), 70, 0, 4 * BLOCK, 1)).isTrue();
+  }
+
+  @Test
+  void aFullFileSystemIsSurvivedAndWhatIsDeletedComesBack() throws IOException {
+    try (var disk = SmallDisk.mount(dir, 64)) {
+      try (var store = open(4096)) {
+        for (long pid = 1; pid <= 30; pid++) {
+          store.create(pid, 0, HEADER);
+          store.write(pid, 0, filled(3 * BLOCK, 1));
+        }
+        disk.fill();
+
+        assertThatThrownBy(() -> store.write(1, 2 * BLOCK, filled(2 * BLOCK, 2)))
+            .isInstanceOf(StorageException.OutOfSpace.class)
+            .hasMessageContaining("its file system is full");
+        assertThatThrownBy(() -> store.write(1, 3 * BLOCK, filled(1, 2)))
+            .isInstanceOf(StorageException.OutOfSpace.class);
+        assertThat(holds(store, 1, 0, 3 * BLOCK, 1)).isTrue();
+        assertThat(store.mappedBlocks(1).stream()).containsExactly(0, 1, 2);
+        for (int round = 0; round < 100; round++) { // more than a lap of the log
+          store.write(1, 0, filled(3 * BLOCK, 3));
+        }
+        store.create(31, 1, HEADER);
+      }
+      try (var store = open(4096)) {
+        for (long pid = 2; pid <= 30; pid++) {
+          store.delete(pid);
+        }
+        store.write(1, 2 * BLOCK, filled(2 * BLOCK, 4));
+        assertThat(holds(store, 1, 2 * BLOCK, 2 * BLOCK, 4)).isTrue();
+        assertThat(holds(store, 31, 0, 3 * BLOCK, 3)).isTrue();
+      }
     }
   }
 

@@ -86,6 +86,7 @@ class StoreCrashTest {
     store.close();
     requirePossible(disks.crash(random), workload);
     // The process is started again, and what it has served then must outlast a power cut.
+    cutAtEveryFlush(disks, workload, random);
     var served = requirePossible(disks, workload);
     assertThat(Model.of(disks.crash(random).open())).isEqualTo(served);
   }

@@ -132,6 +132,22 @@ class StoreDamageTest {
   }
 
   @Test
+  void damagedMappingsStopTheStoreAndAreFoundWhenItIsOpenedAgain() throws IOException {
+    var disks = Disks.formatted(8);
+    var store = withFlushedBlock(disks);
+    for (long sector : disks.usedSectors(Part.METADATA)) {
+      if (sector > Part.METADATA.contentOffset && sector % Bytes.PAGE == 0) {
+        disks.flip(Part.METADATA, sector, 0);
+      }
+    }
+
+    assertThatThrownBy(() -> store.read(1, 0, filled(1, 0)))
+        .isInstanceOf(StorageException.Failed.class);
+    assertThatThrownBy(store::flush).isInstanceOf(StorageException.Failed.class);
+    assertThatThrownBy(disks::open).isInstanceOf(StorageException.Damaged.class);
+  }
+
+  @Test
   void aRowThatIsWipedOutIsMissed() throws IOException {
     var disks = Disks.formatted(8);
     withFlushedBlock(disks);

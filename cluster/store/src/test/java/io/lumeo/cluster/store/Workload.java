@@ -100,7 +100,7 @@ final class Workload {
   }
 
   private void change(long pid, boolean zero) throws IOException {
-    int unit = List.of(1, 512, 4096, 4096, BLOCK).get(random.nextInt(5));
+    int unit = List.of(1, 512, 4096, 4096, BLOCK / 2, BLOCK).get(random.nextInt(6));
     int offset = random.nextInt(EXTENT / unit) * unit;
     int most = random.nextInt(3) == 0 ? 2 * BLOCK : Math.max(8192, unit);
     int length = (1 + random.nextInt(Math.min(most, EXTENT - offset) / unit)) * unit;

@@ -1,0 +1,48 @@
+package io.lumeo.cluster.store;
+
+import java.io.IOException;
+import java.util.concurrent.Executor;
+
+/// Lets the disk write a stream while it arrives, so that the flush at its end finds little to do.
+/// Thread-safe.
+final class WriteBehind {
+  private static final long STEP_BYTES = 16L << 20;
+
+  private final StoreFile file;
+  private final Executor background;
+  private final Health health;
+  private long unflushedBytes;
+  private boolean running;
+
+  WriteBehind(StoreFile file, Executor background, Health health) {
+    this.file = file;
+    this.background = background;
+    this.health = health;
+  }
+
+  synchronized void written(long lengthBytes) {
+    unflushedBytes += lengthBytes;
+    if (unflushedBytes >= STEP_BYTES && !running) {
+      running = true;
+      background.execute(this::flushInBackground);
+    }
+  }
+
+  void flush() throws IOException {
+    synchronized (this) {
+      unflushedBytes = 0;
+    }
+    file.flush();
+  }
+
+  private void flushInBackground() {
+    try {
+      flush();
+    } catch (IOException | RuntimeException e) {
+      var _ = health.fail(e); // the next caller is told
+    }
+    synchronized (this) {
+      running = false;
+    }
+  }
+}
