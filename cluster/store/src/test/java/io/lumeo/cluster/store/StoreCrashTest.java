@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.junit.jupiter.api.Test;
 
 /// The power is cut at every flush of every file. What is found must be, byte for byte, a state
 /// that the store has had since its last flush: so no write is lost, no header torn, no child
@@ -109,6 +110,68 @@ class StoreCrashTest {
 
     assertThat(holds(found, 2, 4096, BLOCK - 4096, 1)).isTrue();
     assertThat(holds(found, 1, 4096, 4096, 3)).isTrue();
+  }
+
+  @Test
+  void aCopyHasWhatItsOriginGotInTheSameBatch() throws IOException {
+    var disks = Disks.formatted(8, 16);
+    var store = disks.open();
+    store.create(1, 0, HEADER);
+    store.write(1, 0, filled(BLOCK, 1));
+    store.flush();
+    store.write(1, 0, filled(4096, 2));
+    store.create(2, 1, HEADER);
+    store.write(2, 4096, filled(4096, 3));
+    store.flush();
+
+    assertThat(holds(disks.copy().open(), 2, 0, 4096, 2)).isTrue();
+  }
+
+  @Test
+  void aFreedBlockIsNotPunchedWhileAReplayWouldCopyFromIt() throws IOException {
+    var disks = Disks.formatted(8, 4);
+    var store = disks.open();
+    store.create(1, 0, HEADER);
+    for (int i = 0; i < 40; i++) { // half of the log, so that a checkpoint is begun
+      store.write(1, 0, filled(BLOCK, 1));
+      store.flush();
+    }
+    store.create(2, 1, HEADER);
+    store.write(2, 0, filled(4096, 2));
+    store.delete(1);
+    store.flush();
+
+    disks.runBackground();
+
+    assertThat(disks.get(Part.LOG).readLabel().position()).isGreaterThan(4096);
+    assertThat(holds(disks.copy().open(), 2, 4096, BLOCK - 4096, 1)).isTrue();
+  }
+
+  @Test
+  void twoTornEntriesDoNotMakeAWholeOne() throws IOException {
+    var disks = Disks.formatted(8);
+    try (var store = disks.open()) {
+      store.create(1, 0, HEADER);
+      store.write(1, 0, filled(BLOCK, 1));
+    }
+    for (int page = 0; page < 2; page++) {
+      disks = afterTornWrite(disks, page);
+    }
+
+    assertThat(holds(disks.open(), 1, 0, BLOCK, 1)).isTrue();
+  }
+
+  /// The disks after a write whose entry has two pages, of which only one has reached the log.
+  private static Disks afterTornWrite(Disks disks, long keptPage) throws IOException {
+    var store = disks.open();
+    var torn = disks.copy();
+    store.write(1, 0, filled(4096, 2));
+    store.flush();
+    long offset = disks.get(Part.LOG).readLabel().position() * Bytes.SECTOR + keptPage * Bytes.PAGE;
+    var page = Bytes.onHeap(Bytes.PAGE);
+    disks.get(Part.LOG).read(offset, page);
+    torn.get(Part.LOG).write(offset, page);
+    return torn;
   }
 
   @SeededTest(seeds = 2, nightly = 50)
