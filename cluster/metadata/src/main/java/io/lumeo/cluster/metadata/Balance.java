@@ -39,7 +39,8 @@ final class Balance {
             .thenComparing(node -> !isOnlyLocal(node, extent, located))
             .thenComparingInt(node -> Placement.crowding(node, located))
             .thenComparing(node -> !Placement.holdsParent(node, extent))
-            .thenComparingDouble(node -> node.space.fullness(0)));
+            .thenComparingDouble(node -> node.space.fullness(0))
+            .thenComparing(NodeRow::id));
   }
 
   Optional<Move> nextMove() {
@@ -102,7 +103,7 @@ final class Balance {
       if (!mayMove(extent, from, to)) {
         return false;
       }
-      bytes += placement.copyBytes(extent);
+      bytes += placement.copyBytes(extent, Placement.holdsParent(from, extent));
       pinned += extent.admitted() == Provisioning.PINNED ? 1 : 0;
     }
     return bytes > 0

@@ -5,13 +5,12 @@ import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.Explanation;
 import io.lumeo.cluster.protocol.VolumeChange;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -84,34 +83,32 @@ final class Forecast {
     return new Views(tables).space(tables.nodes.values()).allocatedBytes();
   }
 
-  /// The blocks of deleted extents that stay, and that a thin descendant pays for from then on.
+  /// The blocks of deleted extents that stay, and that a thin descendant pays for from then on. In
+  /// doubt which descendant shares them it is a thin one: no more is promised than will be freed.
   private long inheritedBytes(Set<ExtentRow> released) {
     long blocks = 0;
     for (var extent : released) {
       if (extent.referrers == 0) {
         for (long place : extent.places) {
-          var heir = heir(extent, tables.ledger.nodeOf(place));
-          if (heir != null && heir.admitted() == Provisioning.THIN) {
-            blocks += Place.sharedBlocks(place);
-          }
+          blocks +=
+              hasThinHeir(extent, tables.ledger.nodeOf(place)) ? Place.sharedBlocks(place) : 0;
         }
       }
     }
     return blocks * tables.geometry.blockBytes();
   }
 
-  /// The oldest descendant that stays on a datanode.
-  private static @Nullable ExtentRow heir(ExtentRow extent, NodeRow node) {
-    var descendants = new PriorityQueue<ExtentRow>(Comparator.comparingLong(each -> each.pid));
-    descendants.addAll(Arrays.asList(extent.children));
+  private static boolean hasThinHeir(ExtentRow extent, NodeRow node) {
+    var descendants = new ArrayDeque<>(Arrays.asList(extent.children));
     while (!descendants.isEmpty()) {
       var next = descendants.remove();
-      if (next.referrers > 0 && next.placeOf(node) >= 0) {
-        return next;
+      if (next.referrers == 0 || next.placeOf(node) < 0) {
+        descendants.addAll(Arrays.asList(next.children));
+      } else if (next.admitted() == Provisioning.THIN) {
+        return true;
       }
-      descendants.addAll(Arrays.asList(next.children));
     }
-    return null;
+    return false;
   }
 
   private long firstWriteBytes(Map<VolumeRow, BitSet> newlyShared) {

@@ -79,7 +79,8 @@ final class Placement {
           "no further datanode is up and in service; bring one back, or add a datanode");
     }
     located.removeIf(node -> !node.keepsReplicas());
-    var best = best(others, extent, located, copyNeed(extent));
+    others.removeIf(node -> !hasRoomForCopy(node, extent));
+    var best = best(others, extent, located, new Need(0, false, true));
     if (best != null) {
       return new Target.Found(best.id());
     }
@@ -90,7 +91,17 @@ final class Placement {
   }
 
   boolean hasRoomForCopy(NodeRow node, ExtentRow extent) {
-    return meets(node, copyNeed(extent));
+    long bytes = copyBytes(extent, holdsParent(node, extent));
+    return meets(node, new Need(bytes, extent.admitted() == Provisioning.PINNED, true));
+  }
+
+  /// What one more replica of an extent costs.
+  long copyBytes(ExtentRow extent, boolean besideParent) {
+    if (!extent.isThin() || extent.admitted() != Provisioning.THIN) {
+      return tables.geometry.extentBytes();
+    }
+    long blocks = besideParent ? extent.mostHeldBlocks() : extent.mappedBlocks();
+    return blocks * tables.geometry.blockBytes();
   }
 
   /// Whether all these datanodes can reserve one more extent, be it from their reserve.
@@ -194,17 +205,6 @@ final class Placement {
         provisioning == Provisioning.THIN ? geometry.blockBytes() : geometry.extentBytes(),
         provisioning == Provisioning.PINNED,
         mayUseReserve);
-  }
-
-  private Need copyNeed(ExtentRow extent) {
-    return new Need(copyBytes(extent), extent.admitted() == Provisioning.PINNED, true);
-  }
-
-  /// What one more replica of an extent costs beside its parent.
-  long copyBytes(ExtentRow extent) {
-    return extent.isThin() && extent.admitted() == Provisioning.THIN
-        ? (long) extent.mostHeldBlocks() * tables.geometry.blockBytes()
-        : tables.geometry.extentBytes();
   }
 
   private int inService() {

@@ -1,0 +1,203 @@
+package io.lumeo.cluster.metadata;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.VolumeInfo;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/// A state with naive datanodes, and a leader and a gateway that never fail. The uuid of a volume
+/// is its name after a `#`.
+final class ModelCluster {
+  static final Geometry TINY = new Geometry(4096, 4);
+  static final long BLOCK = TINY.blockBytes();
+  static final long EXTENT = TINY.extentBytes();
+
+  final ClusterState state;
+  final TreeMap<String, ModelDatanode> nodes = new TreeMap<>();
+  private long counter;
+
+  ModelCluster(Geometry geometry) {
+    state = new ClusterState(geometry);
+  }
+
+  /// With datanodes `d1`, `d2`, … on hosts of their own.
+  static ModelCluster of(Geometry geometry, int datanodes, int extentsEach) {
+    var cluster = new ModelCluster(geometry);
+    for (int n = 1; n <= datanodes; n++) {
+      cluster.addNode("d" + n, "h" + n, "z", extentsEach);
+    }
+    return cluster;
+  }
+
+  static VolumeChange.Options options(int replicas, boolean thick) {
+    return new VolumeChange.Options(replicas, 1, thick, null, false);
+  }
+
+  static VolumeChange create(String name, long sizeBytes, VolumeChange.Options options) {
+    return new VolumeChange.Create("#" + name, name, sizeBytes, options, new TreeSet<>());
+  }
+
+  static VolumeChange snapshot(String of, String name) {
+    return new VolumeChange.Snapshot(
+        List.of(new VolumeChange.SnapshotOf("#" + of, "#" + name, name, new TreeSet<>())));
+  }
+
+  static VolumeChange cloneOf(String of, String name, @Nullable Boolean thick) {
+    return new VolumeChange.Clone("#" + of, "#" + name, name, thick, new TreeSet<>());
+  }
+
+  static VolumeChange trash(String name, boolean trashed) {
+    return new VolumeChange.Update("#" + name, null, List.of(), List.of(), trashed, null);
+  }
+
+  static byte[] image(ClusterState state) {
+    try {
+      var out = new ByteArrayOutputStream();
+      state.save(out);
+      return out.toByteArray();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  ModelDatanode addNode(String id, String host, String zone, int extents) {
+    var geometry = state.geometry();
+    var node = new ModelDatanode(id, host, zone, geometry, extents * geometry.extentBytes());
+    nodes.put(id, node);
+    apply(node.report(state.lastDecision()));
+    return node;
+  }
+
+  ModelDatanode node(String id) {
+    return Objects.requireNonNull(nodes.get(id));
+  }
+
+  Outcome.Applied apply(Command command) {
+    var outcome = state.apply(CommandCodec.decode(CommandCodec.encode(command)));
+    var applied = assertInstanceOf(Outcome.Applied.class, outcome, outcome::toString);
+    assertEquals(List.of(), state.violations());
+    return applied;
+  }
+
+  /// Answers with the message.
+  String refuse(Code code, Command command) {
+    var before = image(state);
+    var refusal = assertInstanceOf(Outcome.Refused.class, state.apply(command)).exception();
+    assertEquals(code, refusal.code(), refusal.getMessage());
+    assertArrayEquals(before, image(state));
+    return String.valueOf(refusal.getMessage());
+  }
+
+  String refuse(Code code, VolumeChange change) {
+    return refuse(code, command(change));
+  }
+
+  Command command(VolumeChange change) {
+    return new Command.ChangeVolumes("change-" + ++counter, change, Instant.EPOCH);
+  }
+
+  void change(VolumeChange change) {
+    apply(command(change));
+  }
+
+  long attach(String name) {
+    return apply(new Command.GrantLease("#" + name, "g1", "g1:1", 1, ++counter)).decision();
+  }
+
+  Extent open(String name, long epoch, int slot) {
+    var begun = apply(new Command.BeginOpen("#" + name, epoch, slot));
+    var extent = extent(begun.pid());
+    var up =
+        (extent.written() ? extent.current() : extent.located())
+            .stream().filter(id -> state.node(id).orElseThrow().up()).toList();
+    up.forEach(id -> node(id).prepare(extent));
+    apply(new Command.CommitOpen("#" + name, epoch, slot, begun.pid(), begun.decision(), up));
+    return extent(begun.pid());
+  }
+
+  /// Attaches, writes blocks of one slot, closes and detaches.
+  void write(String name, int slot, int... blocks) {
+    long epoch = attach(name);
+    var extent = open(name, epoch, slot);
+    for (int block : blocks) {
+      long content = ++counter;
+      extent.current().forEach(id -> node(id).write(extent.pid(), block, content));
+    }
+    apply(
+        new Command.CloseExtents(
+            "#" + name, epoch, List.of(extent.pid()), List.of(extent.generation())));
+    apply(new Command.EndLease("#" + name, epoch));
+  }
+
+  void copy(long pid, String to) {
+    apply(new Command.AddReplica(pid, to));
+    var extent = extent(pid);
+    node(to).copy(extent, node(extent.current().getFirst()));
+    apply(new Command.ReplicaSynced(pid, extent.version(), to));
+  }
+
+  void drop(long pid, String from) {
+    apply(new Command.DropReplica(pid, extent(pid).version(), from, false));
+  }
+
+  void report() {
+    nodes.values().forEach(node -> apply(node.report(state.lastDecision())));
+  }
+
+  void scan() {
+    do {
+      apply(new Command.Scan());
+    } while (state.scanIsUnfinished());
+  }
+
+  /// The commands that a leader would send now; they arrive when this is run.
+  Runnable provisions() {
+    var sent = new ArrayList<Runnable>();
+    for (var node : nodes.values()) {
+      for (var extent : state.extentsToProvision(node.id, 0, Integer.MAX_VALUE)) {
+        sent.add(() -> node.provision(extent));
+      }
+    }
+    return () -> sent.forEach(Runnable::run);
+  }
+
+  /// Goes on until masters and datanodes agree.
+  void settle() {
+    report();
+    scan();
+    provisions().run();
+    nodes.values().forEach(node -> node.collectGarbage(state));
+    report();
+    scan();
+  }
+
+  long allocatedBytes() {
+    return state.space().allocatedBytes();
+  }
+
+  VolumeInfo info(String name) {
+    return state.volumeInfo(name).orElseThrow();
+  }
+
+  Extent extent(long pid) {
+    return state.extent(pid).orElseThrow();
+  }
+
+  Extent extent(String name, int slot) {
+    return extent(state.slot("#" + name, slot).orElseThrow().pid());
+  }
+}
