@@ -268,10 +268,6 @@ public final class ClusterState {
     return Optional.ofNullable(tables.nodes.get(node)).map(row -> views().space(List.of(row)));
   }
 
-  public SpaceProfile profile() {
-    return tables.profile;
-  }
-
   /// Whether a [Command.Scan] might change anything.
   public boolean scanIsDue() {
     return new SpaceScan(tables).isDue();

@@ -109,15 +109,6 @@ final class ExtentRow {
     return sum;
   }
 
-  /// Of the replica that holds the most.
-  int mostHeldBlocks() {
-    int most = 0;
-    for (long place : places) {
-      most = Math.max(most, Place.heldBlocks(place));
-    }
-    return most;
-  }
-
   /// Until a child has been reported, those of its parent.
   int mappedBlocks() {
     int most = 0;
@@ -125,6 +116,19 @@ final class ExtentRow {
       most = Math.max(most, Place.mappedBlocks(place));
     }
     return most;
+  }
+
+  /// What a further replica would hold.
+  int copyBlocks(boolean besideParent) {
+    return besideParent
+        ? Arrays.stream(places).mapToInt(Place::heldBlocks).max().orElse(0)
+        : mappedBlocks();
+  }
+
+  /// Until it is reported, a replica that is being copied counts with what it will hold.
+  void expectCopy(NodeRow node, boolean besideParent) {
+    int at = placeOf(node);
+    places[at] = Place.holding(places[at], copyBlocks(besideParent), 0, mappedBlocks());
   }
 
   /// A new child maps what its parent does, and holds nothing.

@@ -66,8 +66,14 @@ final class ExtentTable {
     return all;
   }
 
+  /// Only gaps among the pids leave anything to search.
   private int indexOf(long pid) {
-    return Arrays.binarySearch(pids, 0, end, pid);
+    if (end == 0 || pid < pids[0] || pid > pids[end - 1]) {
+      return -1;
+    }
+    int from = (int) Math.max(0, end - 1 - (pids[end - 1] - pid));
+    int to = (int) Math.min(end, pid - pids[0] + 1);
+    return Arrays.binarySearch(pids, from, to, pid);
   }
 
   private void compact() {

@@ -74,20 +74,52 @@ final class Ledger {
     return costBytes(extent, extent.provisioning);
   }
 
+  /// Whether an extent that was never opened is to be placed again.
+  boolean lacksPlace(ExtentRow extent) {
+    if (extent.generation > 0 || extent.pending > 0) {
+      return false;
+    }
+    boolean thin = extent.wanted() == Provisioning.THIN;
+    return soundReplicas(extent) < (thin ? extent.places.length : extent.lineage.replicas);
+  }
+
   /// Puts an extent in, or with a negative `sign` takes it out.
   void count(ExtentRow extent, int sign) {
-    int up = upReplicas(extent);
     for (long place : extent.places) {
-      countReplica(extent, place, up, sign);
+      countReplica(extent, place, sign);
     }
     countPhase(extent, sign);
-    if (extent.referrers == 0) {
+    countHealth(extent, sign);
+    boolean garbage = extent.referrers == 0;
+    settledBytes += garbage ? 0 : sign * costBytes(extent, extent.admitted());
+    if (garbage
+        || extent.admitted() != extent.provisioning
+        || (extent.debt && extent.wanted() == Provisioning.THIN)) {
       unsettled.count(extent.pid, sign);
+    }
+  }
+
+  /// The part of [#count] that depends on which datanodes are up and in service.
+  void countHealth(ExtentRow extent, int sign) {
+    if (extent.referrers == 0) {
       return;
     }
-    countProvisioning(extent, sign);
-    if (extent.generation > 0) {
-      countHealth(extent, up, sign);
+    if ((extent.debt && extent.wanted() != Provisioning.THIN) || lacksPlace(extent)) {
+      waiting.count(extent.pid, sign);
+    }
+    if (extent.generation == 0) {
+      return;
+    }
+    int up = upReplicas(extent);
+    int wanted = extent.lineage.replicas;
+    degraded += up < wanted ? sign : 0;
+    unavailable += up == 0 ? sign : 0;
+    if (extent.places.length != wanted || soundReplicas(extent) != wanted) {
+      toRepair.get(Math.min(up, toRepair.size() - 1)).count(extent.pid, sign);
+    }
+    for (long place : extent.places) {
+      var node = nodeOf(place);
+      node.soleReplicas += Place.is(place, Place.CURRENT) && up == (node.up ? 1 : 0) ? sign : 0;
     }
   }
 
@@ -99,18 +131,17 @@ final class Ledger {
         .toString();
   }
 
-  private void countReplica(ExtentRow extent, long place, int up, int sign) {
+  private void countReplica(ExtentRow extent, long place, int sign) {
     var node = nodeOf(place);
     node.space.count(extent, place, sign);
     node.located.count(extent.pid, sign);
     if (Place.is(place, Place.UNREPORTED)) {
       node.unreported.count(extent.pid, sign);
     }
-    if (Place.is(place, Place.CURRENT) && extent.referrers > 0) {
-      node.soleReplicas += up == (node.up ? 1 : 0) ? sign : 0;
-      if (Place.is(place, Place.DISOBEDIENT)) {
-        node.disobedient.count(extent.pid, sign);
-      }
+    if (Place.is(place, Place.CURRENT)
+        && Place.is(place, Place.DISOBEDIENT)
+        && extent.referrers > 0) {
+      node.disobedient.count(extent.pid, sign);
     }
   }
 
@@ -122,35 +153,6 @@ final class Ledger {
       case OPEN -> open.count(extent.pid, sign);
       case RECOVERING -> recovering.count(extent.pid, sign);
       case CLOSED -> {}
-    }
-  }
-
-  private void countProvisioning(ExtentRow extent, int sign) {
-    settledBytes += sign * costBytes(extent, extent.admitted());
-    boolean wantedThin = extent.wanted() == Provisioning.THIN;
-    if (extent.admitted() != extent.provisioning || (extent.debt && wantedThin)) {
-      unsettled.count(extent.pid, sign);
-    }
-    if ((extent.debt && !wantedThin) || lacksPlace(extent)) {
-      waiting.count(extent.pid, sign);
-    }
-  }
-
-  /// Whether an extent that was never opened is to be placed again.
-  boolean lacksPlace(ExtentRow extent) {
-    if (extent.generation > 0 || extent.pending > 0) {
-      return false;
-    }
-    boolean thin = extent.wanted() == Provisioning.THIN;
-    return soundReplicas(extent) < (thin ? extent.places.length : extent.lineage.replicas);
-  }
-
-  private void countHealth(ExtentRow extent, int up, int sign) {
-    int wanted = extent.lineage.replicas;
-    degraded += up < wanted ? sign : 0;
-    unavailable += up == 0 ? sign : 0;
-    if (extent.places.length != wanted || soundReplicas(extent) != wanted) {
-      toRepair.get(Math.min(up, toRepair.size() - 1)).count(extent.pid, sign);
     }
   }
 

@@ -23,8 +23,8 @@ final class NodeSpace {
   private int unreported;
   private int releasing;
 
-  /// Of the unreported, those that will stay thin.
-  private int overstated;
+  /// The blocks of unreported replicas that will stay thin, beyond those they are known to hold.
+  private long guessedBlocks;
 
   /// The blocks of replicas that count in full, but are in the reported thin use too.
   private long twiceCountedBlocks;
@@ -71,7 +71,7 @@ final class NodeSpace {
     } else if (Place.is(place, Place.UNREPORTED)
         || (extent.generation == 0 && extent.pending > 0)) {
       unreported += sign;
-      overstated += admitted == Provisioning.THIN ? sign : 0;
+      guessedBlocks += admitted == Provisioning.THIN ? sign * (geometry.extentBlocks() - held) : 0;
     } else if (Place.is(place, Place.RELEASING)) {
       releasing += sign;
     } else {
@@ -104,14 +104,13 @@ final class NodeSpace {
   /// What is allocated or promised, but for the guess that new thin extents are full: nobody is
   /// told "no space" because of a guess.
   long committedBytes() {
-    long firmBytes = bookedBytes() - overstated * geometry.extentBytes();
-    return Math.max(firmBytes + promisedBlocks * geometry.blockBytes(), usedBytes);
+    return Math.max(
+        bookedBytes() + (promisedBlocks - guessedBlocks) * geometry.blockBytes(), usedBytes);
   }
 
   /// The share of it that is committed, with the guess, which spreads a burst of new extents.
   double load() {
-    return (committedBytes() + overstated * geometry.extentBytes())
-        / (double) Math.max(1, validBytes);
+    return fullness(guessedBlocks * geometry.blockBytes());
   }
 
   /// The share of it that would be committed with so much more.
@@ -156,9 +155,9 @@ final class NodeSpace {
   /// All sums, for [Invariants].
   @Override
   public String toString() {
-    return List.of(thick, unreported, releasing, overstated, pinned, pinnedOrPlanned)
+    return List.of(thick, unreported, releasing, pinned, pinnedOrPlanned)
         + " replicas, "
-        + List.of(twiceCountedBlocks, thinBlocks, promisedBlocks)
+        + List.of(guessedBlocks, twiceCountedBlocks, thinBlocks, promisedBlocks)
         + " blocks";
   }
 

@@ -100,8 +100,7 @@ final class Placement {
     if (!extent.isThin() || extent.admitted() != Provisioning.THIN) {
       return tables.geometry.extentBytes();
     }
-    long blocks = besideParent ? extent.mostHeldBlocks() : extent.mappedBlocks();
-    return blocks * tables.geometry.blockBytes();
+    return (long) extent.copyBlocks(besideParent) * tables.geometry.blockBytes();
   }
 
   /// Whether all these datanodes can reserve one more extent, be it from their reserve.

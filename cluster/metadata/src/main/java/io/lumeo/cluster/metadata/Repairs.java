@@ -44,6 +44,7 @@ final class Repairs {
           () -> {
             extent.locate(nodes);
             extent.flag(node, Place.UNREPORTED, extent.isThin());
+            extent.expectCopy(node, Placement.holdsParent(node, extent));
           });
     }
     return extent.pid;

@@ -110,9 +110,9 @@ final class Tables {
   /// Changes a datanode in a way on which the health of its extents depends.
   void change(NodeRow node, Runnable change) {
     var affected = rows(node.located);
-    affected.forEach(extent -> ledger.count(extent, -1));
+    affected.forEach(extent -> ledger.countHealth(extent, -1));
     change.run();
-    affected.forEach(extent -> ledger.count(extent, 1));
+    affected.forEach(extent -> ledger.countHealth(extent, 1));
   }
 
   // Extents

@@ -6,6 +6,7 @@ import static io.lumeo.cluster.metadata.ModelCluster.create;
 import static io.lumeo.cluster.metadata.ModelCluster.options;
 import static io.lumeo.cluster.metadata.ModelCluster.snapshot;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -94,6 +95,21 @@ class PlacementTest {
     cluster.apply(new Command.SetMode("d1", NodeMode.MAINTENANCE));
     assertEquals(List.of(), state.extentsToRepair(9));
     assertEquals(1, state.degradedExtents());
+  }
+
+  @Test
+  void aCopyThatIsUnderWayTakesItsRoom() {
+    var cluster = ModelCluster.of(TINY, 1, 100);
+    cluster.change(create("v", 2 * EXTENT, options(2, false)));
+    cluster.write("v", 0, 0, 1, 2);
+    cluster.write("v", 1, 0, 1, 2);
+    cluster.report();
+    cluster.addNode("d2", "h2", "z", 1);
+
+    cluster.apply(new Command.AddReplica(1, "d2"));
+    assertInstanceOf(Target.None.class, cluster.state.placeReplica(2, Set.of()));
+    cluster.report();
+    assertInstanceOf(Target.None.class, cluster.state.placeReplica(2, Set.of()));
   }
 
   @Test

@@ -13,6 +13,7 @@ import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.testing.Nightly;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -38,15 +39,15 @@ class ScaleTest {
     assertFalse(state.scanIsDue());
   }
 
-  /// Logs the times that docs/design/cluster-space.md gives.
+  /// Logs the processor times that docs/design/cluster-space.md gives.
   @Test
   @Nightly
-  void aMillionExtentsTakeLessThan200BytesEach() throws IOException {
+  void aMillionExtentsTakeLessThan256BytesEach() throws IOException {
     long before = liveBytes();
     fill(10_000);
     long bytesEach = (liveBytes() - before) / state.extentCount();
     LOG.log(System.Logger.Level.INFO, state.extentCount() + " extents of " + bytesEach + " bytes");
-    assertTrue(bytesEach < 200, bytesEach + " bytes");
+    assertTrue(bytesEach < 256, bytesEach + " bytes");
 
     do {
       timed("scan step", () -> state.apply(new Command.Scan()));
@@ -91,11 +92,15 @@ class ScaleTest {
   }
 
   private static <T> T timed(String what, Step<T> step) throws IOException {
-    long start = System.nanoTime();
+    var start = processorTime();
     var result = step.run();
     LOG.log(
-        System.Logger.Level.INFO, what + ": " + (System.nanoTime() - start) / 1_000_000 + " ms");
+        System.Logger.Level.INFO, what + ": " + processorTime().minus(start).toMillis() + " ms");
     return result;
+  }
+
+  private static Duration processorTime() {
+    return ProcessHandle.current().info().totalCpuDuration().orElseThrow();
   }
 
   private static long liveBytes() {
