@@ -4,6 +4,7 @@ import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.metadata.Holder;
+import io.lumeo.cluster.metadata.Node;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
@@ -70,6 +71,17 @@ final class Drains {
     var extents = active.get();
     if (extents.isEmpty()) {
       return Futures.done();
+    }
+    for (var extent : extents) {
+      if (extent.phase() != Extent.Phase.CLOSED
+          && extent.current().stream()
+              .flatMap(node -> state.node(node).stream())
+              .noneMatch(Node::up)) {
+        return ClusterException.failure(
+            Code.BUSY,
+            "extent %d was being written, and its datanodes are down; start %s"
+                .formatted(extent.pid(), String.join(" or ", extent.current())));
+      }
     }
     // Long enough for a silent gateway to lose its lease, and for what it left to be recovered.
     if (term.hasPassed(

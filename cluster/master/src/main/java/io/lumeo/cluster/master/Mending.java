@@ -9,6 +9,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,12 +30,16 @@ final class Mending {
   private static final Logger LOG = System.getLogger(Mending.class.getName());
   private static final int MAX_RUNNING = 16;
 
+  /// Each try closes the extent for a moment, so those that fail are repeated ever more slowly.
+  private static final int MAX_PAUSES = 15;
+
   /// An extent with replicas in doubt.
   private static final class Case {
     final Set<String> suspects = new TreeSet<>();
     @Nullable Inspection inspection;
     @Nullable String waitsFor;
-    @Nullable Long failedNanos;
+    int failures;
+    long failedNanos;
     boolean running;
   }
 
@@ -43,6 +48,7 @@ final class Mending {
   private final Drains drains;
   private final Syncs syncs;
   private final Map<Long, Case> cases = new LinkedHashMap<>();
+  private final Map<String, Long> lossToldNanos = new HashMap<>();
   private int running;
   private long mendedReplicas;
 
@@ -91,8 +97,8 @@ final class Mending {
       if (running + due.size() >= MAX_RUNNING) {
         break;
       }
-      if (!it.running
-          && (it.failedNanos == null || term.hasPassed(term.timings().down(), it.failedNanos))) {
+      var pause = term.timings().replica().multipliedBy(Math.min(it.failures, MAX_PAUSES));
+      if (!it.running && (it.failures == 0 || term.hasPassed(pause, it.failedNanos))) {
         due.add(entry.getKey());
       }
     }
@@ -127,7 +133,8 @@ final class Mending {
     running--;
     it.running = false;
     it.waitsFor = failure;
-    it.failedNanos = failure == null ? null : term.nanos();
+    it.failures = failure == null ? 0 : it.failures + 1;
+    it.failedNanos = term.nanos();
     if (it.suspects.isEmpty()) {
       cases.remove(pid);
     }
@@ -158,7 +165,8 @@ final class Mending {
     if (!lost.isEmpty() && !found.sources().isEmpty()) {
       return Optional.of(() -> strike(found.extent(), lost.getFirst()));
     }
-    if (!damaged.isEmpty() && found.sources().size() > 1) {
+    // Even without another source: the damaged blocks may have been overwritten since.
+    if (!damaged.isEmpty()) {
       return Optional.of(() -> mend(found.extent(), damaged.getFirst(), found.sources()));
     }
     return Optional.empty();
@@ -170,18 +178,22 @@ final class Mending {
     }
     var nodes = String.join(", ", it.suspects);
     var why =
-        !found.nodes(Inspection.Verdict.DAMAGED).isEmpty()
-            ? "the replica on %s is damaged, and no other answers; bring one back, or restore from a copy"
-            : !found.nodes(Inspection.Verdict.LOST).isEmpty()
-                ? "the replica on %s is gone, and no other answers; bring back its disk or another replica"
-                : "datanode %s does not say whether its replica is sound";
+        !found.nodes(Inspection.Verdict.LOST).isEmpty()
+            ? "the replica on %s is gone, and no other answers; bring back its disk or another replica"
+            : "datanode %s does not say whether its replica is sound";
     return ClusterException.failure(Code.BUSY, why.formatted(nodes));
   }
 
   private CompletableFuture<Done> strike(Extent extent, String node) {
-    LOG.log(
-        Level.WARNING,
-        () -> "datanode %s has lost its replica of extent %d".formatted(node, extent.pid()));
+    var told = lossToldNanos.get(node);
+    if (told == null || term.hasPassed(Duration.ofMinutes(1), told)) {
+      lossToldNanos.put(node, term.nanos());
+      LOG.log(
+          Level.WARNING,
+          () ->
+              "datanode %s has lost replicas, the first of extent %d; they are copied again"
+                  .formatted(node, extent.pid()));
+    }
     return term.commit(new Command.DropReplica(extent.pid(), extent.version(), node, true));
   }
 
@@ -202,7 +214,11 @@ final class Mending {
           if (after.nodes(Inspection.Verdict.SOUND).isEmpty()) {
             return ClusterException.failure(
                 Code.DAMAGED,
-                "the replica on %s is still damaged after mending; check its disk".formatted(node));
+                "the replica on %s is damaged, and no other that answers has those blocks; bring one back, or restore from a copy"
+                    .formatted(node));
+          }
+          if (others.isEmpty()) {
+            return Futures.done();
           }
           mendedReplicas++;
           LOG.log(

@@ -6,6 +6,8 @@ import io.lumeo.cluster.metadata.Node;
 import io.lumeo.cluster.metadata.Target;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.NodeMode;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -24,6 +26,7 @@ import java.util.stream.Stream;
 /// Decides which replicas to copy and which to drop, the most endangered extents first. It keeps
 /// nothing that matters, since the state says which extents are not as wanted.
 final class RepairScheduler {
+  private static final Logger LOG = System.getLogger(RepairScheduler.class.getName());
   private static final int COPIES_PER_TARGET = 4;
   private static final int MAX_EXTENTS = 256;
   private static final int PAGE = 256;
@@ -33,6 +36,7 @@ final class RepairScheduler {
   private final ClusterState state;
   private final FailureDetector detector;
   private final Relocations relocations;
+  private final Relapses relapses;
   private final Map<Long, Setback> setbacks = new HashMap<>();
   private final List<String> waits = new ArrayList<>();
 
@@ -40,12 +44,14 @@ final class RepairScheduler {
   private final long[] cursors = new long[4];
 
   private boolean planning;
+  private boolean degraded;
 
   RepairScheduler(Term term, FailureDetector detector, Relocations relocations) {
     this.term = term;
     this.state = term.state();
     this.detector = detector;
     this.relocations = relocations;
+    this.relapses = new Relapses(term);
     term.every(term.timings().heartbeat(), this::plan);
   }
 
@@ -65,6 +71,7 @@ final class RepairScheduler {
 
   private void plan() {
     planning = false;
+    logChange();
     waits.clear();
     setbacks
         .values()
@@ -80,6 +87,18 @@ final class RepairScheduler {
       if (!advancing) {
         cursors[upReplicas] = page.size() < PAGE ? 0 : page.getLast().pid();
       }
+    }
+  }
+
+  private void logChange() {
+    int count = state.degradedExtents();
+    if (degraded != (count > 0)) {
+      degraded = count > 0;
+      LOG.log(
+          Level.INFO,
+          degraded
+              ? "repair begins; extents that lack a replica: " + count
+              : "repair is finished: every extent has its replicas");
     }
   }
 
@@ -125,7 +144,15 @@ final class RepairScheduler {
           "no current replica is up; start datanode " + String.join(" or ", extent.current()));
     }
     var setback = setbacks.get(pid);
-    var target = target(extent, setback == null ? Set.of() : setback.avoid());
+    var flapping = relapses.flapping(pid);
+    var avoid = new TreeSet<>(setback == null ? Set.of() : setback.avoid());
+    flapping.ifPresent(avoid::add);
+    var target = target(extent, avoid);
+    if (target instanceof Target.None && flapping.isPresent()) {
+      return Optional.of(
+          "datanode %s falls behind again and again; check its disks and its network to the gateways"
+              .formatted(flapping.get()));
+    }
     if (target instanceof Target.None && setback != null) {
       setbacks.put(pid, setback.forgiven());
       target = target(extent, Set.of());
@@ -136,7 +163,16 @@ final class RepairScheduler {
           Optional.of(QUEUED);
       case Target.Found(var node) -> {
         BooleanSupplier wanted = () -> state.extent(pid).filter(this::lacksReplica).isPresent();
-        run(pid, node, () -> relocations.copy(pid, node, purpose(extent, node), wanted));
+        run(
+            pid,
+            node,
+            () ->
+                relocations
+                    .copy(pid, node, purpose(extent, node), wanted)
+                    .thenApply(done -> {
+                      relapses.caughtUp(pid, node);
+                      return done;
+                    }));
         yield Optional.empty();
       }
     };
@@ -153,10 +189,7 @@ final class RepairScheduler {
         return new Target.Found(node);
       }
     }
-    var away =
-        behind.stream()
-            .filter(node -> mode(node) == NodeMode.MAINTENANCE && !avoid.contains(node))
-            .toList();
+    var away = behind.stream().filter(node -> mode(node) == NodeMode.MAINTENANCE).toList();
     if (keptReplicas(extent) + away.size() >= extent.replicas()) {
       return new Target.None(
           "datanode %s is away for maintenance; start it, or end its maintenance to have it replaced"

@@ -28,8 +28,10 @@ record Setback(long nanos, @Nullable String reason, Set<String> avoid) {
     if (code == Code.BUSY) {
       return new Setback(nanos, failure.getMessage(), avoid);
     }
+    // Silence is for the failure detector to tell.
     LOG.log(
-        Level.WARNING, () -> "error in copying to datanode " + node + ": " + failure.getMessage());
+        code == Code.UNREACHABLE ? Level.DEBUG : Level.WARNING,
+        () -> "error in copying to datanode " + node + ": " + failure.getMessage());
     var reason =
         switch (code) {
           case NO_SPACE -> "datanode %s is full; delete snapshots, or add a disk or a datanode";

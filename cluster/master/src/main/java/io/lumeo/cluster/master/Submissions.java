@@ -14,7 +14,7 @@ import io.lumeo.cluster.protocol.VolumeChange;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// Makes the changes to volumes that an operator asks for, after getting gateways out of their way.
@@ -34,21 +34,28 @@ final class Submissions {
   /// The change is first proposed as things are: one that is wrong, a repeat, or needs nothing of a
   /// gateway disturbs no writer.
   CompletableFuture<Done> submit(AdminRequest.Submit request) {
-    return attempt(request, term.nanos(), () -> commit(request));
+    return attempt(request, term.nanos());
   }
 
-  private CompletableFuture<Done> attempt(
-      AdminRequest.Submit request, long startNanos, Supplier<CompletableFuture<Done>> how) {
+  private CompletableFuture<Done> attempt(AdminRequest.Submit request, long startNanos) {
+    var once =
+        ifBusy(
+            commit(request),
+            _ -> recall(request.change(), startNanos).thenCompose(_ -> commitDrained(request)));
+    return ifBusy(
+        once,
+        busy ->
+            term.hasPassed(term.timings().down().multipliedBy(2), startNanos)
+                ? failedFuture(busy)
+                : term.sleep(term.timings().heartbeat().dividedBy(4))
+                    .thenCompose(_ -> attempt(request, startNanos)));
+  }
+
+  private static CompletableFuture<Done> ifBusy(
+      CompletableFuture<Done> future, Function<ClusterException, CompletableFuture<Done>> then) {
     return Futures.recover(
-        how.get(),
-        failure -> {
-          if (failure.code() != Code.BUSY
-              || term.hasPassed(term.timings().down().multipliedBy(2), startNanos)) {
-            return failedFuture(failure);
-          }
-          return recall(request.change(), startNanos)
-              .thenCompose(_ -> attempt(request, startNanos, () -> commitDrained(request)));
-        });
+        future,
+        failure -> failure.code() == Code.BUSY ? then.apply(failure) : failedFuture(failure));
   }
 
   private CompletableFuture<Done> commitDrained(AdminRequest.Submit request) {
