@@ -174,7 +174,7 @@ class DatanodeDecisionTest {
   }
 
   @SeededTest
-  void heldBlocksAddUpToWhatTheDiskHolds(Random random) {
+  void heldBlocksAddUpToWhatTheDiskHoldsAndADeletionFreesThoseNotShared(Random random) {
     var node = new DatanodeRig(random).node("a");
     var living = new ArrayList<Long>();
     for (long pid = 1; pid <= 20; pid++) {
@@ -186,7 +186,11 @@ class DatanodeDecisionTest {
           values);
       living.add(pid);
       if (random.nextInt(3) == 0) {
-        node.tell(new Delete(pid, List.of(living.remove(random.nextInt(living.size())))));
+        var doomed = node.report(living.remove(random.nextInt(living.size())));
+        long usedBytes = node.store().usedBytes();
+        node.tell(new Delete(pid, List.of(doomed.pid())));
+        assertThat(usedBytes - node.store().usedBytes())
+            .isEqualTo((long) (doomed.heldBlocks() - doomed.sharedBlocks()) * BLOCK);
       }
       if (random.nextInt(8) == 0) {
         node.crash();

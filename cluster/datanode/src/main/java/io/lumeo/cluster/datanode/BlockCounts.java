@@ -24,7 +24,7 @@ final class BlockCounts {
   /// An orphan is compared with so many of the oldest of its family, and as many of its nearest
   /// elders. Comparing all with all would take minutes for thousands of clones; what this misses is
   /// counted twice.
-  private static final int ELDERS = 32;
+  static final int ELDERS = 32;
 
   private final EventLoop loop;
   private final ReplicaTable table;

@@ -274,6 +274,9 @@ final class ReplicaTable {
 
   private void leaveFamily(LocalReplica replica) {
     recount(replica);
+    if (parent(replica) == null) {
+      elders(replica).values().stream().limit(BlockCounts.ELDERS).forEach(uncounted::add);
+    }
     recountHeirs(replica);
     var family = family(replica);
     family.remove(replica.pid);
