@@ -112,8 +112,8 @@ class StoreCrashTest {
     assertThat(holds(found, 1, 4096, 4096, 3)).isTrue();
   }
 
-  @Test
-  void aCopyHasWhatItsOriginGotInTheSameBatch() throws IOException {
+  @SeededTest(seeds = 8)
+  void aCopyHasWhatItsOriginGotInTheSameBatch(Random random) throws IOException {
     var disks = Disks.formatted(8, 16);
     var store = disks.open();
     store.create(1, 0, HEADER);
@@ -124,7 +124,7 @@ class StoreCrashTest {
     store.write(2, 4096, filled(4096, 3));
     store.flush();
 
-    assertThat(holds(disks.copy().open(), 2, 0, 4096, 2)).isTrue();
+    assertThat(holds(disks.crash(random).open(), 2, 0, 4096, 2)).isTrue();
   }
 
   @Test
@@ -132,8 +132,9 @@ class StoreCrashTest {
     var disks = Disks.formatted(8, 4);
     var store = disks.open();
     store.create(1, 0, HEADER);
+    store.write(1, 0, filled(BLOCK, 1));
     for (int i = 0; i < 40; i++) { // half of the log, so that a checkpoint is begun
-      store.write(1, 0, filled(BLOCK, 1));
+      store.write(1, BLOCK, filled(BLOCK, 1));
       store.flush();
     }
     store.create(2, 1, HEADER);
