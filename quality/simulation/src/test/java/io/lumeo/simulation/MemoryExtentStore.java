@@ -111,6 +111,11 @@ final class MemoryExtentStore implements ExtentStore {
     return found != null;
   }
 
+  /// Whether the disk works and has this extent.
+  synchronized boolean holds(long pid) {
+    return !failed && !isPowerCut() && extents.containsKey(pid);
+  }
+
   /// The blocks of an extent that cannot be read; none if it is not here.
   synchronized BitSet damagedBlocks(long pid) {
     var damaged = new BitSet();

@@ -69,7 +69,11 @@ final class WriteSession {
 
   private long applied;
   private long durable;
+
+  /// The last sequence that is being made durable, by a `Flush` or by its own write.
   private long flushAsked;
+
+  private long flushSent;
   private boolean flushDue;
   private boolean stopped;
   private long appliedAtLastBeat = -1;
@@ -204,7 +208,8 @@ final class WriteSession {
   private void flushIfDue() {
     if (flushDue && !stopped && !isReplaying()) {
       flushDue = false;
-      if (applied > durable && applied != flushAsked) {
+      if (applied > Math.max(durable, flushSent) && applied != flushAsked) {
+        flushSent = applied;
         flushAsked = Math.max(flushAsked, applied);
         links.forEach(link -> sendFlush(link, applied));
       }

@@ -1,0 +1,460 @@
+package io.lumeo.simulation;
+
+import static java.util.Objects.requireNonNull;
+
+import io.lumeo.cluster.datanode.Datanode;
+import io.lumeo.cluster.gateway.AttachedVolume;
+import io.lumeo.cluster.gateway.Gateway;
+import io.lumeo.cluster.master.Master;
+import io.lumeo.cluster.master.MasterStateMachine;
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.Extent;
+import io.lumeo.cluster.metadata.Node;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.MasterClient;
+import io.lumeo.cluster.protocol.Network;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.cluster.protocol.ReplicatedLog.Member;
+import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.Service;
+import io.lumeo.cluster.protocol.Timings;
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.testing.SimulatedClock;
+import io.lumeo.testing.SimulatedLog;
+import io.lumeo.testing.SimulatedLoop;
+import io.lumeo.testing.SimulatedNetwork;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+
+/// A whole cluster in one thread: the real masters, datanodes and gateways on a simulated clock,
+/// network, consensus and disks. Nothing happens between calls; those that wait move the clock.
+///
+/// Its processes are `master-1`, `datanode-1`, `gateway-1` and so on. Each has its name as its
+/// address, and those with the same number share a host.
+final class SimulatedCluster {
+  /// How long, in simulated time, a call waits before it fails the test.
+  static final Duration PATIENCE = Duration.ofMinutes(2);
+
+  static final String ADMIN = "admin";
+
+  /// Held here, because the logging system forgets the level of a logger that nobody holds.
+  @SuppressWarnings("UnusedVariable")
+  private static final java.util.logging.Logger LOGS = silenced("io.lumeo.cluster");
+
+  /// What a cluster begins with.
+  ///
+  /// @param disks of each datanode
+  record Shape(
+      Geometry geometry, int masters, int datanodes, int gateways, int disks, long diskBytes) {
+    /// 3 masters, 4 datanodes with one disk of 64 extents, 2 gateways; extents of 8 blocks of 16
+    /// bytes.
+    static final Shape SMALL = new Shape(new Geometry(16, 8), 3, 4, 2, 1, 64 * 128);
+
+    Shape withNodes(int newMasters, int newDatanodes, int newGateways) {
+      return new Shape(geometry, newMasters, newDatanodes, newGateways, disks, diskBytes);
+    }
+
+    Shape withDisks(int newDisks, long newDiskBytes) {
+      return new Shape(geometry, masters, datanodes, gateways, newDisks, newDiskBytes);
+    }
+  }
+
+  /// Stands between the network and every process: sees, delays, fails or changes requests.
+  interface Interceptor {
+    CompletableFuture<? extends Record> handle(
+        Peer from, String to, Request<?> request, Service service);
+  }
+
+  /// Hears of each command once, when the first master has applied it.
+  interface Observer {
+    void applied(byte[] command, Object outcome, ClusterState state);
+  }
+
+  final Shape shape;
+  final Timings timings = Timings.STANDARD;
+  final SimulatedClock clock = new SimulatedClock();
+  final SimulatedNetwork network;
+  final SimulatedLog log;
+
+  private final Random random;
+  private final SortedMap<String, SimulatedLoop> loops = new TreeMap<>();
+  private final Map<String, Service> services = new HashMap<>();
+  private final Map<String, MasterStateMachine> machines = new HashMap<>();
+  private final Map<String, List<Datanode.Disk>> disks = new HashMap<>();
+  private final MasterClient admin;
+  private ClusterState newest;
+  private long newestDecision;
+  private Interceptor interceptor = (from, _, request, service) -> service.handle(from, request);
+  private Observer observer = (_, _, _) -> {};
+  private int submitted;
+
+  /// Starts all processes, and waits until the masters know the datanodes.
+  SimulatedCluster(Random random, Shape shape) {
+    this.random = random;
+    this.shape = shape;
+    this.network = new SimulatedNetwork(clock, random);
+    var masters = numbered("master", shape.masters());
+    this.log =
+        new SimulatedLog(
+            clock, random, network, masters.stream().map(SimulatedCluster::member).toList());
+    this.newest = new ClusterState(shape.geometry());
+    var loop = new SimulatedLoop(clock, random);
+    this.admin =
+        new MasterClient(
+            loop, network.from(ADMIN, new Peer(Peer.Role.ADMIN, ADMIN), loop), masters);
+    masters.forEach(this::start);
+    numbered("datanode", shape.datanodes()).forEach(this::start);
+    numbered("gateway", shape.gateways()).forEach(this::start);
+    runUntil(
+        "the datanodes are registered",
+        () -> state().nodes().stream().filter(Node::up).count() == shape.datanodes());
+  }
+
+  static Member member(String name) {
+    return new Member(name, name, name);
+  }
+
+  static VolumeChange.Options thin(int replicas) {
+    return new VolumeChange.Options(replicas, 1, false, null, false);
+  }
+
+  static VolumeChange.Options thick(int replicas) {
+    return new VolumeChange.Options(replicas, 1, true, null, false);
+  }
+
+  // Processes
+
+  /// Starts a process that is new or was killed. A new master waits to be added.
+  void start(String name) {
+    var loop = new SimulatedLoop(clock, random);
+    var role = role(name);
+    var peers = network.from(name, new Peer(role, name), loop);
+    Service service =
+        switch (role) {
+          case MASTER -> startMaster(name, loop, peers);
+          case DATANODE -> startDatanode(name, loop, peers);
+          case GATEWAY -> startGateway(name, loop, peers);
+          case ADMIN, ANONYMOUS -> throw new IllegalArgumentException(name);
+        };
+    loops.put(name, loop);
+    services.put(name, service);
+    network.listen(name, loop, (from, request) -> interceptor.handle(from, name, request, service));
+  }
+
+  /// Cuts the power of a process: its disks lose or tear what was not flushed.
+  void kill(String name) {
+    loop(name).kill();
+    stores(name).forEach(store -> store.crash(random));
+  }
+
+  void restart(String name) {
+    kill(name);
+    start(name);
+  }
+
+  void pause(String name) {
+    loop(name).pause();
+  }
+
+  void resume(String name) {
+    loop(name).resume();
+  }
+
+  boolean isAlive(String name) {
+    return !loop(name).isDead();
+  }
+
+  /// Cuts both directions between each of these and each of those; `network.heal()` mends it.
+  void partition(List<String> these, List<String> those) {
+    for (var one : these) {
+      for (var other : those) {
+        if (!one.equals(other)) {
+          network.cut(one, other);
+          network.cut(other, one);
+        }
+      }
+    }
+  }
+
+  void isolate(String name) {
+    partition(List.of(name), names());
+  }
+
+  /// All processes that were ever started.
+  List<String> names() {
+    return List.copyOf(loops.keySet());
+  }
+
+  List<String> names(Peer.Role role) {
+    return loops.keySet().stream().filter(name -> role(name) == role).toList();
+  }
+
+  /// Waits for a leading master, and names it.
+  String leader() {
+    runUntil("a master leads", () -> log.leader() != null);
+    return requireNonNull(log.leader());
+  }
+
+  SimulatedLoop loop(String name) {
+    return requireNonNull(loops.get(name), name);
+  }
+
+  Master master(String name) {
+    return (Master) requireNonNull(services.get(name), name);
+  }
+
+  Datanode datanode(String name) {
+    return (Datanode) requireNonNull(services.get(name), name);
+  }
+
+  Gateway gateway(String name) {
+    return (Gateway) requireNonNull(services.get(name), name);
+  }
+
+  /// The disks of a datanode; none for other processes.
+  List<MemoryExtentStore> stores(String name) {
+    return disks.getOrDefault(name, List.of()).stream()
+        .map(disk -> (MemoryExtentStore) disk.store())
+        .toList();
+  }
+
+  /// Gives a datanode these disks from its next start on.
+  void setDisks(String name, List<Datanode.Disk> replacements) {
+    disks.put(name, List.copyOf(replacements));
+  }
+
+  /// Puts an empty disk in place of one, from the datanode's next start on.
+  void replaceDisk(String name, int index) {
+    var changed = new ArrayList<>(requireNonNull(disks.get(name)));
+    changed.set(index, emptyDisk(index));
+    setDisks(name, changed);
+  }
+
+  /// The state of the master that has applied the most. It must not be changed.
+  ClusterState state() {
+    return newest;
+  }
+
+  ClusterState state(String master) {
+    return requireNonNull(machines.get(master), master).state();
+  }
+
+  void intercept(Interceptor replacement) {
+    interceptor = replacement;
+  }
+
+  void observe(Observer replacement) {
+    observer = replacement;
+  }
+
+  // Time
+
+  void run(Duration time) {
+    clock.advance(time);
+  }
+
+  /// Moves the clock until `condition` holds, and fails if it does not within [#PATIENCE].
+  ///
+  /// @return how long it took, to within a sixteenth
+  Duration runUntil(String what, BooleanSupplier condition) {
+    long begin = clock.nanos();
+    if (!runUntil(condition, PATIENCE)) {
+      throw new AssertionError("waited %s in vain until %s".formatted(PATIENCE, what));
+    }
+    return Duration.ofNanos(clock.nanos() - begin);
+  }
+
+  /// Whether `condition` came to hold within `limit`.
+  boolean runUntil(BooleanSupplier condition, Duration limit) {
+    for (long passed = 0; !condition.getAsBoolean(); ) {
+      if (passed >= limit.toNanos()) {
+        return false;
+      }
+      long step = Math.max(500_000, passed / 16);
+      clock.advance(Duration.ofNanos(step));
+      passed += step;
+    }
+    return true;
+  }
+
+  /// Waits for a result.
+  <T> T await(CompletableFuture<T> result) throws ClusterException {
+    runUntil("a request is answered", result::isDone);
+    if (result.isCompletedExceptionally()) {
+      throw ClusterException.of(result.exceptionNow());
+    }
+    return result.resultNow();
+  }
+
+  // Administration
+
+  /// Sends a request to the leading master.
+  <R extends Record> CompletableFuture<R> send(Request<R> request) {
+    admin.update(masterAddresses());
+    return admin.call(request, Duration.ofSeconds(15), Duration.ofSeconds(30));
+  }
+
+  <R extends Record> R call(Request<R> request) throws ClusterException {
+    return await(send(request));
+  }
+
+  void submit(VolumeChange change) throws ClusterException {
+    call(new AdminRequest.Submit("change-" + ++submitted, change));
+  }
+
+  /// Creates a volume whose uuid is its name.
+  void create(String name, int extents, VolumeChange.Options options) throws ClusterException {
+    long sizeBytes = extents * shape.geometry().extentBytes();
+    submit(new VolumeChange.Create(name, name, sizeBytes, options, new TreeSet<>()));
+  }
+
+  void snapshot(String volume, String name) throws ClusterException {
+    var snapshot = new VolumeChange.SnapshotOf(volume, name, name, new TreeSet<>());
+    submit(new VolumeChange.Snapshot(List.of(snapshot)));
+  }
+
+  void clone(String source, String name) throws ClusterException {
+    submit(new VolumeChange.Clone(source, name, name, null, new TreeSet<>()));
+  }
+
+  /// The extent in a slot of a volume.
+  Extent extent(String volume, int slot) {
+    var uuid = state().volume(volume).orElseThrow().uuid();
+    return state().extent(state().slot(uuid, slot).orElseThrow().pid()).orElseThrow();
+  }
+
+  // I/O
+
+  AttachedVolume attach(String gateway, String volume) throws ClusterException {
+    return await(gateway(gateway).attachAsync(volume));
+  }
+
+  /// Fills a range with one value, and does not flush.
+  void write(AttachedVolume volume, long offset, int lengthBytes, int value)
+      throws ClusterException {
+    await(volume.write(offset, MemorySegment.ofArray(filled(lengthBytes, value)), false));
+  }
+
+  byte[] read(AttachedVolume volume, long offset, int lengthBytes) throws ClusterException {
+    return await(volume.read(offset, lengthBytes)).toArray(ValueLayout.JAVA_BYTE);
+  }
+
+  static byte[] filled(int lengthBytes, int value) {
+    var bytes = new byte[lengthBytes];
+    Arrays.fill(bytes, (byte) value);
+    return bytes;
+  }
+
+  static Peer.Role role(String name) {
+    return switch (name.charAt(0)) {
+      case 'm' -> Peer.Role.MASTER;
+      case 'd' -> Peer.Role.DATANODE;
+      case 'g' -> Peer.Role.GATEWAY;
+      default -> Peer.Role.ADMIN;
+    };
+  }
+
+  private Master startMaster(String name, SimulatedLoop loop, Network peers) {
+    var machine = new MasterStateMachine(shape.geometry());
+    machines.put(name, machine);
+    var replicated = log.start(member(name), loop, new Observed(machine));
+    var master =
+        new Master(loop, peers, replicated, machine, new Master.Settings("simulated", timings));
+    master.start();
+    return master;
+  }
+
+  private Datanode startDatanode(String name, SimulatedLoop loop, Network peers) {
+    var own =
+        disks.computeIfAbsent(
+            name, _ -> IntStream.range(0, shape.disks()).mapToObj(this::emptyDisk).toList());
+    var settings =
+        new Datanode.Settings(
+            name, name, host(name), "zone", masterAddresses(), shape.geometry(), timings);
+    var datanode = new Datanode(loop, peers, settings, own);
+    datanode.start();
+    return datanode;
+  }
+
+  private Gateway startGateway(String name, SimulatedLoop loop, Network peers) {
+    var uri = "nbd://" + name + "/{name}";
+    var settings =
+        new Gateway.Settings(
+            name, name, host(name), uri, masterAddresses(), shape.geometry(), timings);
+    var gateway = new Gateway(loop, peers, settings);
+    gateway.start();
+    return gateway;
+  }
+
+  private Datanode.Disk emptyDisk(int index) {
+    var store = new MemoryExtentStore(shape.geometry(), shape.diskBytes());
+    return new Datanode.Disk("disk-" + (index + 1), false, store);
+  }
+
+  private List<String> masterAddresses() {
+    return log.members().stream().map(Member::address).toList();
+  }
+
+  private static String host(String name) {
+    return "host" + name.substring(name.indexOf('-'));
+  }
+
+  private static List<String> numbered(String role, int count) {
+    return IntStream.rangeClosed(1, count).mapToObj(number -> role + "-" + number).toList();
+  }
+
+  private static java.util.logging.Logger silenced(String name) {
+    var logger = java.util.logging.Logger.getLogger(name);
+    logger.setLevel(java.util.logging.Level.OFF);
+    return logger;
+  }
+
+  /// A master's state machine that tells when it is the first to apply a command.
+  private final class Observed implements ReplicatedLog.StateMachine {
+    private final MasterStateMachine machine;
+
+    Observed(MasterStateMachine machine) {
+      this.machine = machine;
+    }
+
+    @Override
+    public Object apply(byte[] command) {
+      var outcome = machine.apply(command);
+      if (machine.state().lastDecision() > newestDecision) {
+        newest = machine.state();
+        newestDecision = newest.lastDecision();
+        observer.applied(command, outcome, newest);
+      }
+      return outcome;
+    }
+
+    @Override
+    public void save(OutputStream snapshot) throws IOException {
+      machine.save(snapshot);
+    }
+
+    @Override
+    public void load(InputStream snapshot) throws IOException {
+      machine.load(snapshot);
+    }
+  }
+}
