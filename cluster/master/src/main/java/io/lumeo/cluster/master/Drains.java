@@ -79,8 +79,8 @@ final class Drains {
               .noneMatch(Node::up)) {
         return ClusterException.failure(
             Code.BUSY,
-            "extent %d was being written, and its datanodes are down; start %s"
-                .formatted(extent.pid(), String.join(" or ", extent.current())));
+            "an extent was being written, and its datanodes are down; start %s"
+                .formatted(String.join(" or ", extent.current())));
       }
     }
     // Long enough for a silent gateway to lose its lease, and for what it left to be recovered.

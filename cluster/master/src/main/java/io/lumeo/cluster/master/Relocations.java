@@ -1,5 +1,7 @@
 package io.lumeo.cluster.master;
 
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
@@ -67,7 +69,19 @@ final class Relocations {
         new ClusterStatus.Copy(pid, target, purpose, 0, term.state().geometry().extentBytes());
     var copy = new ReplicaCopy(term, detector, drains, syncs, what, wanted);
     copies.put(pid, copy);
-    return Futures.andFinally(copy.run(), () -> copies.remove(pid));
+    return Futures.recover(
+        Futures.andFinally(copy.run(), () -> copies.remove(pid)),
+        failure -> withdraw(pid, target, failure).thenCompose(_ -> failedFuture(failure)));
+  }
+
+  /// Half a replica on a full datanode would only keep space from its writers.
+  private CompletableFuture<Done> withdraw(long pid, String target, ClusterException failure) {
+    boolean half =
+        term.state()
+            .extent(pid)
+            .filter(it -> it.located().contains(target) && !it.current().contains(target))
+            .isPresent();
+    return half && failure.code() == Code.NO_SPACE ? drop(pid, target) : Futures.done();
   }
 
   /// A current replica goes only when enough others have just said that they are sound.

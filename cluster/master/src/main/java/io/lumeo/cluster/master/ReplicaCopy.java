@@ -108,8 +108,17 @@ final class ReplicaCopy {
     }
     earlierBytes += roundBytes;
     roundBytes = 0;
-    return syncs
-        .copy(extent, target, decision, mode, sources, () -> limited, this::note)
+    var copied = syncs.copy(extent, target, decision, mode, sources, () -> limited, this::note);
+    // In the same words for all extents, so that the status can count them.
+    return Futures.recover(
+            copied,
+            failure ->
+                failure.code() == Code.BUSY
+                    ? ClusterException.failure(
+                        Code.BUSY,
+                        "datanode %s cannot read from the other replicas; check the network between the datanodes"
+                            .formatted(target))
+                    : CompletableFuture.failedFuture(failure))
         .thenCompose(last -> last.done() ? completedFuture(last.copiedBytes()) : obsolete());
   }
 
