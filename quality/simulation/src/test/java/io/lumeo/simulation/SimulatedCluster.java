@@ -90,7 +90,7 @@ final class SimulatedCluster {
   }
 
   final Shape shape;
-  final Timings timings = Timings.STANDARD;
+  final Timings timings;
   final SimulatedClock clock = new SimulatedClock();
   final SimulatedNetwork network;
   final SimulatedLog log;
@@ -109,6 +109,11 @@ final class SimulatedCluster {
 
   /// Starts all processes, and waits until the masters know the datanodes.
   SimulatedCluster(Random random, Shape shape) {
+    this(random, shape, Timings.STANDARD);
+  }
+
+  SimulatedCluster(Random random, Shape shape, Timings timings) {
+    this.timings = timings;
     this.random = random;
     this.shape = shape;
     this.network = new SimulatedNetwork(clock, random);

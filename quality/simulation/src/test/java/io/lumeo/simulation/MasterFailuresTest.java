@@ -1,0 +1,122 @@
+package io.lumeo.simulation;
+
+import static io.lumeo.simulation.Scenario.assertRefused;
+import static io.lumeo.simulation.Scenario.seconds;
+import static io.lumeo.simulation.SimulatedCluster.thin;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.VolumeInfo;
+import io.lumeo.testing.SeededTest;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+
+/// What happens when masters die or are cut off, and how soon. Times are simulated.
+class MasterFailuresTest {
+  @SeededTest(seeds = 5, nightly = 100)
+  void whenTheLeaderDiesAWriteThatNeedsADecisionGoesOnWithinTwoSeconds(Random random)
+      throws IOException {
+    var it = new Scenario(random);
+    it.cluster.snapshot(Scenario.VOLUME, "before");
+
+    it.cluster.kill(it.cluster.leader());
+    var write = it.startWrite(0, 2);
+
+    assertThat(it.cluster.runUntil("it is written", write::isDone)).isLessThan(seconds(2));
+    assertThat(write).isCompleted();
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void aMasterComesBackAsAFollower(Random random) throws IOException {
+    var it = new Scenario(random);
+    var old = it.cluster.leader();
+    it.cluster.kill(old);
+    it.cluster.create("meanwhile", 1, thin(3));
+
+    it.cluster.start(old);
+    it.cluster.run(seconds(3));
+
+    var status = it.ask(old, new AdminRequest.Status(true));
+    assertThat(status.masters().leader()).isEqualTo(it.cluster.leader()).isNotEqualTo(old);
+    assertThat(it.cluster.state(old).volume("meanwhile")).isPresent();
+    assertThat(it.cluster.names(Peer.Role.MASTER))
+        .filteredOn(name -> it.cluster.master(name).metrics().leader())
+        .containsExactly(it.cluster.leader());
+    assertThat(it.cluster.master(old).metrics().metadataCount()).isEqualTo(2 + 5);
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void withoutAMajorityMetadataIsMarkedAndNothingIsDecidedButVolumesGoOn(Random random)
+      throws IOException {
+    var it = new Scenario(random);
+    var left = it.cluster.leader();
+    var dead = it.followers();
+    dead.forEach(it.cluster::kill);
+    long decision = it.cluster.state().lastDecision();
+
+    var listed = it.ask(left, new AdminRequest.ListVolumes(null, 10, true));
+    assertThat(listed.stale()).isTrue();
+    assertThat(listed.volumes()).extracting(VolumeInfo::name).containsExactly(Scenario.VOLUME);
+    assertRefused(
+        () -> it.ask(left, new AdminRequest.ListVolumes(null, 10, false)),
+        Code.NOT_LEADER,
+        "master");
+    assertThat(it.ask(left, new AdminRequest.Status(true)).attention().getFirst())
+        .startsWith("no majority");
+    it.fill(2);
+    it.cluster.run(seconds(20));
+    it.assertFilled(it.volume, 2);
+    assertThat(it.cluster.state().lastDecision()).isEqualTo(decision);
+
+    dead.forEach(it.cluster::start);
+    long back = it.cluster.clock.nanos();
+    it.cluster.snapshot(Scenario.VOLUME, "after");
+    it.fill(3);
+
+    assertThat(Duration.ofNanos(it.cluster.clock.nanos() - back)).isLessThan(seconds(10));
+    assertThat(it.status().stale()).isFalse();
+    assertThat(it.status().datanodes()).allMatch(ClusterStatus.Datanode::up);
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void inAPartitionTheLargerSideServesAndTheSmallerFollowsAfterwards(Random random)
+      throws IOException {
+    var it = new Scenario(random);
+    var alone = it.cluster.leader();
+    it.cluster.partition(List.of(alone), it.followers());
+
+    it.cluster.create("meanwhile", 1, thin(3));
+    it.cluster.snapshot(Scenario.VOLUME, "snapshot");
+    it.fill(2);
+
+    var listed = it.ask(alone, new AdminRequest.ListVolumes(null, 10, true));
+    assertThat(listed.stale()).isTrue();
+    assertThat(listed.volumes()).hasSize(1);
+
+    it.cluster.network.heal();
+    it.cluster.run(seconds(3));
+    assertThat(it.ask(alone, new AdminRequest.ListVolumes(null, 10, true)).volumes()).hasSize(3);
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void aNewLeaderFinishesTheRepairThatTheOldOneBegan(Random random) throws IOException {
+    var it = new Scenario(random);
+    it.detach();
+    it.cluster.call(new AdminRequest.LimitRepair(2L * it.blockBytes));
+    var node = it.holder();
+    it.cluster.kill(node);
+    it.awaitDown(node);
+    it.cluster.run(seconds(2));
+    assertThat(it.status().healing().copies()).isNotEmpty();
+
+    it.cluster.kill(it.cluster.leader());
+    it.awaitWhole();
+
+    it.assertFilled(it.cluster.attach("gateway-2", Scenario.VOLUME), 1);
+  }
+}

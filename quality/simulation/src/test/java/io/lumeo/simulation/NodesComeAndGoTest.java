@@ -1,0 +1,222 @@
+package io.lumeo.simulation;
+
+import static io.lumeo.simulation.Scenario.assertRefused;
+import static io.lumeo.simulation.Scenario.seconds;
+import static io.lumeo.simulation.SimulatedCluster.thick;
+import static io.lumeo.simulation.SimulatedCluster.thin;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.metadata.Extent;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.ReplicatedLog;
+import io.lumeo.simulation.SimulatedCluster.Shape;
+import io.lumeo.testing.SeededTest;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Random;
+
+/// What operators do to a running cluster: maintenance, new nodes, rebalance, decommission,
+/// removal.
+class NodesComeAndGoTest {
+  @SeededTest(seeds = 3, nightly = 100)
+  void aDatanodeInMaintenanceIsNotReplacedAndCatchesUpByWhatHasChanged(Random random)
+      throws IOException {
+    var it = new Scenario(random);
+    var node = it.holder();
+    var located = it.allExtents().stream().map(Extent::located).toList();
+    it.cluster.call(new AdminRequest.SetMode(node, NodeMode.MAINTENANCE));
+    assertThat(it.status(node).safeToStop()).isTrue();
+
+    it.cluster.kill(node);
+    it.assertFilled(it.volume, 1);
+    it.cluster.await(it.startWrite(0, 2));
+    it.cluster.run(seconds(30));
+
+    assertThat(it.allExtents().stream().map(Extent::located)).isEqualTo(located);
+    assertThat(it.status().healing().waiting())
+        .anyMatch(wait -> wait.reason().contains(node + " is away for maintenance"));
+
+    it.cluster.start(node);
+    it.cluster.runUntil("it is listed as up", () -> it.isUp(node));
+    it.cluster.call(new AdminRequest.SetMode(node, NodeMode.IN_SERVICE));
+    it.awaitWhole();
+
+    assertThat(it.extent(0).current()).contains(node);
+    assertThat(it.cluster.datanode(node).counters().syncedBytes()).isEqualTo(it.blockBytes);
+    it.cluster.run(seconds(1));
+    assertThat(it.status().attention()).isEmpty();
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void theOnlyHolderOfAnExtentIsNotSafeToStopAndCannotBeRemoved(Random random) throws IOException {
+    var it = new Scenario(random, Shape.SMALL, 1, thin(1));
+    var node = it.holder();
+    assertThat(it.status(node).safeToStop()).isFalse();
+
+    it.cluster.kill(node);
+
+    assertRefused(
+        () -> it.cluster.call(new AdminRequest.RemoveNode(node)),
+        Code.REFUSED,
+        "only current replica");
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void aRebalanceFillsANewDatanodeUntilAllAreEven(Random random) throws IOException {
+    var it = new Scenario(random, Shape.SMALL.withNodes(3, 3, 1), 24, thin(2));
+    join(it, "datanode-4");
+    it.cluster.run(seconds(10));
+    assertThat(it.status("datanode-4").extents()).as("nothing moves unasked").isZero();
+
+    it.cluster.call(new AdminRequest.Rebalance(true));
+    it.cluster.runUntil("the rebalance ends", () -> !it.cluster.state().rebalancing());
+
+    var used = it.status().datanodes().stream().map(node -> node.space().usedBytes()).toList();
+    assertThat(Collections.max(used) - Collections.min(used))
+        .isLessThanOrEqualTo(Shape.SMALL.diskBytes() / 20);
+    assertThat(used.stream().mapToLong(Long::longValue).sum()).isEqualTo(2L * 24 * it.extentBytes);
+    it.assertFilled(it.volume, 1);
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void aRebalanceShowsItsProgressAndCanBeStopped(Random random) throws IOException {
+    var it = new Scenario(random, Shape.SMALL.withNodes(3, 3, 1), 24, thin(2));
+    it.detach();
+    join(it, "datanode-4");
+    it.cluster.call(new AdminRequest.LimitRepair(it.blockBytes));
+    it.cluster.call(new AdminRequest.Rebalance(true));
+    it.cluster.run(seconds(4));
+    assertThat(it.status().healing().copies())
+        .singleElement()
+        .matches(copy ->
+            copy.purpose().equals("rebalance")
+                && copy.copiedBytes() > 0
+                && copy.remainingBytes() > 0);
+
+    it.cluster.call(new AdminRequest.Rebalance(false));
+    it.cluster.run(seconds(10));
+
+    assertThat(it.status().healing().copies()).isEmpty();
+    assertThat(it.status("datanode-4").extents()).isZero();
+    assertThat(it.store("datanode-4").usedBytes()).isZero();
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void aRebalanceKeepsWhatSnapshotsShare(Random random) throws IOException {
+    var it = new Scenario(random, Shape.SMALL.withNodes(3, 2, 1), 12, thin(2));
+    it.cluster.snapshot(Scenario.VOLUME, "before");
+    for (int slot = 0; slot < it.extents; slot++) {
+      it.cluster.await(it.startWrite(slot, 2));
+    }
+    it.cluster.call(new AdminRequest.Scan());
+    long used = it.status().space().usedBytes();
+    join(it, "datanode-3");
+
+    it.cluster.call(new AdminRequest.Rebalance(true));
+    it.cluster.runUntil("the rebalance ends", () -> !it.cluster.state().rebalancing());
+
+    assertThat(it.status("datanode-3").extents()).isPositive();
+    assertThat(it.status().space().usedBytes()).isEqualTo(used);
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void aDecommissionSaysWhatHoldsItAndEndsWhenThatIsMended(Random random) throws IOException {
+    var it = new Scenario(random, Shape.SMALL.withNodes(3, 3, 1), 4, thick(3));
+    it.cluster.create("unwritten", 2, thick(3));
+    it.cluster.call(new AdminRequest.SetMode("datanode-1", NodeMode.DECOMMISSIONING));
+    it.cluster.run(seconds(10));
+
+    assertThat(it.status("datanode-1").remainingExtents()).isEqualTo(6);
+    assertThat(it.status().healing().waiting())
+        .singleElement()
+        .matches(wait -> wait.reason().contains("add a datanode"));
+
+    join(it, "datanode-4");
+    it.fill(2);
+    it.cluster.runUntil(
+        "it is empty", () -> it.cluster.state().extentsOn("datanode-1", 0, 1).isEmpty());
+    assertThat(it.status().attention())
+        .contains("datanode datanode-1 is decommissioned; stop it and remove it");
+    assertRefused(
+        () -> it.cluster.call(new AdminRequest.RemoveNode("datanode-1")),
+        Code.REFUSED,
+        "still runs");
+
+    it.cluster.kill("datanode-1");
+    it.cluster.call(new AdminRequest.RemoveNode("datanode-1"));
+
+    assertThat(it.status().datanodes()).hasSize(3);
+    assertThat(it.status().healing().degraded()).isZero();
+    it.assertFilled(it.volume, 2);
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void allMastersAreReplacedWhileAVolumeIsWritten(Random random) throws IOException {
+    var it = new Scenario(random);
+
+    for (int old = 1; old <= 3; old++) {
+      var added = "master-" + (old + 3);
+      it.cluster.start(added);
+      it.cluster.call(new AdminRequest.AddMaster(SimulatedCluster.member(added)));
+      it.cluster.run(seconds(2));
+      it.cluster.call(new AdminRequest.RemoveMaster("master-" + old));
+      it.cluster.kill("master-" + old);
+      it.cluster.snapshot(Scenario.VOLUME, "snapshot-" + old);
+      it.fill(old + 1);
+    }
+
+    assertThat(it.status().masters().members())
+        .extracting(ReplicatedLog.Member::node)
+        .containsExactly("master-4", "master-5", "master-6");
+    it.assertFilled(it.volume, 4);
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
+  void noSecondMasterIsTakenOutWhileOneIsAway(Random random) throws IOException {
+    var it = new Scenario(random);
+    var away = it.followers().getFirst();
+    var other = it.followers().getLast();
+    it.cluster.kill(away);
+
+    assertRefused(
+        () -> it.cluster.call(new AdminRequest.RemoveMaster(other)),
+        Code.REFUSED,
+        away + " is away");
+    assertThat(it.status().attention())
+        .singleElement()
+        .asString()
+        .startsWith("master " + away + " does not answer");
+
+    it.cluster.call(new AdminRequest.RemoveMaster(away));
+    it.cluster.call(new AdminRequest.RemoveMaster(other));
+    var last = it.cluster.leader();
+    assertRefused(
+        () -> it.cluster.call(new AdminRequest.RemoveMaster(last)), Code.REFUSED, "only master");
+  }
+
+  @SeededTest(seeds = 1)
+  void aTokenLetsOneNodeJoinOnce(Random random) throws IOException {
+    var cluster = new SimulatedCluster(random, Shape.SMALL);
+    cluster.call(new AdminRequest.AddToken("secret", Peer.Role.DATANODE, Duration.ofHours(1)));
+    var leader = cluster.master(cluster.leader());
+    var first = new Peer(Peer.Role.DATANODE, "first");
+
+    cluster.await(leader.spendToken("secret", first, "key"));
+    cluster.await(leader.spendToken("secret", first, "key"));
+
+    var second = new Peer(Peer.Role.DATANODE, "second");
+    assertRefused(
+        () -> cluster.await(leader.spendToken("secret", second, "key")),
+        Code.DENIED,
+        "used already");
+  }
+
+  private static void join(Scenario it, String datanode) {
+    it.cluster.start(datanode);
+    it.cluster.runUntil(datanode + " is listed", () -> it.isUp(datanode));
+  }
+}
