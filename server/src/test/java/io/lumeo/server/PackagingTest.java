@@ -38,6 +38,24 @@ class PackagingTest {
     assertThat(said.lines().filter(line -> line.contains(name))).isEmpty();
   }
 
+  /// The drop-in that they share is found by the beginning of their names.
+  @ParameterizedTest
+  @ValueSource(strings = {"master", "datanode", "gateway", "master@", "datanode@", "gateway@"})
+  void theUnitsOfAClusterAreUnderstoodAndConfined(String role) throws IOException, InterruptedException {
+    var name = "lumeofs-%s.service".formatted(role);
+    var shared = Path.of("lumeofs-.service.d", "node.conf");
+    Files.createDirectory(folder.resolve(shared).getParent());
+    Files.copy(UNITS.resolve(shared), folder.resolve(shared));
+    var bin = UNITS.resolve("../../bin").toRealPath().toString();
+    var text = Files.readString(UNITS.resolve(name)).replace("/usr/lib/lumeo/bin", bin);
+    var unit = Files.writeString(folder.resolve(name.replace("@", "@one")), text);
+
+    var verified = Tool.named("systemd-analyze").run("verify", "--man=no", unit).expectSuccess();
+
+    assertThat(verified.stderr()).doesNotContain("lumeofs-");
+    checkExposure(unit, 16);
+  }
+
   /// What is left is what LVM and its file systems need, as the unit says: 5.8 of 10 is the most.
   @Test
   void whatTheAgentCanDoWithoutIsTakenFromIt() throws IOException, InterruptedException {

@@ -77,6 +77,19 @@ record Document(Path file, List<Step> steps) {
     return new Document(file, List.copyOf(steps));
   }
 
+  /// Only the steps under this heading of the second level, or only the others.
+  Document section(String heading, boolean inside) throws IOException {
+    var lines = Files.readAllLines(file);
+    int begin = lines.indexOf("## " + heading);
+    int end =
+        IntStream.range(begin + 1, lines.size())
+            .filter(index -> lines.get(index).startsWith("## "))
+            .findFirst()
+            .orElse(lines.size());
+    return new Document(
+        file, steps.stream().filter(step -> inside == (begin < step.line() && step.line() < end)).toList());
+  }
+
   /// The page as one script for bash, each step announced by a line `@@ ` and its number.
   String script() {
     var script = new StringBuilder();
@@ -91,8 +104,8 @@ record Document(Path file, List<Step> steps) {
   /// after a dry run that has found something to do, and notices when what is shown to fail does
   /// not.
   private static String forScript(String line) {
-    if (line.startsWith("lumeo up ") && line.endsWith(" &")) {
-      return line + "\nready " + line.split(" ", -1)[2] + "\n";
+    if (line.matches("lumeo (cluster )?up .* &")) {
+      return line.replaceFirst("^.*? up (\\S+).*", "rm -f up.log\n$0\nready $1\n");
     }
     if (line.startsWith("! ")) {
       return "if " + line.substring(2) + "; then exit 99; fi\n";

@@ -100,7 +100,7 @@ class PackagesIT {
 
   private static String classPath(Path home) throws IOException {
     var jars = new TreeSet<String>();
-    try (var files = Files.newDirectoryStream(home.resolve("lib"))) {
+    try (var files = Files.newDirectoryStream(home.resolve("lib"), "*.jar")) {
       files.forEach(file -> jars.add(file.toString()));
     }
     return String.join(":", jars);

@@ -42,7 +42,7 @@ record PageRunner(Path scratch) {
       }
       tidy() {
         losetup --list --noheadings --output NAME,BACK-FILE | while read -r device file; do
-          # A file that nbdfuse shows is there for none but the page that has mounted it.
+          # A file that a FUSE program shows is there for none but the page that has mounted it.
           case $file in
             "$PWD"/* | /tmp/lumeo-volume-*)
               ! [ -e "$file" ] || { umount "$device" || true; losetup --detach "$device"; } ;;
@@ -98,7 +98,7 @@ record PageRunner(Path scratch) {
     var builder = new ProcessBuilder(line).directory(folder.toFile()).redirectError(errors);
     builder
         .environment()
-        .put("PATH", launcher(folder) + ":" + System.getenv("PATH") + ":/usr/sbin:/sbin");
+        .put("PATH", launcher(folder) + ":" + ROOT.resolve("bin") + ":" + System.getenv("PATH") + ":/usr/sbin:/sbin");
     builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
     var process = builder.start();
     process.getOutputStream().close();
@@ -118,7 +118,7 @@ record PageRunner(Path scratch) {
         lumeo,
         """
         #!/usr/bin/env bash
-        if [ "$1" = up ]; then
+        if [ "$1" = up ] || [ "$1 $2" = "cluster up" ]; then
           export %2$s="%3$s"
           exec %1$s "$@" >up.log
         fi

@@ -1,0 +1,105 @@
+package io.lumeo.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The nodes of a cluster as operators meet them: by names, signals, logs and metrics.
+@Tag("node")
+@Tag("bin")
+class ClusterProcessesIT {
+  private static final String READY = "Ctrl-C stops all of them.";
+
+  @TempDir Path folder;
+
+  @Test
+  void nodesHaveNamesRotateTheirLogsAreReadByPrometheusAndStopCleanly() throws IOException {
+    var shape = new LocalCluster.Shape(1, 1, 1, LocalCluster.randomLoopback());
+    var layout = LocalCluster.create(new ClusterFolder(folder), shape);
+    var file = folder.resolve("configs/datanode-1.json");
+    Files.writeString(file, Files.readString(file).replaceFirst("\\{", "{\"log_dir\": \"..\","));
+    var log = folder.resolve("datanode-1.log");
+    var names = Map.of("master-1", "cluster-master", "datanode-1", "datanode", "gateway-1", "cluster-gateway");
+
+    try (var cluster = ProcessCluster.start(layout, _ -> List.of())) {
+      for (var node : layout.nodes()) {
+        var process = cluster.process(node.id());
+        process.await(() -> process.output().contains("has started"));
+        var proc = Path.of("/proc/" + process.pid());
+        assertThat(proc.resolve("comm")).hasContent(names.get(node.id()));
+        assertThat(Files.readString(proc.resolve("cmdline"))).startsWith(names.get(node.id()));
+        var metrics = Tool.named("curl").run("-fsS", "http://%s/metrics".formatted(node.endpoint())).expectSuccess();
+        var page = Files.writeString(folder.resolve("metrics"), metrics.stdout());
+        // Operators know some names that its linter dislikes.
+        assertThat(Tool.named("sh").run("-c", "promtool check metrics <\"$0\" 2>&1", page).stdout().lines())
+            .allMatch(line -> line.matches("lumeofs_\\w+_(ms|count) .*"));
+      }
+
+      var rotated = Files.move(log, folder.resolve("datanode-1.log.1"));
+      cluster.signal("datanode-1", "USR1");
+      await().atMost(Timeouts.HANG).until(() -> Files.exists(log));
+      for (var node : layout.nodes().reversed()) {
+        assertThat(cluster.stop(node.id())).as(node.id()).isZero();
+        assertThat(node.dataFolder().resolve("pid")).doesNotExist();
+      }
+
+      assertThat(Files.readString(rotated)).containsPattern("(?m)^\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d:\\d\\d\\S* info .*has started");
+      assertThat(Files.readString(log)).endsWith("stopped\n");
+    }
+  }
+
+  @Test
+  void upRestartsWhatIsKilledLeavesNoChildBehindAndGoesOn() throws IOException {
+    var address = LocalCluster.randomLoopback();
+    List<ProcessHandle> children;
+    try (var up = up("--address", address, "--restart-after", "1s")) {
+      WholeCommand.run("volume", "rename", "vol0", "kept", "--dir", folder).expectSuccess();
+      assertThat(LumeoUp.brief().run("cluster", "up", folder).stderr()).contains("is in use");
+
+      ProcessHandle.of(pid("gateway-1")).orElseThrow().destroyForcibly();
+      up.await(() -> up.output().contains("gateway-1 is started again"));
+
+      assertThat(up.output()).contains("gateway-1 was killed by signal 9", "nbd.sock leads to gateway-2 now");
+      children = children(up);
+      up.kill();
+    }
+    await().atMost(Timeouts.HANG).until(() -> children.stream().noneMatch(ClusterProcessesIT::runs));
+
+    try (var up = up()) {
+      assertThat(up.output()).contains("Started the cluster", "nbd+unix:///kept?");
+      var again = children(up);
+
+      ProcessHandle.of(up.pid()).orElseThrow().destroy();
+
+      assertThat(up.awaitEnd()).as(up.output()).isZero();
+      assertThat(again).noneMatch(ClusterProcessesIT::runs);
+      assertThat(up.output()).endsWith("stopped\n");
+    }
+  }
+
+  private Tool.Background up(String... options) {
+    var words = new ArrayList<Object>(List.of("cluster", "up", folder, "--rest", "0"));
+    words.addAll(List.of(options));
+    var up = LumeoUp.brief().within(Timeouts.LONG_JOB).start(words.toArray());
+    return up.await(() -> up.output().contains(READY));
+  }
+
+  private long pid(String node) throws IOException {
+    return Long.parseLong(Files.readString(folder.resolve(node).resolve("pid")).strip());
+  }
+
+  private static List<ProcessHandle> children(Tool.Background up) {
+    var children = ProcessHandle.of(up.pid()).orElseThrow().children().toList();
+    assertThat(children).hasSizeGreaterThanOrEqualTo(9);
+    return children;
+  }
+
+  /// An orphan that has ended stays a zombie where nobody collects it.
+  private static boolean runs(ProcessHandle process) {
+    return process.isAlive() && process.info().command().isPresent();
+  }
+}

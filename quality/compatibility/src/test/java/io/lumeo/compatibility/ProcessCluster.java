@@ -1,0 +1,135 @@
+package io.lumeo.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+
+/// A cluster whose nodes are real processes that the test starts, stops, kills and pauses; nothing
+/// restarts them. They are called `master-1`, `datanode-1`, `gateway-1` and so on. Closing kills
+/// them all. Thread-safe.
+final class ProcessCluster implements AutoCloseable {
+  private final LocalCluster layout;
+  private final Function<String, List<String>> prefix;
+  private final Map<String, Tool.Background> running = new ConcurrentHashMap<>();
+  private final AdminClient admin;
+
+  private ProcessCluster(LocalCluster layout, Function<String, List<String>> prefix) throws IOException {
+    this.layout = layout;
+    this.prefix = prefix;
+    admin = AdminClient.open(layout.folder().credentials());
+  }
+
+  /// Makes one on a loopback address of its own, and returns when it is ready.
+  static ProcessCluster start(Path folder, int masters, int datanodes, int gateways) throws IOException {
+    var shape = new LocalCluster.Shape(masters, datanodes, gateways, LocalCluster.randomLoopback());
+    return start(LocalCluster.create(new ClusterFolder(folder), shape), _ -> List.of());
+  }
+
+  /// Starts one that was made, and perhaps edited, before.
+  ///
+  /// @param prefix the words before a node's command, by its name: `ip netns exec …`
+  static ProcessCluster start(LocalCluster layout, Function<String, List<String>> prefix) throws IOException {
+    var cluster = new ProcessCluster(layout, prefix);
+    try {
+      layout.nodes().forEach(node -> cluster.start(node.id()));
+      cluster.awaitReady();
+      return cluster;
+    } catch (IOException | RuntimeException | AssertionError e) {
+      cluster.close();
+      throw e;
+    }
+  }
+
+  LocalCluster layout() {
+    return layout;
+  }
+
+  /// Starts a node that does not run, and does not wait for it.
+  void start(String node) {
+    var command = new ArrayList<>(prefix.apply(node));
+    command.add(Launcher.path());
+    var process =
+        Tool.of(command)
+            .with("JAVA_HOME", System.getProperty("java.home"))
+            .with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED)
+            .start(layout.arguments(layout.node(node)).toArray());
+    assertThat(running.put(node, process)).as("the earlier process of " + node).isNull();
+  }
+
+  /// Waits until the leader counts every node as up; fails with their logs if one ends.
+  void awaitReady() throws IOException {
+    try {
+      layout.awaitReady(Timeouts.HANG, () -> running.values().stream().allMatch(ProcessCluster::isAlive));
+    } catch (StorageException.Failed e) {
+      throw new AssertionError(e.getMessage() + "\n" + logs(), e);
+    }
+  }
+
+  /// `kill -9`; returns when the process is gone.
+  void kill(String node) {
+    process(node).close();
+    running.remove(node);
+  }
+
+  /// SIGTERM; returns its exit code.
+  int stop(String node) {
+    signal(node, "TERM");
+    int exitCode = process(node).awaitEnd();
+    kill(node);
+    return exitCode;
+  }
+
+  /// Sends a signal such as `STOP` or `CONT`.
+  void signal(String node, String name) {
+    Tool.named("sh").run("-c", "kill -%s %d".formatted(name, process(node).pid())).expectSuccess();
+  }
+
+  Tool.Background process(String node) {
+    return Objects.requireNonNull(running.get(node), node + " does not run");
+  }
+
+  /// Asks the leader, for as long as it takes to have one.
+  <R extends Record> R call(AdminRequest<R> request) throws IOException {
+    return admin.call(request, Duration.ofSeconds(15), Timeouts.HANG);
+  }
+
+  String leader() throws IOException {
+    return call(new AdminRequest.Status(false)).masters().self();
+  }
+
+  /// Makes a thin volume, and returns its uuid.
+  String createVolume(String name, long sizeBytes, int replicas) throws IOException {
+    var uuid = UUID.randomUUID().toString();
+    var options = new VolumeChange.Options(replicas, 1, false, null, false);
+    call(new AdminRequest.Submit(uuid, new VolumeChange.Create(uuid, name, sizeBytes, options, new TreeSet<>())));
+    return uuid;
+  }
+
+  Path nbdSocket(String gateway) {
+    return Objects.requireNonNull(layout.nbdSockets().get(gateway));
+  }
+
+  /// Runs a command, such as `volume list`, on the cluster, in the test's own process.
+  Tool.Result run(Object... words) {
+    var all = new ArrayList<Object>(List.of(words));
+    all.addAll(List.of("--dir", layout.folder().path()));
+    return WholeCommand.run(all.toArray());
+  }
+
+  /// What the nodes that run have logged since their start.
+  String logs() {
+    var logs = new StringBuilder();
+    new TreeMap<>(running).forEach((node, process) -> logs.append("--- " + node + "\n" + process.output()));
+    return logs.toString();
+  }
+
+  @Override
+  public void close() {
+    List.copyOf(running.keySet()).forEach(this::kill);
+    admin.close();
+  }
+
+  private static boolean isAlive(Tool.Background process) {
+    return ProcessHandle.of(process.pid()).isPresent();
+  }
+}
