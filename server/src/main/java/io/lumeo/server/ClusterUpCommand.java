@@ -177,6 +177,6 @@ final class ClusterUpCommand implements Callable<Integer> {
             .filter(port -> Ports.isFree(LOOPBACK, port))
             .findFirst()
             .orElse(0);
-    return new InetSocketAddress(LOOPBACK, free);
+    return ServerOptions.address(LOOPBACK + ":" + free);
   }
 }

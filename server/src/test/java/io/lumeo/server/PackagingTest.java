@@ -2,6 +2,7 @@ package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.testing.Tool;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -41,7 +42,8 @@ class PackagingTest {
   /// The drop-in that they share is found by the beginning of their names.
   @ParameterizedTest
   @ValueSource(strings = {"master", "datanode", "gateway", "master@", "datanode@", "gateway@"})
-  void theUnitsOfAClusterAreUnderstoodAndConfined(String role) throws IOException, InterruptedException {
+  void theUnitsOfAClusterAreUnderstoodAndConfined(String role)
+      throws IOException, InterruptedException {
     var name = "lumeofs-%s.service".formatted(role);
     var shared = Path.of("lumeofs-.service.d", "node.conf");
     Files.createDirectory(folder.resolve(shared).getParent());

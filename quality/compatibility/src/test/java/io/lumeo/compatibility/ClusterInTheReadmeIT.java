@@ -2,6 +2,8 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.testing.Repository;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,7 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("driver")
 class ClusterInTheReadmeIT {
   @Test
-  void aFileSystemLosesNothingWhileOneProcessOfEachKindIsKilled(@TempDir Path scratch) throws Exception {
+  void aFileSystemLosesNothingWhileOneProcessOfEachKindIsKilled(@TempDir Path scratch)
+      throws Exception {
     var readme = Document.read(Repository.path(Path.of("README.md"))).section("A cluster", true);
     assertThat(readme.script()).contains("lumeo cluster up", "kill -9", "cmp ");
 

@@ -3,7 +3,17 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.server.WholeCommand;
+import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.Tool;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,7 +33,9 @@ class ClusterProcessesIT {
     var file = folder.resolve("configs/datanode-1.json");
     Files.writeString(file, Files.readString(file).replaceFirst("\\{", "{\"log_dir\": \"..\","));
     var log = folder.resolve("datanode-1.log");
-    var names = Map.of("master-1", "cluster-master", "datanode-1", "datanode", "gateway-1", "cluster-gateway");
+    var names =
+        Map.of(
+            "master-1", "cluster-master", "datanode-1", "datanode", "gateway-1", "cluster-gateway");
 
     try (var cluster = ProcessCluster.start(layout, _ -> List.of())) {
       for (var node : layout.nodes()) {
@@ -32,10 +44,17 @@ class ClusterProcessesIT {
         var proc = Path.of("/proc/" + process.pid());
         assertThat(proc.resolve("comm")).hasContent(names.get(node.id()));
         assertThat(Files.readString(proc.resolve("cmdline"))).startsWith(names.get(node.id()));
-        var metrics = Tool.named("curl").run("-fsS", "http://%s/metrics".formatted(node.endpoint())).expectSuccess();
+        var metrics =
+            Tool.named("curl")
+                .run("-fsS", "http://%s/metrics".formatted(node.endpoint()))
+                .expectSuccess();
         var page = Files.writeString(folder.resolve("metrics"), metrics.stdout());
         // Operators know some names that its linter dislikes.
-        assertThat(Tool.named("sh").run("-c", "promtool check metrics <\"$0\" 2>&1", page).stdout().lines())
+        assertThat(
+                Tool.named("sh")
+                    .run("-c", "promtool check metrics <\"$0\" 2>&1", page)
+                    .stdout()
+                    .lines())
             .allMatch(line -> line.matches("lumeofs_\\w+_(ms|count) .*"));
       }
 
@@ -47,7 +66,8 @@ class ClusterProcessesIT {
         assertThat(node.dataFolder().resolve("pid")).doesNotExist();
       }
 
-      assertThat(Files.readString(rotated)).containsPattern("(?m)^\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d:\\d\\d\\S* info .*has started");
+      assertThat(Files.readString(rotated))
+          .containsPattern("(?m)^\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d:\\d\\d\\S* info .*has started");
       assertThat(Files.readString(log)).endsWith("stopped\n");
     }
   }
@@ -63,11 +83,14 @@ class ClusterProcessesIT {
       ProcessHandle.of(pid("gateway-1")).orElseThrow().destroyForcibly();
       up.await(() -> up.output().contains("gateway-1 is started again"));
 
-      assertThat(up.output()).contains("gateway-1 was killed by signal 9", "nbd.sock leads to gateway-2 now");
+      assertThat(up.output())
+          .contains("gateway-1 was killed by signal 9", "nbd.sock leads to gateway-2 now");
       children = children(up);
       up.kill();
     }
-    await().atMost(Timeouts.HANG).until(() -> children.stream().noneMatch(ClusterProcessesIT::runs));
+    await()
+        .atMost(Timeouts.HANG)
+        .until(() -> children.stream().noneMatch(ClusterProcessesIT::runs));
 
     try (var up = up()) {
       assertThat(up.output()).contains("Started the cluster", "nbd+unix:///kept?");

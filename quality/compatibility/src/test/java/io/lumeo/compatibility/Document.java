@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /// A page of documentation as a script: what stands in its `sh` blocks, in order, and in the
 /// `console` block after one, what it prints. In the latter `…` stands for anything, and a line of
@@ -87,7 +88,10 @@ record Document(Path file, List<Step> steps) {
             .findFirst()
             .orElse(lines.size());
     return new Document(
-        file, steps.stream().filter(step -> inside == (begin < step.line() && step.line() < end)).toList());
+        file,
+        steps.stream()
+            .filter(step -> inside == (begin < step.line() && step.line() < end))
+            .toList());
   }
 
   /// The page as one script for bash, each step announced by a line `@@ ` and its number.

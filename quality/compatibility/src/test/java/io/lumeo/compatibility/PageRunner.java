@@ -98,7 +98,14 @@ record PageRunner(Path scratch) {
     var builder = new ProcessBuilder(line).directory(folder.toFile()).redirectError(errors);
     builder
         .environment()
-        .put("PATH", launcher(folder) + ":" + ROOT.resolve("bin") + ":" + System.getenv("PATH") + ":/usr/sbin:/sbin");
+        .put(
+            "PATH",
+            launcher(folder)
+                + ":"
+                + ROOT.resolve("bin")
+                + ":"
+                + System.getenv("PATH")
+                + ":/usr/sbin:/sbin");
     builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
     var process = builder.start();
     process.getOutputStream().close();

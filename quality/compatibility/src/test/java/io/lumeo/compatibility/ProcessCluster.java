@@ -2,7 +2,28 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.server.WholeCommand;
+import io.lumeo.testing.Launcher;
+import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.Tool;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 
 /// A cluster whose nodes are real processes that the test starts, stops, kills and pauses; nothing
 /// restarts them. They are called `master-1`, `datanode-1`, `gateway-1` and so on. Closing kills
@@ -13,14 +34,16 @@ final class ProcessCluster implements AutoCloseable {
   private final Map<String, Tool.Background> running = new ConcurrentHashMap<>();
   private final AdminClient admin;
 
-  private ProcessCluster(LocalCluster layout, Function<String, List<String>> prefix) throws IOException {
+  private ProcessCluster(LocalCluster layout, Function<String, List<String>> prefix)
+      throws IOException {
     this.layout = layout;
     this.prefix = prefix;
     admin = AdminClient.open(layout.folder().credentials());
   }
 
   /// Makes one on a loopback address of its own, and returns when it is ready.
-  static ProcessCluster start(Path folder, int masters, int datanodes, int gateways) throws IOException {
+  static ProcessCluster start(Path folder, int masters, int datanodes, int gateways)
+      throws IOException {
     var shape = new LocalCluster.Shape(masters, datanodes, gateways, LocalCluster.randomLoopback());
     return start(LocalCluster.create(new ClusterFolder(folder), shape), _ -> List.of());
   }
@@ -28,7 +51,8 @@ final class ProcessCluster implements AutoCloseable {
   /// Starts one that was made, and perhaps edited, before.
   ///
   /// @param prefix the words before a node's command, by its name: `ip netns exec …`
-  static ProcessCluster start(LocalCluster layout, Function<String, List<String>> prefix) throws IOException {
+  static ProcessCluster start(LocalCluster layout, Function<String, List<String>> prefix)
+      throws IOException {
     var cluster = new ProcessCluster(layout, prefix);
     try {
       layout.nodes().forEach(node -> cluster.start(node.id()));
@@ -59,7 +83,8 @@ final class ProcessCluster implements AutoCloseable {
   /// Waits until the leader counts every node as up; fails with their logs if one ends.
   void awaitReady() throws IOException {
     try {
-      layout.awaitReady(Timeouts.HANG, () -> running.values().stream().allMatch(ProcessCluster::isAlive));
+      layout.awaitReady(
+          Timeouts.HANG, () -> running.values().stream().allMatch(ProcessCluster::isAlive));
     } catch (StorageException.Failed e) {
       throw new AssertionError(e.getMessage() + "\n" + logs(), e);
     }
@@ -101,7 +126,9 @@ final class ProcessCluster implements AutoCloseable {
   String createVolume(String name, long sizeBytes, int replicas) throws IOException {
     var uuid = UUID.randomUUID().toString();
     var options = new VolumeChange.Options(replicas, 1, false, null, false);
-    call(new AdminRequest.Submit(uuid, new VolumeChange.Create(uuid, name, sizeBytes, options, new TreeSet<>())));
+    call(
+        new AdminRequest.Submit(
+            uuid, new VolumeChange.Create(uuid, name, sizeBytes, options, new TreeSet<>())));
     return uuid;
   }
 
@@ -119,7 +146,8 @@ final class ProcessCluster implements AutoCloseable {
   /// What the nodes that run have logged since their start.
   String logs() {
     var logs = new StringBuilder();
-    new TreeMap<>(running).forEach((node, process) -> logs.append("--- " + node + "\n" + process.output()));
+    new TreeMap<>(running)
+        .forEach((node, process) -> logs.append("--- " + node + "\n" + process.output()));
     return logs.toString();
   }
 

@@ -8,7 +8,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Runs every command of the README, from `lumeo up` on; those of a cluster take longer, and have a test of their own.
+/// Runs every command of the README, from `lumeo up` on; those of a cluster take longer, and have a
+/// test of their own.
 @Tag("readme")
 class ReadmeIT {
   @Test

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
-import io.lumeo.cli.PoolLocation;
 import io.lumeo.rest.client.RunningServer;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.RetryWindow;
@@ -35,6 +34,7 @@ final class Mounts {
   private static final String NBD_CLIENT = "nbd-client";
 
   private final Path directory;
+  private final Optional<GatewayFolder> gateway;
   private final MountRecords records;
   private final NbdDevices nbdDevices = new NbdDevices(Path.of("/"));
   private final Tools tools;
@@ -42,6 +42,7 @@ final class Mounts {
   /// The mounts of what the server of `directory` serves.
   Mounts(Path directory, Tools tools) throws IOException {
     this.directory = directory;
+    this.gateway = GatewayFolder.at(directory);
     this.records = MountRecords.of(directory);
     this.tools = tools;
   }
@@ -85,7 +86,7 @@ final class Mounts {
   ///
   /// @return the NBD socket
   String check(Request request) throws IOException {
-    var socket = PoolLocation.holdsCluster(directory) ? gatewaySocket() : serverSocket();
+    var socket = gateway.isPresent() ? gateway.get().socket().toString() : serverSocket();
     if (!Files.isDirectory(request.mountPoint())) {
       throw new StorageException.NotFound(
           "there is no directory %s; make it with 'mkdir -p %s'"
@@ -112,15 +113,6 @@ final class Mounts {
           "the server of %s has no Unix socket; start it with --nbd unix".formatted(directory));
     }
     return server.nbdSocket();
-  }
-
-  private String gatewaySocket() throws StorageException {
-    var socket = directory.resolve(RunningServer.SOCKET).toAbsolutePath().normalize();
-    if (!Files.exists(socket)) {
-      throw new StorageException.Failed(
-          "no gateway listens on %s; start one whose 'nbd_socket' is that".formatted(socket));
-    }
-    return socket.toString();
   }
 
   /// The owner of the pool's folder, if that is neither the caller nor root.
@@ -156,7 +148,7 @@ final class Mounts {
 
   /// Makes a block device of the volume.
   private Mount attach(String socket, Mount mount) throws IOException {
-    return nbdDevices.exist() && !PoolLocation.holdsCluster(directory)
+    return nbdDevices.exist() && gateway.isEmpty()
         ? attachNbd(socket, mount)
         : attachLoop(socket, mount);
   }
@@ -202,7 +194,7 @@ final class Mounts {
   private Mount showAsFile(String socket, Mount mount) throws IOException {
     var fuse = Files.createTempDirectory("lumeo-volume-");
     var planned = note(mount.withFuse(fuse.toString(), null), fuse);
-    var program = PoolLocation.holdsCluster(directory) ? FuseProgram.QEMU : FuseProgram.NBDFUSE;
+    var program = gateway.isPresent() ? FuseProgram.QEMU : FuseProgram.NBDFUSE;
     long running =
         program.start(
             tools,

@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo volume mount`: mounts a volume of a served pool.
+/// `lumeo volume mount`: mounts a volume of a served pool, or of a cluster through a gateway.
 
 @Command(
     name = "mount",
@@ -68,18 +68,9 @@ final class VolumeMount implements Callable<Integer> {
   @Override
   public Integer call() throws StorageFailure, IOException {
     takeFolder(change, address);
-    var volume = storage.find(new Address(Address.systemOf(change.directory()), address.path()));
-    var name = volume.name();
-    var data = volume.data();
-    var request =
-        new Mounts.Request(
-            name,
-            mountPoint.toAbsolutePath(),
-            fileSystem,
-            readOnly || volume.isSnapshot(),
-            data == null || data.usedBytes() > 0 || volume.attributes().externalOrigin() != null,
-            suid,
-            dev);
+    var gateway = GatewayFolder.at(change.directory());
+    var request = gateway.isPresent() ? ofCluster(gateway.get()) : ofPool();
+    var name = request.name();
     var mounts = new Mounts(change.directory(), new Tools());
     mounts.check(request);
     var owner = mounts.foreignOwner();
@@ -100,6 +91,31 @@ final class VolumeMount implements Callable<Integer> {
     return ExitCode.OK.code();
   }
 
+  private Mounts.Request ofPool() throws StorageFailure, IOException {
+    var volume = storage.find(new Address(Address.systemOf(change.directory()), address.path()));
+    var data = volume.data();
+    return request(
+        volume.name(),
+        volume.isSnapshot(),
+        data == null || data.usedBytes() > 0 || volume.attributes().externalOrigin() != null);
+  }
+
+  private Mounts.Request ofCluster(GatewayFolder gateway) throws IOException {
+    var name = ownName(address);
+    var export = gateway.inspect(name);
+    return request(name, export.readOnly(), export.written());
+  }
+
+  private Mounts.Request request(String name, boolean isSnapshot, boolean written) {
+    return new Mounts.Request(
+        name, mountPoint.toAbsolutePath(), fileSystem, readOnly || isSnapshot, written, suid, dev);
+  }
+
+  /// The name of a volume or snapshot without what an address puts before it.
+  static String ownName(Address address) {
+    return address.path().replaceFirst(".*[@/]", "");
+  }
+
   /// The kernel trusts what a file system says, and the owner of a pool can make it say anything.
   private void confirmForeign(String name, String owner) throws IOException {
     var warning =
@@ -110,7 +126,7 @@ final class VolumeMount implements Callable<Integer> {
     }
     session.console().requireConsent(change.yes, warning);
     var server = ServerClient.find(change.directory());
-    if (server.isPresent()) {
+    if (server.isPresent() && GatewayFolder.at(change.directory()).isEmpty()) {
       server.get().open(name).close(); // refused if its socket leads to somebody else's volumes
     }
   }

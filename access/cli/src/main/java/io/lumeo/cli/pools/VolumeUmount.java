@@ -31,7 +31,7 @@ final class VolumeUmount implements Callable<Integer> {
   public Integer call() throws IOException {
     VolumeMount.takeFolder(change, address);
     // The pool is not asked: what is mounted must come off when its server has died, too.
-    var name = address.path().replaceFirst(".*[@/]", "");
+    var name = VolumeMount.ownName(address);
     var mounts = new Mounts(change.directory(), new Tools());
     if (change.dryRun) {
       return session

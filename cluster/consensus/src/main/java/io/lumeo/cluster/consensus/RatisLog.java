@@ -1,6 +1,5 @@
 package io.lumeo.cluster.consensus;
 
-import io.lumeo.alerts.Status;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.Consensus;
 import io.lumeo.cluster.network.Credentials;

@@ -14,7 +14,6 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 
 /// Puts a gateway together, and reports on it.
 final class GatewayWiring implements NodeReport {
@@ -52,8 +51,7 @@ final class GatewayWiring implements NodeReport {
       gateway.start();
       CertificateRenewal.start(loop, network, credentials, configuration.masters());
     });
-    node.atStop(
-        () -> CompletableFuture.completedFuture(gateway).thenComposeAsync(Gateway::stop, loop));
+    node.atStop(gateway::stop);
     var nbd = node.own(serve(gateway, role));
     node.listen(loop, credentials, gateway, new GatewayWiring(network, nbd));
   }

@@ -1,0 +1,66 @@
+package io.lumeo.cli.pools;
+
+import io.lumeo.block.ExtentState;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedFolder;
+import io.lumeo.cli.PoolLocation;
+import io.lumeo.nbd.NbdClient;
+import io.lumeo.rest.client.RunningServer;
+import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/// A folder in which a cluster's gateway has its socket: the gateway's own, or the cluster's. What
+/// mounting must know of a volume is asked over NBD, so it takes no credentials.
+record GatewayFolder(Path folder) {
+  /// What a volume is like.
+  ///
+  /// @param written whether it holds anything
+  record Export(boolean readOnly, boolean written) {}
+
+  /// Empty for the folder of a pool.
+  static Optional<GatewayFolder> at(Path folder) {
+    boolean isOfNode =
+        Files.isDirectory(folder.resolve("certificates")) && !PoolLocation.holdsPool(folder);
+    return isOfNode || PoolLocation.holdsCluster(folder)
+        ? Optional.of(new GatewayFolder(folder))
+        : Optional.empty();
+  }
+
+  Path socket() throws StorageException {
+    var socket = folder.resolve(RunningServer.SOCKET).toAbsolutePath().normalize();
+    if (!Files.exists(socket)) {
+      throw new StorageException.Failed(
+          "no gateway listens on %s; start one, and name its 'data_dir' with --dir"
+              .formatted(socket));
+    }
+    return socket;
+  }
+
+  /// Asks the gateway.
+  ///
+  /// @throws StorageException.Denied if the socket leads to another user's server than the folder's
+  Export inspect(String volume) throws IOException {
+    try (var client = NbdClient.connect(UnixDomainSocketAddress.of(socket()), volume);
+        var trusted = TrustedFolder.open(folder)) {
+      if (trusted.foreignOwner().isPresent()
+          && !client.serverUser().equals(Optional.of(trusted.owner()))) {
+        throw new StorageException.Denied(
+            "%s leads to the volumes of another user than the owner of its folder"
+                .formatted(socket()));
+      }
+      var written = new AtomicBoolean();
+      client.extents(
+          0,
+          client.sizeBytes(),
+          (_, _, state) -> {
+            written.set(state != ExtentState.HOLE && state != ExtentState.ZERO);
+            return !written.get();
+          });
+      return new Export(client.isReadOnly(), written.get());
+    }
+  }
+}
