@@ -19,6 +19,7 @@ module io.lumeo.cli {
   requires io.lumeo.alerts;
   requires io.lumeo.reports;
   requires io.lumeo.tuning;
+  requires io.lumeo.nbd;
   requires io.lumeo.policies;
   requires io.lumeo.state;
   requires static transitive org.jspecify;
