@@ -24,4 +24,6 @@
   <logger name="io.helidon.webserver.http1.Http1Connection" level="error"/>
   <!-- It warns of every message to a master that is away; the cluster's status says that once. -->
   <logger name="org.apache.ratis.grpc" level="error"/>
+  <!-- Whether leadership was handed over, a master says itself. -->
+  <logger name="org.apache.ratis.server.impl.TransferLeadership" level="error"/>
 </configuration>

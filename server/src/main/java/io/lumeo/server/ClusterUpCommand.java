@@ -42,7 +42,8 @@ final class ClusterUpCommand implements Callable<Integer> {
   private static final String LOOPBACK = "127.0.0.1";
   private static final int CONSOLE_PORT = 9000;
   private static final int CONSOLE_PORTS = 100;
-  private static final int VOLUMES_SEARCHED = 100;
+  private static final AdminRequest.ListVolumes LIST =
+      new AdminRequest.ListVolumes(null, 100, false);
   private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
 
   private final ProcessEnvironment environment;
@@ -112,7 +113,7 @@ final class ClusterUpCommand implements Callable<Integer> {
       if (!awaitReady(cluster, nodes)) {
         return;
       }
-      var volume = firstVolume(cluster, isNew);
+      var volume = firstVolume(cluster);
       server.warnings().forEach(console::warn);
       console.print(
           new ClusterBanner(cluster, nodes, server, directory, console.command())
@@ -138,10 +139,9 @@ final class ClusterUpCommand implements Callable<Integer> {
   }
 
   /// The first volume has a replica beside the first gateway, which reads from that one.
-  private static Optional<String> firstVolume(LocalCluster cluster, boolean isNew)
-      throws IOException {
+  private static Optional<String> firstVolume(LocalCluster cluster) throws IOException {
     try (var admin = AdminClient.open(cluster.folder().credentials())) {
-      if (isNew) {
+      if (ask(admin, LIST).sequence() == 0) { // also if the first start was interrupted
         var uuid = UUID.randomUUID().toString();
         var options =
             new VolumeChange.Options(3, 1, false, cluster.node("gateway-1").host(), false);
@@ -152,16 +152,18 @@ final class ClusterUpCommand implements Callable<Integer> {
                 ServerOptions.FIRST_VOLUME_BYTES,
                 options,
                 new TreeSet<>());
-        admin.call(new AdminRequest.Submit(uuid, create));
+        ask(admin, new AdminRequest.Submit(uuid, create));
       }
-      return admin
-          .call(new AdminRequest.ListVolumes(null, VOLUMES_SEARCHED, false))
-          .volumes()
-          .stream()
+      return ask(admin, LIST).volumes().stream()
           .filter(volume -> !volume.snapshot() && !volume.trashed())
           .min(Comparator.comparing(VolumeInfo::createdAt))
           .map(VolumeInfo::name);
     }
+  }
+
+  private static <R extends Record> R ask(AdminClient admin, AdminRequest<R> request)
+      throws IOException {
+    return admin.call(request, Duration.ofSeconds(15), START_TIMEOUT);
   }
 
   /// The nodes may not have taken their ports yet.

@@ -1,10 +1,11 @@
 package io.lumeo.server;
 
-import io.lumeo.agent.Signals;
 import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.node.ClusterFolder;
 import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.nbd.NbdClient;
@@ -20,15 +21,26 @@ import java.util.UUID;
 final class TrainingOfCluster {
   private TrainingOfCluster() {}
 
-  /// Runs a cluster.
+  /// Founds a cluster, or runs it if it is founded. Only the first takes Bouncy Castle: with that
+  /// on the class path of the training, every node would check the signatures of its archives.
   ///
   /// @param arguments a directory in which it may leave what it likes
   public static void main(String[] arguments) throws IOException {
-    var entries = Main.entries(ProcessEnvironment.real(), Training.silent(), StopSignal.NEVER);
-    Training.run(entries, "cluster", "master", "--help");
-    Signals.on("USR1", () -> {});
-    try (var cluster = InProcessCluster.start(Path.of(arguments[0], "c"), 2, 1, 1);
-        var _ = NodeLog.begin(cluster.layout().node("master-1"));
+    var folder = new ClusterFolder(Path.of(arguments[0], "c"));
+    if (folder.isFounded()) {
+      train(LocalCluster.open(folder));
+    } else {
+      LocalCluster.create(folder, new LocalCluster.Shape(2, 1, 1, LocalCluster.randomLoopback()));
+    }
+  }
+
+  private static void train(LocalCluster layout) throws IOException {
+    var gateway = layout.arguments(layout.node("gateway-1"));
+    Training.run(
+        Main.entries(ProcessEnvironment.real(), Training.silent(), StopSignal.NEVER),
+        gateway.toArray(String[]::new));
+    try (var _ = NodeLog.begin(layout.node("master-1"));
+        var cluster = InProcessCluster.start(layout);
         var admin = AdminClient.open(cluster.credentials())) {
       var uuid = UUID.randomUUID().toString();
       var options = new VolumeChange.Options(1, 1, false, null, false);

@@ -49,7 +49,6 @@ final class RatisLog implements Consensus.Log {
   private static final System.Logger LOG = System.getLogger(RatisLog.class.getName());
   private static final byte[] NO_COMMAND = {};
   private static final Duration SNAPSHOT_TIMEOUT = Duration.ofMinutes(1);
-  private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(3);
 
   /// A member is silent after this many election timeouts.
   private static final int SILENT_TIMEOUTS = 4;
@@ -306,7 +305,7 @@ final class RatisLog implements Consensus.Log {
                   group,
                   callIds.incrementAndGet(),
                   successor.get(),
-                  HANDOVER_TIMEOUT.toMillis()));
+                  2 * settings.electionTimeout().toMillis()));
       if (!reply.isSuccess()) {
         throw reply.getException();
       }

@@ -42,7 +42,9 @@ final class HeartbeatWatch implements Network {
       String address, Request<R> request, Duration timeout) {
     var reply = network.call(address, request, timeout);
     if (request instanceof MasterRequest.Heartbeat || request instanceof MasterRequest.Renew) {
-      loop.when(reply, _ -> answered(address), this::failed);
+      // A datanode logs this itself.
+      var level = request instanceof MasterRequest.Renew ? Level.INFO : Level.DEBUG;
+      loop.when(reply, _ -> answered(address, level), failure -> failed(failure, level));
     }
     return reply;
   }
@@ -58,22 +60,22 @@ final class HeartbeatWatch implements Network {
         recent.ratio(Counts::failed, Counts::all));
   }
 
-  private void answered(String address) {
+  private void answered(String address, Level level) {
     counts = new Counts(counts.all() + 1, counts.failed());
     answeredNanos = loop.nanos();
     if (warned || !address.equals(leader)) {
-      LOG.log(Level.INFO, "heartbeat answered by the leader at {0}", address);
+      LOG.log(level, "heartbeat answered by the leader at {0}", address);
     }
     leader = address;
     warned = false;
   }
 
-  private void failed(ClusterException failure) {
+  private void failed(ClusterException failure, Level level) {
     counts = new Counts(counts.all() + 1, counts.failed() + 1);
     lastFailure = String.valueOf(failure.getMessage());
     if (!warned && isOverdue()) {
       warned = true;
-      LOG.log(Level.WARNING, complaint());
+      LOG.log(level, complaint());
     }
   }
 

@@ -34,12 +34,17 @@ public final class InProcessCluster implements Closeable {
   public static InProcessCluster start(Path folder, int masters, int datanodes, int gateways)
       throws IOException {
     var shape = new LocalCluster.Shape(masters, datanodes, gateways, LocalCluster.randomLoopback());
-    var cluster = new InProcessCluster(LocalCluster.create(new ClusterFolder(folder), shape));
+    return start(LocalCluster.create(new ClusterFolder(folder), shape));
+  }
+
+  /// Starts one that was made before.
+  public static InProcessCluster start(LocalCluster layout) throws IOException {
+    var cluster = new InProcessCluster(layout);
     try {
       for (var node : cluster.layout.nodes()) {
         cluster.start(node);
       }
-      if (gateways > 0) {
+      if (!layout.nbdSockets().isEmpty()) {
         cluster.layout.routeTo("gateway-1");
       }
       cluster.awaitReady();
