@@ -14,6 +14,7 @@
   <properties>
     <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
     <jacoco.skip>true</jacoco.skip>
+    <tests.compiler/>
   </properties>
   <dependencies>
     <dependency>

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -114,6 +115,18 @@ final class MemoryExtentStore implements ExtentStore {
   /// Whether the disk works and has this extent.
   synchronized boolean holds(long pid) {
     return !failed && !isPowerCut() && extents.containsKey(pid);
+  }
+
+  /// What a byte of an extent is after a crash that loses all it may; empty if that leaves no such
+  /// extent, or the byte is damaged.
+  synchronized OptionalInt durableByte(long pid, long offset) {
+    var extent = durable.get(pid);
+    var block = extent == null ? null : extent.blocks.get((int) (offset / geometry.blockBytes()));
+    var page =
+        block == null ? null : block.pages[(int) (offset % geometry.blockBytes()) / pageBytes];
+    return extent == null || isDamaged(page)
+        ? OptionalInt.empty()
+        : OptionalInt.of(page == null ? 0 : page[(int) (offset % pageBytes)]);
   }
 
   /// The blocks of an extent that cannot be read; none if it is not here.

@@ -24,8 +24,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Offsets and lengths are bytes. Results complete on the gateway's loop, and fail with a
 /// [ClusterException]: `NO_SPACE`, `DAMAGED`, `INVALID` outside the volume, `REFUSED` for a change
-/// to a snapshot, and `LEASE_LOST` from the moment the lease is lost. While replicas or masters are
-/// away, changes wait without a limit, and reads for two minutes.
+/// to a snapshot, and `LEASE_LOST` once the lease has run out and another attachment or a rollback
+/// has come between. While replicas or masters are away, changes wait without a limit, and reads
+/// for two minutes.
 ///
 /// All methods may be called from any thread.
 public final class AttachedVolume {
@@ -46,9 +47,12 @@ public final class AttachedVolume {
   private boolean leaving;
 
   AttachedVolume(
-      Surroundings around, WriteAdmission.Memory memory, MasterRequest.Attachment granted) {
+      Surroundings around,
+      WriteAdmission.Memory memory,
+      MasterRequest.Attachment granted,
+      Function<Lease, MasterRequest.Acquire> resumption) {
     this.around = around;
-    this.lease = new HeldLease(around, granted);
+    this.lease = new HeldLease(around, granted, resumption);
     this.table = new VolumeTable(around, lease);
     this.reader = new VolumeReader(around, lease, table, writers);
     this.admission = new WriteAdmission(around, memory, new Admitted());
@@ -59,9 +63,9 @@ public final class AttachedVolume {
     around.loop().when(lease.ended(), this::abort, this::abort);
   }
 
-  /// The volume's uuid, and the epoch of this attachment.
+  /// The volume's uuid, and the epoch with which this attachment began.
   public Lease lease() {
-    return lease.id();
+    return lease.first();
   }
 
   public String name() {

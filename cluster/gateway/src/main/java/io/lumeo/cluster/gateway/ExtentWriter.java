@@ -4,6 +4,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Lease;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.Slot;
 import java.lang.System.Logger.Level;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Writes one slot of a volume: has its extent opened, opened again when a session stops, and
@@ -199,7 +201,9 @@ final class ExtentWriter implements WriteSession.Listener {
 
   private void reopen(List<String> failed, int attempts) {
     phase = Phase.OPENING;
-    var request = new MasterRequest.Open(lease.id(), index, slot().generation(), failed);
+    long seen = slot().generation();
+    Function<Lease, MasterRequest<Slot>> request =
+        id -> new MasterRequest.Open(id, index, seen, failed);
     if (attempts == 0) {
       open(request, 0);
     } else {
@@ -208,7 +212,7 @@ final class ExtentWriter implements WriteSession.Listener {
   }
 
   /// Never given up: an attempt that seemed to fail may yet open the extent.
-  private void open(MasterRequest.Open request, int attempts) {
+  private void open(Function<Lease, MasterRequest<Slot>> request, int attempts) {
     if (lease.hasEnded()) {
       return;
     }

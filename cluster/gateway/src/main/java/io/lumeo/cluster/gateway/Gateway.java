@@ -22,7 +22,9 @@ import java.io.InterruptedIOException;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -103,8 +105,10 @@ public final class Gateway implements Service {
   /// get the same object, and each detaches it once.
   public CompletableFuture<AttachedVolume> attachAsync(String volume) {
     var result = new CompletableFuture<AttachedVolume>();
-    long deadline = around.loop().nanos() + 4 * settings.timings().lease().toNanos();
-    around.loop().execute(() -> attachInTurn(volume, 0, deadline, result));
+    long patienceNanos = 4 * settings.timings().lease().toNanos();
+    around
+        .loop()
+        .execute(() -> attachInTurn(volume, 0, around.loop().nanos() + patienceNanos, result));
     return result;
   }
 
@@ -137,12 +141,12 @@ public final class Gateway implements Service {
   private CompletableFuture<Done> under(
       Lease lease, Function<AttachedVolume, CompletableFuture<Done>> work) {
     var volume = volumes.get(lease.volume());
-    if (volume != null && volume.lease().equals(lease) && !volume.hasEnded()) {
+    if (volume != null && volume.held().is(lease)) {
       return work.apply(volume);
     }
     // The grant may be on its way here.
     return ClusterException.failure(
-        lastTurn.isDone() ? Code.LEASE_LOST : Code.BUSY,
+        lastTurn.isDone() && volume == null ? Code.LEASE_LOST : Code.BUSY,
         "gateway %s does not hold this lease".formatted(settings.node()));
   }
 
@@ -213,12 +217,22 @@ public final class Gateway implements Service {
           "volume %s is still being flushed after its last client; try again"
               .formatted(volume.name()));
     }
+    if (volume.held().isResuming()) {
+      return ClusterException.failure(
+          Code.BUSY, "the lease of volume %s has run out; try again".formatted(volume.name()));
+    }
     volume.use();
     return CompletableFuture.completedFuture(volume);
   }
 
   private CompletableFuture<AttachedVolume> granted(MasterRequest.Attachment attachment) {
-    var volume = new AttachedVolume(around, memory, attachment);
+    var volume =
+        new AttachedVolume(
+            around,
+            memory,
+            attachment,
+            first ->
+                new MasterRequest.Acquire(status(), first.volume(), ++attachments, first.epoch()));
     if (attachment.lease().epoch() != 0) {
       hold(volume);
     }
@@ -258,9 +272,10 @@ public final class Gateway implements Service {
 
   /// Completes when the masters have answered, or have not in time.
   private CompletableFuture<Done> renew() {
-    var held = volumes.values().stream().filter(volume -> !volume.hasEnded()).toList();
-    var request =
-        new MasterRequest.Renew(status(), held.stream().map(AttachedVolume::lease).toList());
+    var held = new LinkedHashMap<Lease, AttachedVolume>();
+    volumes.values().forEach(volume -> held.put(volume.held().id(), volume));
+    held.entrySet().removeIf(each -> !each.getValue().held().is(each.getKey()));
+    var request = new MasterRequest.Renew(status(), List.copyOf(held.keySet()));
     var patience = settings.timings().lease().dividedBy(3);
     long sentNanos = around.loop().nanos();
     var ended = new CompletableFuture<Done>();
@@ -279,21 +294,21 @@ public final class Gateway implements Service {
     return ended;
   }
 
-  private void renewed(List<AttachedVolume> held, MasterRequest.Renewed news, long sentNanos) {
+  private void renewed(
+      Map<Lease, AttachedVolume> held, MasterRequest.Renewed news, long sentNanos) {
     around.masters().update(news.masters());
     around.datanodes().update(news);
     var renewed = new HashMap<Lease, MasterRequest.Attachment>();
     news.leases().forEach(attachment -> renewed.put(attachment.lease(), attachment));
-    for (var volume : held) {
-      var attachment = renewed.get(volume.lease());
+    held.forEach((lease, volume) -> {
+      var attachment = renewed.get(lease);
       if (attachment != null) {
-        volume.held().renewed(sentNanos, attachment.name());
+        volume.held().renewed(sentNanos, attachment);
         var _ = volume.update(attachment); // if it fails, the next renewal tries again
-      } else if (!volume.hasEnded()) {
-        LOG.log(Level.WARNING, "the lease of volume {0} is lost", volume.name());
-        volume.held().lost();
+      } else {
+        volume.held().ranOut(lease);
       }
-    }
+    });
   }
 
   private CompletableFuture<List<VolumeInfo>> list(@Nullable String after, List<VolumeInfo> found) {

@@ -6,40 +6,63 @@ import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.Lease;
 import io.lumeo.cluster.protocol.MasterRequest;
 import io.lumeo.cluster.protocol.Slot;
+import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A lease as its holder sees it: whether it may answer reads, and what it asks of the masters
 /// under it. That of a snapshot is always valid.
+///
+/// A lease that has run out is resumed under a new epoch if nobody else has had the volume. The
+/// masters have recovered its extents by then, and each writer finds that out and replays.
 final class HeldLease {
+  private static final System.Logger LOG = System.getLogger(HeldLease.class.getName());
   private static final int MOST_CLOSED_AT_ONCE = 1000;
 
   private record Closing(MasterRequest.OpenExtent extent, CompletableFuture<Done> closed) {}
 
   private final Surroundings around;
-  private final Lease id;
+  private final Lease first;
+  private final Function<Lease, MasterRequest.Acquire> resumption;
   private final CompletableFuture<ClusterException> ended = new CompletableFuture<>();
   private final CompletableFuture<Done> released = new CompletableFuture<>();
   private final ArrayDeque<Closing> closing = new ArrayDeque<>();
   private List<CompletableFuture<Done>> unconfirmed = new ArrayList<>();
   private Supplier<@Nullable WriteSession> witness = () -> null;
+  private Lease id;
+  private boolean resuming;
   private String name;
   private long validUntil;
   private boolean asksWitness;
 
-  HeldLease(Surroundings around, MasterRequest.Attachment granted) {
+  HeldLease(
+      Surroundings around,
+      MasterRequest.Attachment granted,
+      Function<Lease, MasterRequest.Acquire> resumption) {
     this.around = around;
+    this.resumption = resumption;
+    this.first = granted.lease();
     this.id = granted.lease();
     this.name = granted.name();
     this.validUntil = around.loop().nanos();
   }
 
+  Lease first() {
+    return first;
+  }
+
   Lease id() {
     return id;
+  }
+
+  /// Whether this is the lease as it is now, and as far as the gateway knows it has not run out.
+  boolean is(Lease lease) {
+    return id.equals(lease) && !resuming && !hasEnded();
   }
 
   String name() {
@@ -53,6 +76,10 @@ final class HeldLease {
 
   boolean isValid() {
     return !hasEnded() && (id.epoch() == 0 || validUntil - around.loop().nanos() > 0);
+  }
+
+  boolean isResuming() {
+    return resuming;
   }
 
   boolean hasEnded() {
@@ -70,8 +97,11 @@ final class HeldLease {
   }
 
   /// Takes a renewal that was sent at `sentNanos`.
-  void renewed(long sentNanos, String currentName) {
-    name = currentName;
+  void renewed(long sentNanos, MasterRequest.Attachment news) {
+    if (!is(news.lease())) {
+      return;
+    }
+    name = news.name();
     long until = sentNanos + around.timings().lease().toNanos();
     validUntil = until - validUntil > 0 ? until : validUntil;
     if (isValid()) {
@@ -115,17 +145,18 @@ final class HeldLease {
             _ -> asksWitness = false); // the next heartbeat asks again
   }
 
-  /// Asks the masters, and ends the lease if they say that it is over.
-  <R extends Record> CompletableFuture<R> ask(MasterRequest<R> request) {
+  /// Asks the masters, and takes note if they say that the lease has run out.
+  <R extends Record> CompletableFuture<R> ask(Function<Lease, MasterRequest<R>> request) {
+    var asked = id;
     var result = new CompletableFuture<R>();
     around
         .loop()
         .when(
-            around.askMaster(request),
+            around.askMaster(request.apply(asked)),
             result::complete,
             failure -> {
               if (failure.code() == Code.LEASE_LOST) {
-                lost();
+                ranOut(asked);
               }
               result.completeExceptionally(failure);
             });
@@ -142,6 +173,18 @@ final class HeldLease {
     return closed;
   }
 
+  /// The masters say that this lease has ended.
+  void ranOut(Lease lease) {
+    if (lease.epoch() == 0) {
+      giveUp(new ClusterException(Code.NOT_FOUND, "snapshot %s has been deleted".formatted(name)));
+    } else if (is(lease)) {
+      resuming = true;
+      validUntil = around.loop().nanos();
+      resume(resumption.apply(first), 0);
+    }
+  }
+
+  /// Somebody else may have changed the volume.
   void lost() {
     var why =
         new ClusterException(
@@ -150,6 +193,7 @@ final class HeldLease {
                     + " gone; connect again")
                 .formatted(name));
     if (end(why)) {
+      LOG.log(Level.WARNING, why.getMessage());
       released.complete(Done.DONE);
     }
   }
@@ -176,6 +220,28 @@ final class HeldLease {
     return "volume " + name;
   }
 
+  private void resume(MasterRequest.Acquire request, int attempts) {
+    if (hasEnded()) {
+      return;
+    }
+    around
+        .loop()
+        .when(
+            around.askMaster(request),
+            granted -> {
+              LOG.log(Level.WARNING, "the lease of volume {0} had run out, and is resumed", name);
+              id = granted.lease();
+              resuming = false;
+            },
+            failure -> {
+              switch (failure.code()) {
+                case BUSY, UNREACHABLE, NOT_LEADER ->
+                    around.later(attempts + 1, () -> resume(request, attempts + 1));
+                default -> lost();
+              }
+            });
+  }
+
   private boolean end(ClusterException why) {
     if (!ended.complete(why)) {
       return false;
@@ -193,7 +259,7 @@ final class HeldLease {
     around
         .loop()
         .when(
-            ask(new MasterRequest.Close(id, extents)),
+            ask(lease -> new MasterRequest.Close(lease, extents)),
             _ -> {
               var closed = extents.stream().map(_ -> closing.remove()).toList();
               if (!closing.isEmpty()) {

@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
 /// A volume or snapshot of a cluster as a block device; [Gateway#attach] gives one.
 ///
 /// A write returns when every current replica has it, a flush when every one has made it durable.
-/// Changes wait while the cluster cannot take them. Once the lease is lost, every call fails with
-/// [StorageException.Failed]. A discard zeroes the whole blocks in its range and leaves the rest.
+/// Changes wait while the cluster cannot take them. Once another gateway has taken the volume over,
+/// every call fails with [StorageException.Failed]. A discard zeroes the whole blocks in its range
+/// and leaves the rest.
 ///
 /// Thread-safe; must not be called on the gateway's loop.
 

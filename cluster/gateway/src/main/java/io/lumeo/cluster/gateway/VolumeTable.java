@@ -32,13 +32,13 @@ final class VolumeTable {
 
   /// Fetches the rows that it lacks for a volume of this size.
   CompletableFuture<Done> load(long sizeBytes) {
-    int missing = around.geometry().slots(sizeBytes) - slots.size();
+    int first = slots.size();
+    int missing = around.geometry().slots(sizeBytes) - first;
     if (missing <= 0) {
       return Surroundings.done();
     }
     return around.then(
-        lease.ask(
-            new MasterRequest.ReadTable(lease.id(), slots.size(), Math.min(missing, PAGE_SLOTS))),
+        lease.ask(id -> new MasterRequest.ReadTable(id, first, Math.min(missing, PAGE_SLOTS))),
         page -> {
           if (page.slots().isEmpty()) {
             return ClusterException.failure(
@@ -66,7 +66,7 @@ final class VolumeTable {
     }
     var refreshed =
         around.then(
-            lease.ask(new MasterRequest.ReadTable(lease.id(), index, 1)),
+            lease.ask(id -> new MasterRequest.ReadTable(id, index, 1)),
             page -> {
               for (var slot : page.slots()) {
                 if (slot.generation() >= slot(index).generation()) {

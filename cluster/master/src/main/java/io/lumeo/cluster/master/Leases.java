@@ -68,6 +68,10 @@ final class Leases {
     if (volume == null) {
       return ClusterException.failure(Code.NOT_FOUND, "there is no volume " + request.volume());
     }
+    if (request.resumes() != 0
+        && (volume.snapshot() || request.resumes() != state.resumableEpoch(volume.uuid()))) {
+      return lost();
+    }
     if (volume.snapshot()) {
       return completedFuture(attachment(new Lease(volume.uuid(), 0)));
     }
@@ -97,7 +101,12 @@ final class Leases {
     var gateway = request.gateway();
     var command =
         new Command.GrantLease(
-            uuid, gateway.node(), gateway.address(), gateway.incarnation(), request.attachment());
+            uuid,
+            gateway.node(),
+            gateway.address(),
+            gateway.incarnation(),
+            request.attachment(),
+            request.resumes());
     return term.until(
             () -> state.lease(uuid).isEmpty() && state.activeExtents(uuid).isEmpty(),
             term.timings().heartbeat())

@@ -131,6 +131,11 @@ final class Openings {
           }
           var doubted =
               extent.generation() > request.seenGeneration() ? List.<String>of() : request.failed();
+          long trusted = candidates.stream().filter(node -> !doubted.contains(node)).count();
+          if (extent.phase() == Extent.Phase.OPEN && trusted > 0 && trusted < minReplicas(place)) {
+            // With the replica that it complains of, the gateway would fail again, for ever.
+            return giveUp(place, extent, failed);
+          }
           var asked = fencing.choose(candidates, doubted, minReplicas(place));
           var session =
               extent.phase() == Extent.Phase.OPEN

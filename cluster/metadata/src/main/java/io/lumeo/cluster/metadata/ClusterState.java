@@ -110,6 +110,13 @@ public final class ClusterState {
     return Optional.ofNullable(tables.leases.get(uuid));
   }
 
+  /// The first epoch of a volume's last attachment, or 0 after a rollback. Nobody else has changed
+  /// the volume since, so that attachment may go on under a new lease if its own has run out.
+  public long resumableEpoch(String uuid) {
+    var row = tables.volumes.get(uuid);
+    return row == null ? 0 : row.resumableEpoch;
+  }
+
   public List<Holder> leases() {
     return List.copyOf(tables.leases.values());
   }

@@ -75,9 +75,22 @@ public sealed interface Command {
 
   /// Refused while the volume has a lease, or an extent that is not closed. The epoch is the
   /// decision.
+  ///
+  /// @param resumes 0, or the epoch that must be the volume's [ClusterState#resumableEpoch]
   record GrantLease(
-      String volume, String gateway, String address, long incarnation, long attachment)
-      implements Command {}
+      String volume,
+      String gateway,
+      String address,
+      long incarnation,
+      long attachment,
+      long resumes)
+      implements Command {
+    /// For a new attachment.
+    public GrantLease(
+        String volume, String gateway, String address, long incarnation, long attachment) {
+      this(volume, gateway, address, incarnation, attachment, 0);
+    }
+  }
 
   /// Ends a lease: its open extents are to be recovered, and its pending generations are void.
   record EndLease(String volume, long epoch) implements Command {}

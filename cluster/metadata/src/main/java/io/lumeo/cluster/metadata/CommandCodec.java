@@ -61,7 +61,8 @@ public final class CommandCodec {
               .text(c.gateway())
               .text(c.address())
               .number(c.incarnation())
-              .number(c.attachment());
+              .number(c.attachment())
+              .number(c.resumes());
       case Command.EndLease c -> out.number(12).text(c.volume()).number(c.epoch());
       case Command.BeginOpen c ->
           out.number(13).text(c.volume()).number(c.epoch()).number(c.slot());
@@ -112,7 +113,9 @@ public final class CommandCodec {
               new Peer(in.constant(Peer.Role.values()), in.text()),
               in.text(),
               in.instant());
-      case 11 -> new Command.GrantLease(in.text(), in.text(), in.text(), in.number(), in.number());
+      case 11 ->
+          new Command.GrantLease(
+              in.text(), in.text(), in.text(), in.number(), in.number(), in.number());
       case 12 -> new Command.EndLease(in.text(), in.number());
       case 13 -> new Command.BeginOpen(in.text(), in.number(), in.integer());
       case 14 ->

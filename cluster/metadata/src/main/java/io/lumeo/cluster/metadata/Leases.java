@@ -21,12 +21,19 @@ final class Leases {
       throw new ClusterException(
           Code.INVALID, row + " never changes, so it is read without a lease");
     }
+    if (command.resumes() != 0 && command.resumes() != row.resumableEpoch) {
+      throw new ClusterException(
+          Code.LEASE_LOST, row + " has been attached or rolled back meanwhile; attach it again");
+    }
     requireUnused(row);
     if (!row.active.isEmpty()) {
       throw new ClusterException(
           Code.BUSY, row + " is being recovered after its last gateway; try again in a moment");
     }
     var lease = new Lease(row.uuid(), tables.nextDecision());
+    if (command.resumes() == 0) {
+      row.resumableEpoch = lease.epoch();
+    }
     tables.leases.put(
         row.uuid(),
         new Holder(

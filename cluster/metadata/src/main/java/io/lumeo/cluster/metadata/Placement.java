@@ -206,10 +206,11 @@ final class Placement {
         mayUseReserve);
   }
 
+  /// A datanode whose disks have all failed is not full but away: writers wait for it.
   private int inService() {
     int count = 0;
     for (var node : tables.nodes.values()) {
-      count += node.takesReplicas() ? 1 : 0;
+      count += node.takesReplicas() && node.space.validBytes() > 0 ? 1 : 0;
     }
     return count;
   }

@@ -103,6 +103,7 @@ final class StateImage {
       out.optionalText(volume.origin()).instant(volume.createdAt()).texts(volume.tags());
       lineage(row.lineage);
       out.number(row.sharedBytes).number(row.uniqueBytes).number(row.mappedBytes);
+      out.number(row.resumableEpoch);
       out.list(Arrays.asList(row.slots), extent -> out.number(extent.pid));
       numbers(row.cow.toLongArray());
       out.list(
@@ -242,6 +243,7 @@ final class StateImage {
       row.sharedBytes = in.number();
       row.uniqueBytes = in.number();
       row.mappedBytes = in.number();
+      row.resumableEpoch = in.number();
       row.slots = in.list(() -> referredTo(volume)).toArray(ExtentRow.NONE);
       row.cow = BitSet.valueOf(numbers());
       for (int left = in.count(); left > 0; left--) {

@@ -70,6 +70,13 @@ final class Transaction {
     undo.push(() -> tables.add(row));
   }
 
+  /// Keeps the volume's last gateway from resuming its lease.
+  void forgetLease(VolumeRow row) {
+    long before = row.resumableEpoch;
+    row.resumableEpoch = 0;
+    undo.push(() -> row.resumableEpoch = before);
+  }
+
   /// Changes all of a volume but its table.
   void redefine(VolumeRow row, Volume volume) {
     remember(row);

@@ -187,6 +187,7 @@ final class VolumeChanges {
               .formatted(row, source));
     }
     transaction.redefine(row, row.volume.withContent(source.volume.sizeBytes(), source.uuid()));
+    transaction.forgetLease(row);
     admit(row, () -> transaction.copyTable(source, row));
   }
 

@@ -25,6 +25,9 @@ final class VolumeRow {
   long uniqueBytes = NOT_COMPUTED;
   long mappedBytes;
 
+  /// See [ClusterState#resumableEpoch].
+  long resumableEpoch;
+
   VolumeRow(Volume volume, Lineage lineage) {
     this.volume = volume;
     this.lineage = lineage;

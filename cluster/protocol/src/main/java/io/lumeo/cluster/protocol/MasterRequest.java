@@ -39,8 +39,15 @@ public sealed interface MasterRequest<R extends Record> extends Request<R> {
   ///
   /// @param volume a name or uuid
   /// @param attachment tells a repeat from a later attachment by the same process: it rises
-  record Acquire(GatewayStatus gateway, String volume, long attachment)
-      implements MasterRequest<Attachment> {}
+  /// @param resumes 0, or the first epoch of an attachment whose lease has run out. Fails with
+  ///   `LEASE_LOST` if the volume has been attached or rolled back since.
+  record Acquire(GatewayStatus gateway, String volume, long attachment, long resumes)
+      implements MasterRequest<Attachment> {
+    /// For a new attachment.
+    public Acquire(GatewayStatus gateway, String volume, long attachment) {
+      this(gateway, volume, attachment, 0);
+    }
+  }
 
   record Attachment(Lease lease, String name, long sizeBytes, boolean readOnly, boolean pinned) {}
 

@@ -1,0 +1,100 @@
+package io.lumeo.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.testing.Repetitions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// The simulator: thousands of histories of a whole cluster under every fault.
+///
+/// Every check runs the same seeds. `-Dseeds=N` runs N new ones, and `-Dseed=N` that one, whose
+/// trace it leaves in `target`.
+class ClusterModelTest {
+  private static final int SEEDS_AT_ONCE = 100;
+  private static final int TRACE_LINES = 150;
+
+  @ParameterizedTest(name = "{1} seeds from {0}")
+  @MethodSource("seeds")
+  void noPromiseIsBrokenAndAllIsWholeAgain(long first, int count) throws IOException {
+    int answered = 0;
+    int destroyed = 0;
+    for (long seed = first; seed < first + count; seed++) {
+      var ending = run(seed);
+      answered += ending.answered();
+      destroyed += ending.destroyed() ? 1 : 0;
+    }
+    // Histories in which nothing works, or nothing can heal, would prove nothing.
+    if (count == SEEDS_AT_ONCE) {
+      assertThat(answered).isGreaterThan(30 * count);
+      assertThat(destroyed).isLessThan(count / 10);
+    }
+  }
+
+  @Test
+  void aSeedAlwaysGivesTheSameHistory() throws IOException {
+    for (long seed = 1; seed <= 3; seed++) {
+      var once = new Trace(true);
+      var again = new Trace(true);
+      var _ = History.run(seed, once);
+      var _ = History.run(seed, again);
+
+      assertThat(again.lines()).isEqualTo(once.lines()).hasSizeGreaterThan(100);
+    }
+  }
+
+  static Stream<Arguments> seeds() {
+    var one = Long.getLong("seed");
+    if (one != null) {
+      return Stream.of(Arguments.of(one, 1));
+    }
+    var wanted = Integer.getInteger("seeds");
+    int count = wanted != null ? wanted : Repetitions.of(2000, 20_000);
+    long first = wanted != null ? new SplittableRandom().nextLong(1L << 40) : 1;
+    return IntStream.iterate(0, done -> done < count, done -> done + SEEDS_AT_ONCE)
+        .mapToObj(done -> Arguments.of(first + done, Math.min(SEEDS_AT_ONCE, count - done)));
+  }
+
+  private static History.Ending run(long seed) throws IOException {
+    if (Long.getLong("seed") != null) {
+      return runTraced(seed);
+    }
+    try {
+      return History.run(seed, new Trace(false));
+    } catch (AssertionError | RuntimeException | ClusterException e) {
+      var _ = runTraced(seed);
+      throw new AssertionError(
+          "-Dseed=%d failed, but not when it was run again".formatted(seed), e);
+    }
+  }
+
+  private static History.Ending runTraced(long seed) throws IOException {
+    var trace = new Trace(true);
+    var file = Path.of("target", "history-%d.txt".formatted(seed)).toAbsolutePath();
+    try {
+      return History.run(seed, trace);
+    } catch (AssertionError | RuntimeException | ClusterException e) {
+      var lines = trace.lines();
+      throw new AssertionError(
+          "-Dseed=%d: %s\nThe whole trace is in %s. Its end:\n%s"
+              .formatted(
+                  seed,
+                  History.reason(e),
+                  file,
+                  String.join(
+                      "\n", lines.subList(Math.max(0, lines.size() - TRACE_LINES), lines.size()))),
+          e);
+    } finally {
+      Files.write(file, trace.lines());
+    }
+  }
+}

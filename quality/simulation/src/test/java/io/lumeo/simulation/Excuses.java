@@ -1,0 +1,52 @@
+package io.lumeo.simulation;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import java.util.HashSet;
+import java.util.Set;
+
+/// What has been done to the disks in one history, and so which failures the contract allows.
+final class Excuses {
+  private final SimulatedCluster cluster;
+  private final Set<String> lostDisks = new HashSet<>();
+  private boolean filled;
+  private boolean rotten;
+
+  Excuses(SimulatedCluster cluster) {
+    this.cluster = cluster;
+  }
+
+  void diskFilled() {
+    filled = true;
+  }
+
+  void bitFlipped() {
+    rotten = true;
+  }
+
+  void diskLost(String datanode) {
+    lostDisks.add(datanode);
+  }
+
+  boolean hasLostDisk(String datanode) {
+    return lostDisks.contains(datanode);
+  }
+
+  boolean isRotten() {
+    return rotten;
+  }
+
+  /// Fails unless a client of this volume may meet this failure.
+  void check(String volume, ClusterException failure) {
+    boolean excused =
+        switch (failure.code()) {
+          case LEASE_LOST -> true;
+          case NO_SPACE -> filled || !lostDisks.isEmpty();
+          case DAMAGED -> rotten;
+          default -> cluster.state().volume(volume).isEmpty() || rotten || !lostDisks.isEmpty();
+        };
+    if (!excused) {
+      throw new AssertionError(
+          "%s failed a request for no reason: %s".formatted(volume, Trace.outcome(null, failure)));
+    }
+  }
+}

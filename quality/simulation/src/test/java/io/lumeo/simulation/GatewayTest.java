@@ -1,0 +1,248 @@
+package io.lumeo.simulation;
+
+import static io.lumeo.simulation.Scenario.VOLUME;
+import static io.lumeo.simulation.Scenario.assertRefused;
+import static io.lumeo.simulation.Scenario.seconds;
+import static io.lumeo.simulation.SimulatedCluster.filled;
+import static io.lumeo.simulation.SimulatedCluster.thin;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.simulation.SimulatedCluster.Shape;
+import io.lumeo.testing.SeededTest;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/// What a gateway does beyond keeping the contract, which [ClusterModelTest] proves: how long it
+/// takes, whom it asks, and what it holds.
+class GatewayTest {
+  private static final Shape THREE_DATANODES = Shape.SMALL.withNodes(3, 3, 2);
+
+  @SeededTest(seeds = 3)
+  void readsComeFromTheNearReplicaAndFromAnotherWhenThatIsSlow(Random random) throws Exception {
+    var story = new Scenario(random, THREE_DATANODES, 4, thin(3));
+    var asked = new ArrayList<String>();
+    story.cluster.intercept((from, to, request, service) -> {
+      if (request instanceof DatanodeRequest.Read) {
+        asked.add(to);
+      }
+      return service.handle(from, request);
+    });
+    story.assertFilled(story.volume, 1);
+    assertThat(asked).containsOnly("datanode-1");
+
+    story.cluster.pause("datanode-1");
+
+    assertThat(timeOf(story, story.volume.read(0, 1))).isBetween(seconds(0.09), seconds(0.25));
+    assertThat(timeOf(story, story.volume.read(0, 1))).isLessThan(seconds(0.09));
+  }
+
+  @SeededTest(seeds = 3)
+  void aDeadReplicaIsStruckAtOnceAndASilentOneAfterTwoSeconds(Random random) throws Exception {
+    var story = new Scenario(random, THREE_DATANODES, 1, thin(3));
+
+    story.cluster.kill("datanode-1");
+    assertThat(timeOf(story, story.startWrite(0, 2))).isLessThan(seconds(0.3));
+    story.cluster.pause("datanode-2");
+    assertThat(timeOf(story, story.startWrite(0, 3))).isBetween(seconds(1.4), seconds(2.5));
+
+    assertThat(story.extent(0).current()).containsExactly("datanode-3");
+  }
+
+  @SeededTest(seeds = 3)
+  void aReplicaThatMakesEveryWriteSlowIsStruckToo(Random random) throws Exception {
+    var story = new Scenario(random, THREE_DATANODES, 1, thin(3));
+    var cluster = story.cluster;
+    cluster.intercept((from, to, request, service) -> {
+      if (!to.equals("datanode-2") || !(request instanceof DatanodeRequest.Write)) {
+        return service.handle(from, request);
+      }
+      var late = new CompletableFuture<Done>();
+      cluster.loop(to).schedule(seconds(1.4), () -> late.complete(Done.DONE));
+      return late.thenCompose(_ -> service.handle(from, request));
+    });
+    long generation = story.extent(0).generation();
+
+    for (int value = 2; value < 6; value++) {
+      cluster.await(story.startWrite(0, value));
+    }
+
+    assertThat(story.extent(0).generation()).isGreaterThan(generation);
+  }
+
+  @SeededTest(seeds = 3)
+  void aDatanodeThatRestartsGetsTheUnflushedWritesAgainAndIsNotStruck(Random random)
+      throws Exception {
+    var story = new Scenario(random, THREE_DATANODES, 1, thin(3));
+    story.cluster.write(story.volume, 0, story.extentBytes, 2);
+
+    story.cluster.restart("datanode-1");
+    story.cluster.run(seconds(0.5));
+    story.cluster.await(story.volume.flush());
+
+    assertThat(story.extent(0).current()).hasSize(3);
+    assertThat(story.cluster.stores("datanode-1").getFirst().durableByte(story.extent(0).pid(), 0))
+        .hasValue(2);
+  }
+
+  @SeededTest(seeds = 3)
+  void aGatewayThatReachesNoDatanodeHasNoneStruck(Random random) throws Exception {
+    var story = new Scenario(random, THREE_DATANODES, 1, thin(3));
+    story.cluster.partition(List.of("gateway-1"), story.cluster.names(Peer.Role.DATANODE));
+
+    var write = story.startWrite(0, 2);
+    story.cluster.run(seconds(25));
+    assertThat(story.extent(0).current()).hasSize(3);
+
+    story.cluster.network.heal();
+    story.cluster.await(write);
+  }
+
+  @SeededTest(seeds = 3)
+  void aWriteThatNoReplicaHasRoomForFailsAloneAndNoneIsStruck(Random random) throws Exception {
+    var story = new Scenario(random, THREE_DATANODES, 1, thin(3));
+    var cluster = story.cluster;
+    cluster.await(story.volume.trim(0, story.blockBytes));
+    cluster.await(story.volume.flush());
+    cluster.names().forEach(name -> cluster.stores(name).forEach(MemoryExtentStore::fill));
+
+    var intoTheHole = story.startWrite(0, 2);
+    cluster.write(story.volume, story.blockBytes, 1, 3);
+
+    assertRefused(() -> cluster.await(intoTheHole), Code.NO_SPACE, "full");
+    assertThat(cluster.read(story.volume, story.blockBytes - 1, 2)).containsExactly(0, 3);
+    assertThat(story.extent(0).current()).hasSize(3);
+  }
+
+  @SeededTest(seeds = 3)
+  void writesWaitWhenTooManyAreUnflushed(Random random) throws Exception {
+    var story = new Scenario(random, THREE_DATANODES, 1, thin(3));
+    var cluster = story.cluster;
+    var diskIsBack = new CompletableFuture<Done>();
+    cluster.intercept((from, _, request, service) ->
+        request instanceof DatanodeRequest.Flush
+            ? diskIsBack.thenCompose(_ -> service.handle(from, request))
+            : service.handle(from, request));
+    var block = MemorySegment.ofArray(filled(story.blockBytes, 2));
+
+    var writes = Stream.generate(() -> story.volume.write(0, block, false)).limit(1000).toList();
+    cluster.run(seconds(1));
+    assertThat(writes).filteredOn(CompletableFuture::isDone).hasSize(256);
+
+    diskIsBack.complete(Done.DONE);
+    assertThat(timeOf(story, writes.getLast())).isLessThan(seconds(1));
+  }
+
+  @SeededTest(seeds = 3)
+  void aDatanodeThatAsksForItSlowsWritersDown(Random random) throws Exception {
+    var story = new Scenario(random, THREE_DATANODES, 1, thin(3));
+    story.cluster.intercept((from, _, request, service) ->
+        service
+            .handle(from, request)
+            .thenApply(reply ->
+                reply instanceof MasterRequest.Renewed(var leases, var masters, var down, var _)
+                    ? new MasterRequest.Renewed(leases, masters, down, List.of("datanode-2"))
+                    : reply));
+    story.cluster.run(seconds(1));
+
+    var writes = Stream.generate(() -> story.startWrite(0, 2)).limit(129).toList();
+
+    assertThat(timeOf(story, writes.getLast())).isBetween(seconds(1.8), seconds(2.4));
+  }
+
+  @SeededTest(seeds = 3)
+  void idleExtentsAreClosedButForTheLast(Random random) throws Exception {
+    var story = new Scenario(random);
+
+    story.cluster.run(seconds(7));
+
+    assertThat(story.cluster.state().activeExtents(VOLUME)).hasSize(1);
+  }
+
+  @SeededTest(seeds = 3)
+  void aVolumeGrowsWhileItIsAttached(Random random) throws Exception {
+    var story = new Scenario(random);
+    long before = story.volume.sizeBytes();
+
+    story.cluster.submit(new VolumeChange.Grow(VOLUME, 2 * before));
+    story.cluster.run(seconds(1));
+
+    story.cluster.write(story.volume, 2 * before - 1, 1, 7);
+    assertThat(story.cluster.read(story.volume, 2 * before - 2, 2)).containsExactly(0, 7);
+  }
+
+  @SeededTest(seeds = 3)
+  void aNewNameAndTheUuidMeanTheVolumeThatIsAttached(Random random) throws Exception {
+    var story = new Scenario(random);
+
+    story.cluster.submit(new VolumeChange.Update(VOLUME, "new", List.of(), List.of(), null, null));
+
+    assertThat(story.cluster.attach("gateway-1", "new")).isSameAs(story.volume);
+    assertThat(story.cluster.attach("gateway-1", VOLUME)).isSameAs(story.volume);
+    story.assertFilled(story.volume, 1);
+  }
+
+  @SeededTest(seeds = 3)
+  void aLeaseThatRanOutIsResumedWithItsUnflushedWritesIfNobodyCameBetween(Random random)
+      throws Exception {
+    var story = new Scenario(random, THREE_DATANODES, 1, thin(3));
+    var cluster = story.cluster;
+    cluster.write(story.volume, 0, story.extentBytes, 2);
+    cluster.pause("gateway-1");
+    cluster.names(Peer.Role.DATANODE).forEach(cluster::restart);
+    cluster.runUntil("the lease has ended", () -> cluster.state().leases().isEmpty());
+
+    cluster.resume("gateway-1");
+
+    story.assertFilled(story.volume, 2);
+    cluster.await(story.volume.flush());
+  }
+
+  @SeededTest(seeds = 3)
+  void afterATakeoverTheOldGatewayFailsItsClientsEvenIfTheNewOneHasLeft(Random random)
+      throws Exception {
+    var story = new Scenario(random);
+    var cluster = story.cluster;
+    cluster.pause("gateway-1");
+    var late = story.startWrite(0, 2);
+    cluster.await(cluster.attach("gateway-2", VOLUME).detach());
+
+    cluster.resume("gateway-1");
+
+    assertRefused(() -> cluster.await(late), Code.LEASE_LOST, "connect again");
+    assertRefused(() -> cluster.await(story.volume.flush()), Code.LEASE_LOST, "connect again");
+    story.assertFilled(cluster.attach("gateway-1", VOLUME), 1);
+  }
+
+  @SeededTest(seeds = 3)
+  void aGatewayThatStopsFlushesAndLetsTheNextTakeOverAtOnce(Random random) throws Exception {
+    var story = new Scenario(random, THREE_DATANODES, 1, thin(3));
+    var cluster = story.cluster;
+    cluster.write(story.volume, 0, story.extentBytes, 2);
+
+    cluster.await(cluster.gateway("gateway-1").stop());
+    cluster.names(Peer.Role.DATANODE).forEach(cluster::restart);
+
+    var next = cluster.gateway("gateway-2").attachAsync(VOLUME);
+    assertThat(timeOf(story, next)).isLessThan(seconds(0.3));
+    story.assertFilled(next.resultNow(), 2);
+  }
+
+  private static Duration timeOf(Scenario story, CompletableFuture<?> request)
+      throws ClusterException {
+    var time = story.cluster.runUntil("the request is answered", request::isDone);
+    story.cluster.await(request);
+    return time;
+  }
+}

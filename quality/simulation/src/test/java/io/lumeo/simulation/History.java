@@ -1,0 +1,235 @@
+package io.lumeo.simulation;
+
+import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.metadata.CommandCodec;
+import io.lumeo.cluster.metadata.Outcome;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.NodeMode;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.Random;
+import java.util.SplittableRandom;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// One run of the simulator: a cluster, clients, an operator and faults, all made from one seed.
+/// When the faults end, everything must become whole, and every volume is read once more.
+final class History {
+  /// Extents of four blocks of four bytes: all that happens meets in the same few bytes.
+  private static final Geometry TINY = new Geometry(4, 4);
+
+  private static final int STEPS = 120;
+
+  /// Far more than any history needs, unless something is tried again without a pause.
+  private static final int MOST_REQUESTS = 50_000;
+
+  /// How a history has ended, if no promise was broken.
+  ///
+  /// @param answered the requests of clients that succeeded while there were faults
+  /// @param destroyed whether the faults hit all replicas of some block, so that nothing could heal
+  record Ending(int answered, boolean destroyed) {}
+
+  private final Random random;
+  private final Trace trace;
+  private final SimulatedCluster cluster;
+  private final Clients clients;
+  private final Operator operator;
+  private final Nemesis nemesis;
+  private final Excuses excuses;
+  private final Inspector inspector;
+  private int requests;
+
+  private History(long seed, Trace trace) {
+    this.random = new Random(new SplittableRandom(seed).nextLong());
+    this.trace = trace;
+    var shape =
+        new SimulatedCluster.Shape(
+            TINY,
+            random.nextInt(5) == 0 ? 1 : 3,
+            3 + random.nextInt(2),
+            2,
+            random.nextInt(3) == 0 ? 2 : 1,
+            100 * TINY.extentBytes());
+    this.cluster = new SimulatedCluster(random, shape);
+    trace.follow(cluster.clock);
+    trace.add(shape::toString);
+    var models = new VolumeModels();
+    this.excuses = new Excuses(cluster);
+    this.inspector = new Inspector(cluster, excuses);
+    this.clients = new Clients(cluster, random, trace, models, excuses, inspector);
+    this.operator = new Operator(cluster, random, trace, clients);
+    this.nemesis = new Nemesis(cluster, random, trace, excuses, clients);
+    cluster.intercept((from, to, request, service) -> {
+      if (++requests > MOST_REQUESTS) {
+        throw new AssertionError("requests go round in a circle: " + Trace.brief(request));
+      }
+      nemesis.notice(from, to, request, service);
+      var reply = service.handle(from, request);
+      trace.message(from, to, request, reply);
+      return reply;
+    });
+    cluster.observe((entry, outcome, state) -> {
+      var command = decoded(entry);
+      trace.add(() -> "  commit %s = %s".formatted(Trace.brief(command), Trace.brief(outcome)));
+      models.follow(command, (Outcome) outcome, state);
+      inspector.check();
+    });
+  }
+
+  /// Runs the history of a seed.
+  ///
+  /// @throws AssertionError if a promise is broken
+  static Ending run(long seed, Trace trace) throws IOException {
+    return new History(seed, trace).run();
+  }
+
+  /// The promise that the history of a seed finds broken, if any.
+  static Optional<String> verdict(long seed) {
+    try {
+      var _ = run(seed, new Trace(false));
+      return Optional.empty();
+    } catch (AssertionError | RuntimeException | IOException e) {
+      return Optional.of(reason(e));
+    }
+  }
+
+  /// The promise that was broken, from what [#run] has thrown.
+  static String reason(Throwable thrown) {
+    var cause = thrown.getCause();
+    return cause != null ? reason(cause) : thrown.toString();
+  }
+
+  private Ending run() throws IOException {
+    if (random.nextInt(3) == 0) {
+      operator.slowDownRepair();
+    }
+    var first = operator.create();
+    cluster.runUntil("the first volume is made", operator::isIdle);
+    clients.attach("gateway-1", first);
+    cluster.run(Duration.ofMillis(20));
+    int faultShare = 2 + random.nextInt(10);
+    for (int step = 0; step < STEPS; step++) {
+      step(faultShare);
+      cluster.run(pause());
+      if (step % 20 == 19) {
+        inspector.checkState();
+      }
+    }
+    int answered = clients.answered();
+    nemesis.stop();
+    try {
+      heal();
+      verify();
+    } catch (NotWhole | ClusterException e) {
+      if (!inspector.isDataDestroyed()) {
+        throw e;
+      }
+      return new Ending(answered, true);
+    }
+    return new Ending(answered, false);
+  }
+
+  private void step(int faultShare) {
+    int dice = random.nextInt(100);
+    if (dice < faultShare) {
+      nemesis.strike();
+    } else if (dice < 92) {
+      clients.step();
+    } else if (dice < 97) {
+      operator.changeVolumes();
+    } else if (dice < 99) {
+      operator.changeDatanodes();
+    } else {
+      operator.changeMasters();
+    }
+  }
+
+  /// Mostly so short that requests overlap, and sometimes so long that timeouts pass.
+  private Duration pause() {
+    int dice = random.nextInt(100);
+    int mostMicros = dice < 50 ? 1000 : dice < 80 ? 20_000 : dice < 95 ? 500_000 : 3_000_000;
+    return Duration.ofNanos(1000L * random.nextInt(mostMicros));
+  }
+
+  private void heal() throws IOException {
+    await(() -> clients.areIdle() ? null : "requests of clients are not answered");
+    await(() -> operator.isIdle() ? null : "requests of the operator are not answered");
+    clients.readEverywhere();
+    await(() -> clients.areIdle() ? null : "reads are not answered");
+    await(() -> {
+      clients.detachAll();
+      var flaw = inspector.flaw();
+      return flaw != null || clients.areIdle() ? flaw : "volumes are not detached";
+    });
+    inspector.check();
+    inspector.checkState();
+    inspector.checkMastersAgree();
+  }
+
+  /// What is left to an operator: to end maintenance, to end the decommissions that would leave too
+  /// few datanodes, and the nightly scrub.
+  private void tendDatanodes() {
+    var nodes = cluster.state().nodes();
+    int spare = nodes.size() - 3;
+    for (var node : nodes) {
+      if (node.mode() == NodeMode.MAINTENANCE
+          || (node.mode() == NodeMode.DECOMMISSIONING && spare-- <= 0)) {
+        var _ = cluster.send(new AdminRequest.SetMode(node.id(), NodeMode.IN_SERVICE));
+      }
+      if (excuses.isRotten()) {
+        var _ = cluster.send(new AdminRequest.ScrubNode(node.id(), true));
+      }
+    }
+  }
+
+  /// Half of the times after a power cut of all, which must lose nothing now.
+  private void verify() throws ClusterException {
+    tendDatanodes();
+    if (random.nextBoolean()) {
+      trace.add(() -> "last power cut");
+      cluster.names().forEach(cluster::restart);
+      inspector.check();
+    }
+    for (var volume : cluster.state().volumes(null, 100)) {
+      try {
+        clients.verify("gateway-1", volume.uuid());
+      } catch (ClusterException e) {
+        // A request of the operator that came late may have deleted it just now.
+        if (cluster.state().volume(volume.uuid()).isPresent()) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private void await(Supplier<@Nullable String> flaw) {
+    for (int waits = 0; ; waits++) {
+      var found = flaw.get();
+      if (found == null) {
+        return;
+      }
+      if (waits * 500L > SimulatedCluster.PATIENCE.toMillis()) {
+        throw new NotWhole("long after the faults have ended, " + found);
+      }
+      tendDatanodes();
+      cluster.run(Duration.ofMillis(500));
+    }
+  }
+
+  /// An entry of the log is a leader's tenure and a command.
+  private static Command decoded(byte[] entry) {
+    return CommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length));
+  }
+
+  private static final class NotWhole extends AssertionError {
+    private static final long serialVersionUID = 1;
+
+    NotWhole(String message) {
+      super(message);
+    }
+  }
+}

@@ -1,0 +1,257 @@
+package io.lumeo.simulation;
+
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.Extent;
+import io.lumeo.cluster.metadata.Node;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.Peer;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.foreign.MemorySegment;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// Looks at the disks behind the datanodes' backs, and holds them against the masters' state.
+final class Inspector {
+  /// Stands for a byte that cannot be read.
+  private static final int DAMAGED = -1;
+
+  private record Generation(long pid, long number) {}
+
+  private final SimulatedCluster cluster;
+  private final Excuses excuses;
+  private final Geometry geometry;
+
+  /// The content of each generation that has been seen closed.
+  private final Map<Generation, int[]> contents = new HashMap<>();
+
+  Inspector(SimulatedCluster cluster, Excuses excuses) {
+    this.cluster = cluster;
+    this.excuses = excuses;
+    this.geometry = cluster.shape.geometry();
+  }
+
+  /// What holds at every moment: the current replicas of a closed extent are there, are equal, and
+  /// never change.
+  void check() {
+    for (var extent : extents()) {
+      if (extent.phase() == Extent.Phase.CLOSED && extent.generation() != 0) {
+        extent.current().forEach(node -> checkReplica(extent, node));
+      }
+    }
+  }
+
+  /// What has been flushed is on the disk of every current replica, not only in its cache.
+  void checkDurable(String uuid, VolumeModel model) {
+    int extentBytes = (int) geometry.extentBytes();
+    for (var slot : cluster.state().slots(uuid, 0, 100)) {
+      for (var replica : slot.current()) {
+        var store = onlyHolder(slot.pid(), replica.node());
+        for (int at = 0; store != null && at < extentBytes; at++) {
+          var value = store.durableByte(slot.pid(), at);
+          int offset = slot.index() * extentBytes + at;
+          if (value.isPresent() && !model.maySurvive(offset, (byte) value.getAsInt())) {
+            throw new AssertionError(
+                "a flushed write is not on the disk: byte %d of %s is still %d on %s"
+                    .formatted(offset, uuid, value.getAsInt(), replica.node()));
+          }
+        }
+      }
+    }
+  }
+
+  /// The state keeps its own invariants, those of space among them.
+  void checkState() {
+    var violations = cluster.state().violations();
+    if (!violations.isEmpty()) {
+      throw new AssertionError("the masters' state is unsound: " + violations);
+    }
+  }
+
+  /// Whether the faults have hit some block on all current replicas of an extent.
+  boolean isDataDestroyed() {
+    for (var extent : extents()) {
+      var unreadable = new BitSet();
+      unreadable.set(0, extent.generation() == 0 ? 0 : geometry.extentBlocks());
+      for (var node : extent.current()) {
+        var store = holder(extent.pid(), node);
+        if (store != null) {
+          unreadable.and(store.damagedBlocks(extent.pid()));
+        } else if (!excuses.hasLostDisk(node)) {
+          unreadable.clear();
+        }
+      }
+      if (!unreadable.isEmpty()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /// What keeps the cluster from being whole and at rest, or null.
+  @Nullable String flaw() {
+    var state = cluster.state();
+    if (!state.leases().isEmpty()) {
+      return "leases are left: " + state.leases();
+    }
+    for (var extent : extents()) {
+      if (!isWhole(extent)) {
+        return "not whole: " + extent;
+      }
+    }
+    if (state.extentCount() > extents().size()) {
+      return "extents are left that no volume refers to";
+    }
+    for (var volume : state.volumes(null, 100)) {
+      if (volume.uniqueBytes() < 0 || volume.sharedBytes() < 0) {
+        return "no scan has computed the sizes of " + volume.uuid();
+      }
+    }
+    return state.nodes().stream().map(this::flaw).filter(Objects::nonNull).findFirst().orElse(null);
+  }
+
+  /// Masters that have applied the same commands must have the same state, to the byte.
+  void checkMastersAgree() throws IOException {
+    var newest = image(cluster.state());
+    for (var master : cluster.names(Peer.Role.MASTER)) {
+      var state = cluster.state(master);
+      if (state.lastDecision() == cluster.state().lastDecision()
+          && !Arrays.equals(image(state), newest)) {
+        throw new AssertionError("the state of %s differs from the others'".formatted(master));
+      }
+    }
+  }
+
+  private @Nullable String flaw(Node node) {
+    long heldBytes = 0;
+    for (var store : cluster.stores(node.id())) {
+      heldBytes += store.usedBytes();
+      for (long pid : pids(store)) {
+        if (!cluster.state().isWanted(pid, node.id())) {
+          return "%s keeps extent %d, which is garbage there".formatted(node.id(), pid);
+        }
+      }
+    }
+    long allocatedBytes = cluster.state().space(node.id()).orElseThrow().allocatedBytes();
+    if (allocatedBytes < heldBytes) {
+      return "%s holds %d bytes, but only %d count as allocated"
+          .formatted(node.id(), heldBytes, allocatedBytes);
+    }
+    if (node.mode() == NodeMode.DECOMMISSIONING
+        && !cluster.state().extentsOn(node.id(), 0, 1).isEmpty()) {
+      return "the decommission of %s has not ended".formatted(node.id());
+    }
+    return node.up() ? null : node.id() + " counts as down";
+  }
+
+  private boolean isWhole(Extent extent) {
+    if (extent.phase() != Extent.Phase.CLOSED || extent.pending() != 0) {
+      return false;
+    }
+    return extent.generation() == 0
+        || (extent.current().size() == extent.replicas()
+            && extent.located().size() == extent.replicas()
+            && extent.current().stream()
+                .map(node -> holder(extent.pid(), node))
+                .allMatch(store -> store != null && store.damagedBlocks(extent.pid()).isEmpty()));
+  }
+
+  private void checkReplica(Extent extent, String node) {
+    var store = holder(extent.pid(), node);
+    if (store == null) {
+      if (!excuses.hasLostDisk(node) && cluster.stores(node).stream().allMatch(Inspector::works)) {
+        throw new AssertionError("%s lacks its current replica of %s".formatted(node, extent));
+      }
+      return;
+    }
+    if (onlyHolder(extent.pid(), node) == null) {
+      return;
+    }
+    var found = content(store, extent.pid());
+    var known =
+        contents.computeIfAbsent(new Generation(extent.pid(), extent.generation()), _ -> found);
+    for (int i = 0; i < found.length; i++) {
+      if (known[i] == DAMAGED) {
+        known[i] = found[i];
+      } else if (found[i] != DAMAGED && found[i] != known[i]) {
+        throw new AssertionError(
+            "replicas of one generation differ: %s holds %s, not %s, of %s"
+                .formatted(node, Arrays.toString(found), Arrays.toString(known), extent));
+      }
+    }
+  }
+
+  private int[] content(MemoryExtentStore store, long pid) {
+    var content = new int[(int) geometry.extentBytes()];
+    var block = new byte[geometry.blockBytes()];
+    var damaged = store.damagedBlocks(pid);
+    for (int at = 0; at < content.length; at += block.length) {
+      boolean readable = !damaged.get(at / block.length);
+      try {
+        if (readable) {
+          store.read(pid, at, MemorySegment.ofArray(block));
+        }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      for (int i = 0; i < block.length; i++) {
+        content[at + i] = readable ? Byte.toUnsignedInt(block[i]) : DAMAGED;
+      }
+    }
+    return content;
+  }
+
+  /// Those that a volume refers to. One that a rollback has left behind is never recovered.
+  private Collection<Extent> extents() {
+    var state = cluster.state();
+    var extents = new TreeMap<Long, Extent>();
+    for (var volume : state.volumes(null, 100)) {
+      for (var slot : state.slots(volume.uuid(), 0, 100)) {
+        extents.computeIfAbsent(slot.pid(), pid -> state.extent(pid).orElseThrow());
+      }
+    }
+    return extents.values();
+  }
+
+  private @Nullable MemoryExtentStore holder(long pid, String node) {
+    for (var store : cluster.stores(node)) {
+      if (store.holds(pid)) {
+        return store;
+      }
+    }
+    return null;
+  }
+
+  /// Of two copies one is being moved, or on a disk that was taken out; only reads show which.
+  private @Nullable MemoryExtentStore onlyHolder(long pid, String node) {
+    var holders = cluster.stores(node).stream().filter(store -> store.holds(pid)).toList();
+    return holders.size() == 1 ? holders.getFirst() : null;
+  }
+
+  private static boolean works(MemoryExtentStore store) {
+    return !store.isPowerCut();
+  }
+
+  private static Set<Long> pids(MemoryExtentStore store) {
+    try {
+      return store.headers().keySet();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static byte[] image(ClusterState state) throws IOException {
+    var bytes = new ByteArrayOutputStream();
+    state.save(bytes);
+    return bytes.toByteArray();
+  }
+}

@@ -1,0 +1,357 @@
+package io.lumeo.simulation;
+
+import static java.util.Objects.requireNonNull;
+
+import io.lumeo.cluster.metadata.Extent;
+import io.lumeo.cluster.metadata.Holder;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.GatewayRequest;
+import io.lumeo.cluster.protocol.MasterRequest;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.Service;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/// Does the faults of one history. Each history has only some kinds of them, so that those come
+/// often enough to meet one another.
+final class Nemesis {
+  private enum Fault {
+    KILL,
+    RESTART,
+    POWER_CUT_OF_ALL,
+    POWER_CUT_WITHIN_A_CHANGE,
+    PAUSE,
+    ISOLATE,
+    CUT_ONE_WAY,
+    SPLIT,
+    TAKEOVER,
+    BAD_MESSAGES,
+    ELECTION,
+    CLOCK_JUMP,
+    FILL_DISK,
+    FAIL_FLUSH,
+    FLIP_BIT,
+    LOSE_DISK
+  }
+
+  /// The moments that a fault may lie in wait for: random times would rarely hit them.
+  private static final List<Class<?>> MOMENTS =
+      List.of(
+          DatanodeRequest.Write.class,
+          DatanodeRequest.Flush.class,
+          DatanodeRequest.Read.class,
+          DatanodeRequest.Prepare.class,
+          DatanodeRequest.Sync.class,
+          MasterRequest.Renew.class,
+          MasterRequest.Open.class,
+          MasterRequest.Close.class,
+          GatewayRequest.Drain.class);
+
+  private final SimulatedCluster cluster;
+  private final Random random;
+  private final Trace trace;
+  private final Excuses excuses;
+  private final Clients clients;
+  private final List<Fault> faults = new ArrayList<>();
+  private final Map<Class<?>, Fault> ambushes = new HashMap<>();
+
+  /// The datanodes that need a restart, because a disk has lost power or failed a flush.
+  private final Set<String> ailing = new TreeSet<>();
+
+  private final Set<MemoryExtentStore> lost = new HashSet<>();
+  private final boolean echoes;
+  private int flips;
+  private boolean stopped;
+
+  Nemesis(SimulatedCluster cluster, Random random, Trace trace, Excuses excuses, Clients clients) {
+    this.cluster = cluster;
+    this.random = random;
+    this.trace = trace;
+    this.excuses = excuses;
+    this.clients = clients;
+    int oneIn = 2 + random.nextInt(3);
+    while (faults.isEmpty()) {
+      Arrays.stream(Fault.values()).filter(_ -> random.nextInt(oneIn) == 0).forEach(faults::add);
+    }
+    this.echoes = random.nextInt(4) == 0;
+    trace.add(() -> "faults: " + faults + (echoes ? " and echoes" : ""));
+  }
+
+  /// Does a fault now, or at the next moment of some kind.
+  void strike() {
+    var fault = pick(faults);
+    if (random.nextBoolean()) {
+      ambushes.put(fault == Fault.TAKEOVER ? MasterRequest.Renew.class : pick(MOMENTS), fault);
+    } else {
+      var leader = random.nextInt(6) == 0 ? cluster.log.leader() : null;
+      inflict(fault, leader != null ? leader : pick(cluster.names(pick(roles()))));
+    }
+  }
+
+  /// Hears of each request as it arrives.
+  void notice(Peer from, String to, Request<?> request, Service service) {
+    if (stopped) {
+      return;
+    }
+    if (echoes && !(request instanceof AdminRequest<?>) && random.nextInt(4) == 0) {
+      echo(from, to, request, service);
+    }
+    // A session that begins may be a replay, in which replicas hold older bytes for a moment.
+    if (request instanceof DatanodeRequest.Mutation change
+        && change.sequence() == 1
+        && random.nextInt(6) == 0) {
+      clients.readEverywhere();
+    }
+    var fault = ambushes.isEmpty() ? null : ambushes.remove(request.getClass());
+    if (fault != null) {
+      var victim = random.nextBoolean() ? to : from.id();
+      after(Duration.ofNanos(random.nextInt(3_000_000)), () -> inflict(fault, victim));
+    }
+  }
+
+  /// Ends all faults, restarts what is dead, and replaces the disks that were lost.
+  void stop() {
+    trace.add(() -> "FAULTS END");
+    stopped = true;
+    ambushes.clear();
+    cluster.network.heal();
+    setFaultRate(0);
+    for (var name : cluster.names()) {
+      cluster.resume(name);
+      var stores = cluster.stores(name);
+      for (int i = 0; i < stores.size(); i++) {
+        stores.get(i).setCapacity(cluster.shape.diskBytes());
+        if (lost.contains(stores.get(i))) {
+          cluster.replaceDisk(name, i);
+          ailing.add(name);
+        }
+      }
+      if (!cluster.isAlive(name) || ailing.contains(name)) {
+        cluster.restart(name);
+      }
+    }
+  }
+
+  /// Delivers a request once more, long after it has been answered.
+  private void echo(Peer from, String to, Request<?> request, Service service) {
+    var loop = cluster.loop(to);
+    loop.schedule(
+        awhile(),
+        () -> {
+          if (!stopped) {
+            var reply = service.handle(from, request);
+            trace.message(new Peer(from.role(), "an echo of " + from.id()), to, request, reply);
+            loop.when(reply, _ -> {}, _ -> {});
+          }
+        });
+  }
+
+  private void inflict(Fault fault, String victim) {
+    var datanode =
+        cluster.stores(victim).isEmpty() ? pick(cluster.names(Peer.Role.DATANODE)) : victim;
+    var store = pick(cluster.stores(datanode));
+    trace.add(() ->
+        "FAULT %s of %s"
+            .formatted(
+                fault, fault.name().matches(".*(DISK|FLUSH|BIT|CHANGE)") ? datanode : victim));
+    switch (fault) {
+      case KILL -> kill(victim, awhile());
+      case RESTART -> kill(victim, Duration.ZERO);
+      case POWER_CUT_OF_ALL -> cluster.names().forEach(name -> kill(name, briefly()));
+      case POWER_CUT_WITHIN_A_CHANGE -> cutPowerSoon(datanode, store);
+      case PAUSE -> pause(victim, awhile());
+      case ISOLATE -> cut(() -> cluster.isolate(victim));
+      case CUT_ONE_WAY -> cut(() -> cutOneWay(victim));
+      case SPLIT -> cut(this::split);
+      case TAKEOVER -> takeOver(victim);
+      case BAD_MESSAGES -> {
+        setFaultRate(pick(List.of(0.01, 0.03, 0.1, 0.2)));
+        after(awhile(), () -> setFaultRate(0));
+      }
+      case ELECTION -> cluster.log.depose();
+      case CLOCK_JUMP -> cluster.loop(victim).jump(Duration.ofSeconds(random.nextInt(-9999, 9999)));
+      case FILL_DISK -> fill(random.nextBoolean() ? List.of(store) : allStores());
+      case FAIL_FLUSH -> {
+        store.failNextFlush();
+        ailing.add(datanode);
+        after(awhile(), () -> kill(datanode, Duration.ZERO));
+      }
+      case FLIP_BIT -> flip(datanode, store);
+      case LOSE_DISK -> lose(datanode, store);
+    }
+  }
+
+  private void kill(String name, Duration time) {
+    if (cluster.isAlive(name)) {
+      cluster.kill(name);
+      after(
+          time,
+          () -> {
+            trace.add(() -> "start " + name);
+            cluster.start(name);
+          });
+    }
+  }
+
+  private void cutPowerSoon(String datanode, MemoryExtentStore store) {
+    store.cutPowerAfter(random.nextInt(6));
+    ailing.add(datanode);
+    awaitPowerCut(datanode, store, 100);
+  }
+
+  private void awaitPowerCut(String datanode, MemoryExtentStore store, int looks) {
+    if (store.isPowerCut() || looks == 0) {
+      trace.add(() -> "power cut of " + datanode);
+      kill(datanode, briefly());
+    } else {
+      after(Duration.ofMillis(20), () -> awaitPowerCut(datanode, store, looks - 1));
+    }
+  }
+
+  private void pause(String name, Duration time) {
+    cluster.pause(name);
+    after(
+        time,
+        () -> {
+          trace.add(() -> "resume " + name);
+          cluster.resume(name);
+        });
+  }
+
+  private void cut(Runnable cutting) {
+    cutting.run();
+    after(
+        awhile(),
+        () -> {
+          trace.add(() -> "heal the network");
+          cluster.network.heal();
+        });
+  }
+
+  private void cutOneWay(String victim) {
+    boolean outgoing = random.nextBoolean();
+    var others =
+        random.nextBoolean() ? cluster.names(pick(roles())) : List.of(pick(cluster.names()));
+    trace.add(() -> "cut %s %s %s".formatted(victim, outgoing ? ">" : "<", others));
+    for (var other : others) {
+      cluster.network.cut(outgoing ? victim : other, outgoing ? other : victim);
+    }
+  }
+
+  private void split() {
+    var sides =
+        cluster.names().stream().collect(Collectors.partitioningBy(_ -> random.nextBoolean()));
+    trace.add(() -> "split " + sides.values());
+    cluster.partition(requireNonNull(sides.get(true)), requireNonNull(sides.get(false)));
+  }
+
+  /// Takes a gateway from the masters but not from its clients, and sends others to its volumes.
+  /// Sometimes the leader stays with it, and the other masters elect a new one.
+  private void takeOver(String victim) {
+    var holders = cluster.state().leases().stream().map(Holder::gateway).toList();
+    var gateway =
+        holders.contains(victim) ? victim : holders.isEmpty() ? "gateway-1" : pick(holders);
+    var leader = cluster.log.leader();
+    var time = Duration.ofMillis(4000 + random.nextInt(4000));
+    int how = random.nextInt(4);
+    trace.add(() -> "take over from %s (%d), while %s leads".formatted(gateway, how, leader));
+    if (how == 0) {
+      kill(gateway, briefly());
+    } else if (how == 1) {
+      pause(gateway, time);
+    } else {
+      var minority = how == 2 || leader == null ? List.of(gateway) : List.of(gateway, leader);
+      var others = new ArrayList<>(cluster.names(Peer.Role.MASTER));
+      others.addAll(cluster.names(Peer.Role.GATEWAY));
+      others.removeAll(minority);
+      cluster.partition(minority, others);
+      after(time, cluster.network::heal);
+    }
+    clients.takeOverFrom(gateway);
+    after(Duration.ofMillis(3000 + random.nextInt(3000)), clients::readEverywhere);
+  }
+
+  private void fill(List<MemoryExtentStore> stores) {
+    excuses.diskFilled();
+    long freeBytes = (long) pick(List.of(0, 0, 1, 3)) * cluster.shape.geometry().blockBytes();
+    stores.forEach(store -> store.setCapacity(store.usedBytes() + freeBytes));
+    after(awhile(), () -> stores.forEach(store -> store.setCapacity(cluster.shape.diskBytes())));
+  }
+
+  /// Only where others have the data, and not often: the contract does not cover the loss of all.
+  private void flip(String datanode, MemoryExtentStore store) {
+    var extents = cluster.state().extentsOn(datanode, 0, 100);
+    if (flips < 2 && lost.isEmpty() && !extents.isEmpty() && haveOtherReplicas(extents, datanode)) {
+      long pid = pick(extents).pid();
+      int block = random.nextInt(cluster.shape.geometry().extentBlocks());
+      if (store.flip(pid, block)) {
+        trace.add(() -> "block %d of extent %d is damaged".formatted(block, pid));
+        flips++;
+        excuses.bitFlipped();
+      }
+    }
+  }
+
+  private void lose(String datanode, MemoryExtentStore store) {
+    if (flips == 0
+        && lost.isEmpty()
+        && haveOtherReplicas(cluster.state().extentsOn(datanode, 0, 100), datanode)) {
+      trace.add(() -> "a disk of %s is lost".formatted(datanode));
+      lost.add(store);
+      store.fail();
+      excuses.diskLost(datanode);
+    }
+  }
+
+  private static boolean haveOtherReplicas(List<Extent> extents, String datanode) {
+    return extents.stream().noneMatch(extent -> extent.current().equals(List.of(datanode)));
+  }
+
+  private void setFaultRate(double rate) {
+    trace.add(() -> "share of messages that are lost, late or twice: " + rate);
+    cluster.network.setFaultRate(rate);
+    cluster.log.setFaultRate(rate);
+  }
+
+  private List<MemoryExtentStore> allStores() {
+    return cluster.names().stream().flatMap(name -> cluster.stores(name).stream()).toList();
+  }
+
+  private void after(Duration delay, Runnable action) {
+    cluster.clock.schedule(
+        delay,
+        () -> {
+          if (!stopped) {
+            action.run();
+          }
+        });
+  }
+
+  /// Shorter or longer than the timeouts of the cluster.
+  private Duration awhile() {
+    return random.nextInt(3) == 0 ? briefly() : Duration.ofMillis(random.nextInt(9000));
+  }
+
+  private Duration briefly() {
+    return Duration.ofMillis(random.nextInt(500));
+  }
+
+  private static List<Peer.Role> roles() {
+    return List.of(Peer.Role.MASTER, Peer.Role.DATANODE, Peer.Role.DATANODE, Peer.Role.GATEWAY);
+  }
+
+  private <T> T pick(List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+}

@@ -1,0 +1,51 @@
+package io.lumeo.simulation;
+
+import io.lumeo.testing.Repository;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/// A bug that the exam plants by changing the source of the cluster.
+///
+/// @param rule what it breaks
+/// @param seed one that is known to find it
+record PlantedFault(String name, String rule, long seed, List<Edit> edits) {
+  /// A change to one class.
+  ///
+  /// @param type its module and name, as in `gateway/HeldLease`
+  /// @param original must occur once; white space does not count
+  record Edit(String type, String original, String replacement) {
+    String className() {
+      return "io.lumeo.cluster." + type.replace('/', '.');
+    }
+
+    Path file() {
+      return Repository.root()
+          .resolve("cluster/" + type.substring(0, type.indexOf('/')) + "/src/main/java")
+          .resolve(className().replace('.', '/') + ".java");
+    }
+
+    String applyTo(String source) {
+      var pattern =
+          original
+              .replaceAll("\\s", "")
+              .chars()
+              .mapToObj(c -> Pattern.quote(Character.toString(c)));
+      var matcher = Pattern.compile(pattern.collect(Collectors.joining("\\s*"))).matcher(source);
+      long found = matcher.results().count();
+      if (found != 1) {
+        throw new AssertionError(
+            "%s has `%s` %d times, not once; plant this fault in the code as it is now"
+                .formatted(type, original, found));
+      }
+      return matcher.replaceFirst(Matcher.quoteReplacement(replacement));
+    }
+  }
+
+  @Override
+  public String toString() {
+    return name;
+  }
+}

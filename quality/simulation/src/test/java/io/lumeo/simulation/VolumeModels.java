@@ -1,0 +1,71 @@
+package io.lumeo.simulation;
+
+import io.lumeo.cluster.metadata.ClusterState;
+import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.metadata.Extent;
+import io.lumeo.cluster.metadata.Outcome;
+import io.lumeo.cluster.protocol.VolumeChange;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/// The models of all volumes and snapshots, which follow the masters' decisions at the instant that
+/// each is committed.
+final class VolumeModels {
+  private final Map<String, VolumeModel> models = new HashMap<>();
+  private final Set<String> changes = new HashSet<>();
+
+  /// The volumes whose writer must flush for a snapshot. For the others, whose lease has ended or
+  /// whose extents the masters had to take from their gateway, a snapshot is as a crash.
+  private final Set<String> served = new HashSet<>();
+
+  /// Also of one that has been deleted.
+  VolumeModel of(String uuid) {
+    return models.computeIfAbsent(uuid, VolumeModel::new);
+  }
+
+  void follow(Command command, Outcome outcome, ClusterState after) {
+    if (command instanceof Command.Batch batch && outcome instanceof Outcome.Batch each) {
+      for (int i = 0; i < batch.commands().size(); i++) {
+        follow(batch.commands().get(i), each.outcomes().get(i), after);
+      }
+    } else if (outcome instanceof Outcome.Applied applied) {
+      switch (command) {
+        case Command.GrantLease grant -> grant(grant, applied.decision());
+        case Command.EndLease end -> served.remove(end.volume());
+        case Command.AbandonOpen abandon ->
+            after
+                .extent(abandon.pid())
+                .filter(extent -> extent.phase() == Extent.Phase.RECOVERING)
+                .ifPresent(extent -> served.remove(extent.writer()));
+        case Command.ChangeVolumes change when changes.add(change.id()) -> apply(change.change());
+        default -> {} // the others move replicas, not content
+      }
+    }
+  }
+
+  private void grant(Command.GrantLease grant, long epoch) {
+    // An attachment that resumes its lease is the same writer, and has lost nothing.
+    if (grant.resumes() == 0 || !of(grant.volume()).holds(grant.resumes())) {
+      of(grant.volume()).grant(epoch);
+      served.add(grant.volume());
+    }
+  }
+
+  private void apply(VolumeChange change) {
+    switch (change) {
+      case VolumeChange.Create create -> of(create.uuid()).grow(create.sizeBytes());
+      case VolumeChange.Grow grow -> of(grow.volume()).grow(grow.sizeBytes());
+      case VolumeChange.Snapshot group ->
+          group.snapshots().forEach(snapshot -> copy(snapshot.volume(), snapshot.uuid()));
+      case VolumeChange.Clone clone -> copy(clone.source(), clone.uuid());
+      case VolumeChange.Rollback rollback -> copy(rollback.snapshot(), rollback.volume());
+      default -> {} // the others change no content
+    }
+  }
+
+  private void copy(String source, String target) {
+    of(target).copy(of(source), served.contains(source));
+  }
+}
