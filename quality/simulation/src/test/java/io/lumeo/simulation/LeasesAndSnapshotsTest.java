@@ -69,7 +69,9 @@ class LeasesAndSnapshotsTest {
 
     it.cluster.snapshot(Scenario.VOLUME, "snapshot");
 
-    assertThat(it.cluster.state().leases()).isEmpty();
+    // It may have resumed under a new one, since nobody else wanted the volume.
+    assertThat(it.cluster.state().leases())
+        .noneMatch(holder -> holder.lease().equals(it.volume.lease()));
   }
 
   @SeededTest(seeds = 3, nightly = 100)
