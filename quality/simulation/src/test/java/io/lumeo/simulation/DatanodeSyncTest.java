@@ -15,6 +15,7 @@ import io.lumeo.cluster.protocol.DatanodeRequest.PrepareResult;
 import io.lumeo.cluster.protocol.DatanodeRequest.Read;
 import io.lumeo.cluster.protocol.DatanodeRequest.ReplicaReport;
 import io.lumeo.cluster.protocol.DatanodeRequest.Scrub;
+import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubProgress;
 import io.lumeo.cluster.protocol.DatanodeRequest.Session;
 import io.lumeo.cluster.protocol.DatanodeRequest.Sync;
@@ -275,7 +276,9 @@ class DatanodeSyncTest {
     b.kill();
     c.kill();
     assertThat(a.store().flip(1, 0)).isTrue();
-    for (int hour = 0; hour < 26 && a.call(new Scrub(false)).lastFinished() == null; hour++) {
+    for (int hour = 0;
+        hour < 26 && a.call(new Scrub(ScrubAction.NONE)).lastFinished() == null;
+        hour++) {
       rig.heartbeats.clear();
       rig.pass(Duration.ofHours(1));
     }
@@ -283,9 +286,9 @@ class DatanodeSyncTest {
   }
 
   private ScrubProgress scrub() {
-    var progress = a.call(new Scrub(true));
+    var progress = a.call(new Scrub(ScrubAction.START));
     while (progress.running()) {
-      progress = a.call(new Scrub(false));
+      progress = a.call(new Scrub(ScrubAction.NONE));
     }
     return progress;
   }

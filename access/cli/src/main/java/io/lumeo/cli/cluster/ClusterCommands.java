@@ -5,6 +5,7 @@ import io.lumeo.cli.Entry;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.storage.StorageSystems;
+import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Records;
@@ -199,9 +200,11 @@ public final class ClusterCommands {
   int scrub(
       @Mixin WaitOptions options,
       @Parameters(paramLabel = "NODE", arity = "0..*", description = "Only these datanodes.")
-          @Nullable List<String> nodes)
+          @Nullable List<String> nodes,
+      @Option(names = "--stop", description = "Stop the scrubs that run.") boolean stop)
       throws StorageFailure, IOException {
-    return changes(options).scrub(nodes == null ? List.of() : nodes);
+    return changes(options)
+        .scrub(nodes == null ? List.of() : nodes, stop ? ScrubAction.STOP : ScrubAction.START);
   }
 
   @Command(
@@ -239,7 +242,7 @@ public final class ClusterCommands {
       name = "remove",
       description = {
         "Removes a master, datanode or gateway from the cluster, and asks first.",
-        "Refused if it has the only current replica of anything, or if the masters would be left without a majority."
+        "A datanode must be stopped, and is refused while it has the only current replica of anything. A master is refused while another is away."
       })
   void remove(
       @Mixin ClusterOptions options,

@@ -5,6 +5,7 @@ import io.lumeo.cli.Printer;
 import io.lumeo.cluster.driver.ClusterView;
 import io.lumeo.cluster.driver.NodeView;
 import io.lumeo.cluster.driver.ScrubView;
+import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.storage.Records;
@@ -112,16 +113,19 @@ record NodeChanges(ChosenCluster cluster, WaitOptions options, Printer printer) 
     printer.done(left.apply(last).orElse("every extent has all its replicas"), last);
   }
 
-  /// Starts scrubs and waits for them.
+  /// Starts or stops scrubs, and waits until they have ended.
   ///
   /// @param named empty for all datanodes that are up
   /// @return the exit code
-  int scrub(List<String> named) throws StorageFailure, IOException {
+  int scrub(List<String> named, ScrubAction action) throws StorageFailure, IOException {
     var administration = cluster.administration();
     var nodes = named.isEmpty() ? liveDatanodes() : named;
     for (var node : nodes) {
       cluster.change(
-          "node.scrub", "nodes/" + node, "scrub " + node, () -> administration.scrub(node, true));
+          "node.scrub",
+          "nodes/" + node,
+          "%s the scrub of %s".formatted(Records.word(action), node),
+          () -> administration.scrub(node, action));
     }
     var scrubs = new Waiting(options, printer).until(() -> scrubs(nodes), NodeChanges::running);
     printer.list(scrubs, ClusterText.SCRUBS);
@@ -141,7 +145,7 @@ record NodeChanges(ChosenCluster cluster, WaitOptions options, Printer printer) 
   private List<ScrubView> scrubs(List<String> nodes) throws StorageFailure {
     var scrubs = new ArrayList<ScrubView>();
     for (var node : nodes) {
-      scrubs.add(cluster.administration().scrub(node, false));
+      scrubs.add(cluster.administration().scrub(node, ScrubAction.NONE));
     }
     return scrubs;
   }

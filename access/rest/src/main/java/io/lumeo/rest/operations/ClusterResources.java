@@ -7,6 +7,7 @@ import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.driver.ClusterView;
 import io.lumeo.cluster.driver.NodeView;
 import io.lumeo.cluster.driver.ScrubView;
+import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.rest.Answer;
 import io.lumeo.rest.Call;
@@ -63,8 +64,9 @@ record ClusterResources(ServedSystems systems) implements ResourceGroup {
         mode("decommission", "moves its replicas to other datanodes", NodeMode.DECOMMISSIONING)
             .needs(Role.ADMINISTRATOR),
         mode("resume", "ends its maintenance or decommission", NodeMode.IN_SERVICE),
-        scrub("GET", "how far its scrub is"),
-        scrub("POST", "has a datanode prove every checksum"),
+        scrub("GET", ScrubAction.NONE, "how far its scrub is"),
+        scrub("POST", ScrubAction.START, "has a datanode prove every checksum"),
+        scrub("DELETE", ScrubAction.STOP, "stops its scrub"),
         Route.of("DELETE", NODE, "removes a node from the cluster", this::remove)
             .needs(Role.ADMINISTRATOR));
   }
@@ -78,13 +80,12 @@ record ClusterResources(ServedSystems systems) implements ResourceGroup {
         .giving(Shape.one(NodeView.class));
   }
 
-  private Route scrub(String method, String summary) {
-    var start = method.equals("POST");
+  private Route scrub(String method, ScrubAction action, String summary) {
     return Route.of(
             method,
             NODE + "/scrub",
             summary,
-            call -> Answer.ok(cluster(call).scrub(call.segment("node"), start)))
+            call -> Answer.ok(cluster(call).scrub(call.segment("node"), action)))
         .giving(Shape.one(ScrubView.class));
   }
 

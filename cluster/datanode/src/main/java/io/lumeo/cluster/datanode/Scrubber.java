@@ -31,6 +31,7 @@ final class Scrubber {
   private final ReplicaTable table;
   private final RateLimit limit;
   private boolean running;
+  private boolean stopping;
   private long checkedBytes;
   private long damagedBlocks;
   private @Nullable Instant lastFinished;
@@ -43,9 +44,13 @@ final class Scrubber {
   }
 
   ScrubProgress scrub(Scrub request) {
-    if (request.start()) {
-      limit.set(0);
-      start();
+    switch (request.action()) {
+      case NONE -> {}
+      case START -> {
+        limit.set(0);
+        start();
+      }
+      case STOP -> stopping = running;
     }
     return new ScrubProgress(running, checkedBytes, damagedBlocks, lastFinished);
   }
@@ -78,6 +83,7 @@ final class Scrubber {
       return;
     }
     running = true;
+    stopping = false;
     checkedBytes = 0;
     damagedBlocks = 0;
     loop.when(
@@ -88,6 +94,10 @@ final class Scrubber {
 
   private void finish() {
     running = false;
+    if (stopping) {
+      LOG.log(Level.INFO, "the scrub was stopped");
+      return;
+    }
     lastFinished = loop.now();
     LOG.log(
         Level.INFO,
@@ -96,7 +106,7 @@ final class Scrubber {
   }
 
   private CompletableFuture<Done> scrub(LocalReplica replica) {
-    if (!replica.holds(0)) {
+    if (stopping || !replica.holds(0)) {
       return Steps.done();
     }
     long damagedBefore = damagedBlocks;

@@ -2,6 +2,7 @@ package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicatedLog;
@@ -120,14 +121,12 @@ public final class ClusterAdministration {
     return status();
   }
 
-  /// How far a datanode's scrub is.
-  ///
-  /// @param start whether to start one, unless one runs
-  public ScrubView scrub(String node, boolean start) throws StorageFailure {
+  /// Starts or stops a datanode's scrub, or neither, and tells how far it is.
+  public ScrubView scrub(String node, ScrubAction action) throws StorageFailure {
     requireDatanode(node);
     var scrub =
         masters.call(
-            "ask %s about its scrub".formatted(node), new AdminRequest.ScrubNode(node, start));
+            "ask %s about its scrub".formatted(node), new AdminRequest.ScrubNode(node, action));
     return new ScrubView(
         node, scrub.running(), scrub.checkedBytes(), scrub.damagedBlocks(), scrub.lastFinished());
   }

@@ -59,7 +59,7 @@ final class Administration {
       case AdminRequest.Scan _ -> scans.now();
       case AdminRequest.SetSpaceProfile(var replay) ->
           term.commit(new Command.SetProfile(replay ? SpaceProfile.REPLAY : SpaceProfile.STRICT));
-      case AdminRequest.ScrubNode(var node, var start) -> scrub(node, start);
+      case AdminRequest.ScrubNode(var node, var action) -> scrub(node, action);
       case AdminRequest.SetMode(var node, var mode) -> membership.setMode(node, mode);
       case AdminRequest.RemoveNode(var node) -> membership.removeNode(node);
       case AdminRequest.AddMaster(var member) -> membership.addMaster(member);
@@ -95,9 +95,10 @@ final class Administration {
   }
 
   /// `UNREACHABLE` would send the client on to the other masters.
-  private CompletableFuture<DatanodeRequest.ScrubProgress> scrub(String node, boolean start) {
+  private CompletableFuture<DatanodeRequest.ScrubProgress> scrub(
+      String node, DatanodeRequest.ScrubAction action) {
     return Futures.recover(
-        term.ask(node, new DatanodeRequest.Scrub(start), term.timings().replica()),
+        term.ask(node, new DatanodeRequest.Scrub(action), term.timings().replica()),
         failure ->
             failure.code() == Code.UNREACHABLE
                 ? ClusterException.failure(

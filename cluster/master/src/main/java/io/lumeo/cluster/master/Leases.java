@@ -64,7 +64,13 @@ final class Leases {
 
   private CompletableFuture<MasterRequest.Attachment> acquireConfirmed(
       MasterRequest.Acquire request) {
-    var volume = state.volume(request.volume()).filter(found -> !found.trashed()).orElse(null);
+    // A command may read a snapshot in the trash: the next copy may be built on it.
+    boolean ofACommand = request.gateway().uri().isEmpty();
+    var volume =
+        state
+            .volume(request.volume())
+            .filter(found -> !found.trashed() || (ofACommand && found.snapshot()))
+            .orElse(null);
     if (volume == null) {
       return ClusterException.failure(Code.NOT_FOUND, "there is no volume " + request.volume());
     }

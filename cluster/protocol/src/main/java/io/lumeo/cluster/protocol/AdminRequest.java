@@ -61,7 +61,7 @@ public sealed interface AdminRequest<R extends Record> extends Request<R> {
   record SetSpaceProfile(boolean replay) implements AdminRequest<Done> {}
 
   /// Passes a [DatanodeRequest.Scrub] on to a datanode.
-  record ScrubNode(String node, boolean start)
+  record ScrubNode(String node, DatanodeRequest.ScrubAction action)
       implements AdminRequest<DatanodeRequest.ScrubProgress> {}
 
   record SetMode(String node, NodeMode mode) implements AdminRequest<Done> {}

@@ -234,9 +234,16 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   record Ping(@Nullable String other) implements DatanodeRequest<Done> {}
 
   /// Tells how far the scrub is, which proves every checksum.
-  ///
-  /// @param start whether to start one now, unless one runs
-  record Scrub(boolean start) implements DatanodeRequest<ScrubProgress> {}
+  record Scrub(ScrubAction action) implements DatanodeRequest<ScrubProgress> {}
+
+  /// What a [Scrub] does first.
+  enum ScrubAction {
+    NONE,
+    /// Starts one, unless one runs.
+    START,
+    /// Ends the one that runs, after the extent that it is at.
+    STOP
+  }
 
   record ScrubProgress(
       boolean running, long checkedBytes, long damagedBlocks, @Nullable Instant lastFinished) {}

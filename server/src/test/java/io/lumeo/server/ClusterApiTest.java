@@ -1,0 +1,180 @@
+package io.lumeo.server;
+
+import static io.lumeo.server.ClusterFixture.EXTENT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cli.operations.ConfigurationFile;
+import io.lumeo.cli.operations.ProcessEnvironment;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A server and its agent look after a real cluster: REST as it is described, a policy, an alert.
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class ClusterApiTest {
+  private static final String SYSTEM = "/systems/cluster";
+
+  /// The masters date snapshots by the real clock.
+  private final SkippingTime time = new SkippingTime(Instant.now());
+
+  private ClusterFixture cluster;
+  private Server server;
+  private ApiClient api;
+  private ApiDocument document;
+
+  @BeforeAll
+  void start(@TempDir Path folder) throws Exception {
+    cluster = ClusterFixture.start(folder, 1, 3);
+    var file = cluster.nodes().folder().resolve("lumeo.yaml");
+    var configuration = new ConfigurationFile(file).read();
+    var real = ProcessEnvironment.real();
+    var environment =
+        new ProcessEnvironment(
+            _ -> Optional.empty(),
+            file,
+            configuration.state(),
+            real.connections(),
+            time,
+            new Random(42));
+    var pool = Files.createDirectory(folder.resolve("pool"));
+    server =
+        Server.start(
+            ServerOptions.onFreePorts(pool),
+            served -> Optional.of(Operations.open(file, configuration, environment, served)));
+    server.begin();
+    api = new ApiClient("http://127.0.0.1:" + server.restAddress().getPort(), pool);
+    document = new ApiDocument(api.send("GET", "/openapi.json", "").body());
+    await().until(() -> "ok".equals(api.ask("GET", SYSTEM, "").get("state")));
+  }
+
+  @AfterAll
+  void stop() throws Exception {
+    try (var _ = cluster;
+        var _ = server) {
+      api.close();
+    }
+  }
+
+  /// Asks, and holds the answer against the OpenAPI document.
+  ///
+  /// @param template below the system; `{…}` stands for `name`
+  private String ask(String method, String template, String name, String body) throws Exception {
+    var operation =
+        document.operations().stream()
+            .filter(each -> each.toString().equals(method + " /api/v1/systems/{system}" + template))
+            .findFirst()
+            .orElseThrow();
+    var response = api.send(method, SYSTEM + template.replaceFirst("\\{\\w+}", name), body);
+    var type = response.headers().firstValue("Content-Type").orElse("");
+    assertThat(response.statusCode()).as(response.body()).isEqualTo(operation.status());
+    assertThat(
+            document.flaws(
+                operation, new SmallServer.Reply(response.statusCode(), type, "", response.body())))
+        .isEmpty();
+    return response.body().replaceAll("\\s", "");
+  }
+
+  @Test
+  void aVolumeIsMadeWithTheOptionsThatItsPoolDeclaresAndIsExplained() throws Exception {
+    assertThat(ask("GET", "/pools", "", "")).contains("\"nodes\"", "\"name\":\"replicas\"");
+    var body =
+        "{\"name\": \"db\", \"sizeBytes\": 1048576, \"options\": {\"replicas\": 2, \"thick\": true}}";
+    var sequence = api.ask("POST", SYSTEM + "/volumes?dryRun=true", body).get("sequence");
+    cluster.administration().scan();
+
+    api.ask("POST", SYSTEM + "/volumes?sequence=" + sequence, body);
+    ask("POST", "/snapshots", "", "{\"name\": \"monday\", \"origin\": \"db\"}");
+
+    await().until(() -> api.send("GET", SYSTEM + "/snapshots/monday", "").statusCode() == 200);
+    assertThat(ask("GET", "/volumes/{volume}/explanation", "db", ""))
+        .contains("\"sharedBytes\":" + 2 * EXTENT);
+    assertThat(ask("GET", "/snapshots/{snapshot}/explanation", "monday", ""))
+        .contains("thick-clone");
+    api.refused(
+        400, "no option 'copies'", "POST", SYSTEM + "/volumes", body.replace("replicas", "copies"));
+    api.refused(400, "no option", "POST", "/systems/local/volumes", body);
+  }
+
+  @Test
+  void nodesAreShownAndChangedAndEachChangeIsRecorded() throws Exception {
+    assertThat(ask("GET", "/cluster", "", "")).contains("\"leader\":\"master-1\"");
+    assertThat(ask("GET", "/nodes", "", "")).contains("master-1", "datanode-3", "gateway-1");
+    assertThat(ask("PATCH", "/cluster", "", "{\"repairBytesPerSecond\": 1000000000}"))
+        .contains(":1000000000");
+    ask("POST", "/cluster/scan", "", "");
+    for (var method : List.of("POST", "GET", "DELETE")) {
+      ask(method, "/nodes/{node}/scrub", "datanode-1", "");
+    }
+    assertThat(ask("POST", "/nodes/{node}/maintenance", "datanode-1", ""))
+        .contains("\"maintenance\"");
+    assertThat(ask("POST", "/nodes/{node}/decommission", "datanode-1", ""))
+        .contains("decommissioning");
+    ask("POST", "/nodes/{node}/resume", "datanode-1", "");
+    assertThat(ask("GET", "/nodes/{node}", "datanode-1", "")).contains("in-service");
+    api.refused(404, "no node", "DELETE", SYSTEM + "/nodes/none", "");
+    assertThat(api.send("DELETE", SYSTEM + "/nodes/master-1", "").body())
+        .contains("the only master");
+    api.refused(422, "no cluster", "GET", "/systems/local/cluster", "");
+
+    assertThat(api.list("/audit?result=done"))
+        .extracting(line -> line.get("verb"))
+        .contains("cluster.change", "node.maintenance", "node.decommission", "node.resume");
+  }
+
+  @Test
+  void aPolicyTakesSnapshotsOfAClusterVolume() throws Exception {
+    ask(
+        "POST",
+        "/volumes",
+        "",
+        "{\"name\": \"mail\", \"sizeBytes\": 1048576, \"options\": {\"thick\": true}}");
+    api.ask("POST", "/policies", "{\"volumes\": [\"cluster:mail\"], \"schedule\": \"@hourly\"}");
+
+    eventually(() -> !api.list(SYSTEM + "/snapshots?policy=mail").isEmpty());
+
+    api.send("DELETE", "/policies/mail", "");
+    assertThat(cluster.lumeo("snapshot list mail")).contains("policy mail");
+  }
+
+  @Test
+  void aDatanodeThatIsDownIsOneAlertAndNotOneForEachVolume() throws Exception {
+    ask("POST", "/volumes", "", "{\"name\": \"web\", \"sizeBytes\": 1048576}");
+    cluster.write("web", 0, 1);
+
+    cluster.nodes().stop("datanode-2");
+    eventually(() -> firing().contains("NodeDown"));
+
+    assertThat(firing()).doesNotContain("VolumeDegraded", "PoolNeedsCheck");
+    assertThat(api.list("/alerts?state=firing").toString()).contains("Start datanode-2 again");
+    assertThat(cluster.volume("web").health().reason()).contains("2 of its 3 replicas");
+    cluster.nodes().start("datanode-2");
+    cluster.awaitHealthy();
+    eventually(() -> !firing().contains("NodeDown"));
+  }
+
+  private List<Object> firing() throws Exception {
+    return api.list("/alerts?state=firing").stream()
+        .<Object>map(alert -> String.valueOf(alert.get("rule")))
+        .toList();
+  }
+
+  /// Lets the agent's time pass quickly until the condition holds.
+  private void eventually(Callable<Boolean> condition) {
+    await()
+        .until(() -> {
+          time.skip(Duration.ofMinutes(2));
+          return condition.call();
+        });
+  }
+}

@@ -1,0 +1,162 @@
+package io.lumeo.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cluster.network.JoinToken;
+import io.lumeo.storage.Json;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The administrative commands of `lumeo cluster`, on a real cluster whose nodes come and go.
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class ClusterCommandsTest {
+  private ClusterFixture cluster;
+
+  @BeforeAll
+  void start(@TempDir Path own) throws Exception {
+    cluster = ClusterFixture.start(own, 3, 4);
+  }
+
+  @AfterEach
+  void empty() throws Exception {
+    cluster.awaitHealthy();
+    cluster.empty();
+  }
+
+  @AfterAll
+  void stop() throws Exception {
+    cluster.close();
+  }
+
+  @Test
+  void theStatusShowsEveryNodeToPeopleAndToPrograms() throws Exception {
+    await()
+        .untilAsserted(() ->
+            assertThat(cluster.lumeo("cluster status"))
+                .containsPattern("health: +ok")
+                .containsPattern("master-\\d +master +up, leader")
+                .containsPattern("datanode-4 +datanode +up .* zone-1 +32 GiB")
+                .containsPattern("gateway-1 +gateway +up"));
+    var json =
+        LumeoInProcess.run(
+            "cluster nodes -o json --credentials DIR", cluster.nodes().credentials());
+
+    assertThat((List<?>) Json.at(SmallServer.tree(json.output()), "items")).hasSize(8);
+    assertThat(cluster.lumeo("cluster scan")).contains("of 128 GiB allocated");
+  }
+
+  @Test
+  void whatIsNotThereOrNoDatanodeIsNamed() {
+    assertThat(cluster.refused(ExitCode.NOT_FOUND, "cluster remove master-9 --yes"))
+        .contains("it has master-1");
+    assertThat(cluster.refused(ExitCode.USAGE, "cluster maintenance gateway-1"))
+        .contains("no datanode");
+    assertThat(cluster.refused(ExitCode.NOT_FOUND, "cluster status --credentials DIR"))
+        .contains("lumeo cluster init");
+  }
+
+  @Test
+  void aTokenIsPrintedAloneAndNeverRecorded() throws Exception {
+    var token = JoinToken.parse(cluster.lumeo("cluster token datanode --valid-for 5m"));
+
+    assertThat(cluster.lumeo("audit list -o json"))
+        .contains("cluster.token")
+        .doesNotContain(token.secret());
+  }
+
+  @Test
+  void maintenanceDoesNotCallADatanodeSafeThatHasTheOnlyReplica() throws Exception {
+    cluster.lumeo("volume create single 1G -O replicas=1,prefer-local=datanode-2");
+    cluster.write("single", 0, 1);
+
+    assertThat(cluster.lumeo("cluster maintenance datanode-2 --no-wait"))
+        .contains("do not stop datanode-2 yet");
+    cluster.lumeo("volume delete single --now --yes");
+    assertThat(cluster.lumeo("cluster maintenance datanode-2")).contains("can be stopped");
+    assertThat(cluster.lumeo("cluster nodes")).containsPattern("datanode-2 .* maintenance");
+    assertThat(cluster.lumeo("cluster maintenance datanode-2 --stop")).contains("in service");
+    assertThat(cluster.lumeo("audit list")).contains("node.maintenance", "node.resume");
+  }
+
+  @Test
+  void aDecommissionSaysWhyItWaitsCanBeStoppedAndEndsInARemoval() throws Exception {
+    cluster.lumeo("volume create db 1G -O prefer-local=datanode-4");
+    cluster.write("db", 0, 1);
+    var holders =
+        cluster.administration().extents(cluster.volume("db").uuid()).getFirst().located();
+    var spare =
+        Stream.of("datanode-1", "datanode-2", "datanode-3")
+            .filter(node -> !holders.contains(node))
+            .findFirst()
+            .orElseThrow();
+    cluster.lumeo("cluster maintenance " + spare);
+
+    await()
+        .untilAsserted(() -> {
+          var waiting = cluster.run("cluster decommission datanode-4 --timeout 1ms");
+          assertThat(waiting.exitCode()).isEqualTo(ExitCode.TIMED_OUT.code());
+          assertThat(waiting.output()).contains("datanode-4 has 1 extents left; 1 wait: ");
+        });
+    cluster.lumeo("cluster decommission datanode-4 --stop");
+    cluster.lumeo("cluster maintenance %s --stop".formatted(spare));
+    assertThat(cluster.lumeo("cluster decommission datanode-4")).contains("holds nothing any more");
+
+    assertThat(cluster.refused(ExitCode.USAGE, "cluster remove datanode-4")).contains("--yes");
+    cluster.nodes().stop("datanode-4");
+    cluster.lumeo("cluster remove datanode-4 --yes");
+    assertThat(cluster.lumeo("cluster nodes")).doesNotContain("datanode-4");
+    assertThat(cluster.read("db", 0)).isEqualTo(1);
+
+    cluster.nodes().start("datanode-4");
+    cluster.nodes().awaitReady();
+  }
+
+  @Test
+  void repairIsLimitedAndARebalanceAndAScrubEnd() throws Exception {
+    cluster.lumeo("volume create db 1G");
+    cluster.write("db", 0, 1);
+
+    cluster.lumeo("cluster repair --limit 10M");
+    assertThat(cluster.lumeo("cluster status")).contains("limited to 10 MiB a second");
+    assertThat(cluster.lumeo("cluster repair --limit 0")).contains("no limit");
+    assertThat(cluster.lumeo("cluster repair")).contains("every extent has all its replicas");
+    assertThat(cluster.lumeo("cluster rebalance")).contains("evenly full");
+    assertThat(cluster.lumeo("cluster rebalance --stop")).contains("stopped");
+    assertThat(cluster.lumeo("cluster scrub")).containsPattern("datanode-\\d +idle +256 KiB +0");
+    assertThat(cluster.lumeo("cluster scrub datanode-1 --stop")).contains("idle");
+  }
+
+  @Test
+  void withoutAMajorityAnswersAreMarkedAsOld() throws Exception {
+    cluster.lumeo("volume create db 1G");
+    var leader =
+        Objects.requireNonNull(
+            await().until(() -> cluster.administration().status().leader(), Objects::nonNull));
+    var others =
+        Stream.of("master-1", "master-2", "master-3")
+            .filter(master -> !master.equals(leader))
+            .toList();
+    for (var master : others) {
+      cluster.nodes().stop(master);
+    }
+    try {
+      assertThat(cluster.lumeo("volume list")).contains("may be old").containsPattern("db +volume");
+      assertThat(cluster.run("doctor").output())
+          .contains("CRITICAL", "no master has a majority", "Start the masters");
+    } finally {
+      for (var master : others) {
+        cluster.nodes().start(master);
+      }
+    }
+  }
+}

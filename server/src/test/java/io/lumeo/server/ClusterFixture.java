@@ -1,0 +1,132 @@
+package io.lumeo.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cluster.driver.ClusterAdministration;
+import io.lumeo.cluster.driver.ClusterDriver;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.nbd.NbdClient;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Health;
+import io.lumeo.storage.NameResolver;
+import io.lumeo.storage.Outcome;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.Volume;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.stream.Gatherers;
+
+/// A real cluster in the test's process, with the commands and the driver that manage it.
+record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements AutoCloseable {
+  static final int BLOCK = 256 << 10;
+  static final long EXTENT = 256L << 20;
+
+  static ClusterFixture start(Path folder, int masters, int datanodes)
+      throws IOException, StorageFailure {
+    var nodes = InProcessCluster.start(folder.resolve("c"), masters, datanodes, 1);
+    var options = Map.of("credentials", nodes.credentials().toString());
+    return new ClusterFixture(
+        nodes, new ClusterDriver().open("cluster", options, folder, InstantSource.system()));
+  }
+
+  /// Runs a command with the cluster's folder as `--dir`; `DIR` stands for the folder around it.
+  LumeoProcess.Outcome run(String command) {
+    return LumeoInProcess.run(
+        command + " --dir " + nodes.folder(), Objects.requireNonNull(nodes.folder().getParent()));
+  }
+
+  /// The output of a command that must succeed.
+  String lumeo(String command) {
+    var outcome = run(command);
+    assertThat(outcome.exitCode()).as("%s: %s", command, outcome.output()).isZero();
+    return outcome.output();
+  }
+
+  /// The one line of a command that must fail so.
+  String refused(ExitCode code, String command) {
+    var outcome = run(command);
+    assertThat(outcome.exitCode()).as("%s: %s", command, outcome.output()).isEqualTo(code.code());
+    assertThat(outcome.output()).hasLineCount(1);
+    return outcome.output();
+  }
+
+  Volume volume(String name) throws StorageFailure {
+    return new NameResolver(system.inventory()).volumeOrSnapshot(name);
+  }
+
+  Outcome apply(Change change) throws StorageFailure {
+    return system.apply(system.plan(change), Progress.none());
+  }
+
+  ClusterAdministration administration() throws StorageFailure {
+    return ClusterAdministration.of(system);
+  }
+
+  BlockDevice connect(String volume) throws IOException {
+    return NbdClient.connect(UnixDomainSocketAddress.of(nodes.nbdSocket(1)), volume);
+  }
+
+  /// Fills one block over NBD, and waits until the gateway has let go of the volume.
+  void write(String volume, long offset, int value) throws IOException {
+    try (var device = connect(volume)) {
+      device.writeThrough(offset, MemorySegment.ofArray(new byte[BLOCK]).fill((byte) value));
+    }
+    awaitUnused(volume);
+  }
+
+  int read(String volume, long offset) throws IOException {
+    var one = new byte[1];
+    try (var device = connect(volume)) {
+      device.read(offset, MemorySegment.ofArray(one));
+    }
+    awaitUnused(volume);
+    return one[0];
+  }
+
+  void awaitUnused(String volume) {
+    await().until(() -> !volume(volume).open());
+  }
+
+  void awaitHealthy() {
+    await().until(() -> administration().status().health() == Health.State.OK);
+  }
+
+  /// Deletes all volumes and snapshots, also the held ones.
+  void empty() throws IOException, StorageFailure {
+    await().until(() -> system.inventory().volumes().stream().noneMatch(Volume::open));
+    submit(
+        system.inventory().volumes().stream()
+            .<VolumeChange>map(volume -> new VolumeChange.Delete(volume.uuid()))
+            .toList());
+  }
+
+  /// Makes many changes past the driver, in a few decisions.
+  void submit(List<VolumeChange> changes) throws IOException {
+    try (var admin = AdminClient.open(nodes.credentials())) {
+      for (var batch : changes.stream().gather(Gatherers.windowFixed(250)).toList()) {
+        admin.call(
+            new AdminRequest.Submit(UUID.randomUUID().toString(), new VolumeChange.Batch(batch)));
+      }
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    nodes.close();
+  }
+}

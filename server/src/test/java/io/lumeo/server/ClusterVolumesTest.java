@@ -1,0 +1,311 @@
+package io.lumeo.server;
+
+import static io.lumeo.server.ClusterFixture.BLOCK;
+import static io.lumeo.server.ClusterFixture.EXTENT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cluster.driver.ClusterDriver;
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.nbd.NbdClient;
+import io.lumeo.storage.Change;
+import io.lumeo.storage.Delta;
+import io.lumeo.storage.Extent;
+import io.lumeo.storage.Inspection;
+import io.lumeo.storage.InspectionRequest;
+import io.lumeo.storage.OwnTags;
+import io.lumeo.storage.Progress;
+import io.lumeo.storage.SpaceExplanation;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Volume;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.foreign.MemorySegment;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The shared commands and the driver behind them, on a real cluster.
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class ClusterVolumesTest {
+  private Path folder;
+  private ClusterFixture cluster;
+
+  @BeforeAll
+  void start(@TempDir Path own) throws Exception {
+    folder = own;
+    cluster = ClusterFixture.start(own, 1, 3);
+  }
+
+  @AfterEach
+  void empty() throws Exception {
+    cluster.empty();
+  }
+
+  @AfterAll
+  void stop() throws Exception {
+    cluster.close();
+  }
+
+  @Test
+  void aVolumeHasTheOptionsThatItWasGivenAndAnAddress() {
+    cluster.lumeo("volume create db 512M -O replicas=2,thick -O prefer-local=datanode-3");
+
+    assertThat(cluster.lumeo("volume show db"))
+        .containsPattern("replicas: +2")
+        .containsPattern("thick: +yes")
+        .containsPattern("exclusive: +1 GiB");
+    assertThat(cluster.lumeo("volume list"))
+        .containsPattern("db +volume +512 MiB +0 B +1 GiB +now");
+    assertThat(cluster.lumeo("cluster extents db").lines().skip(1))
+        .hasSize(2)
+        .allSatisfy(line -> assertThat(line).contains("thick", "512 MiB", "datanode-3"));
+    assertThat(cluster.lumeo("volume export db")).startsWith("nbd+unix:///db?socket=");
+    assertThat(cluster.lumeo("pool show")).contains("replicas=1|2|3", "prefer-local=NAME");
+  }
+
+  @Test
+  void whatCannotBeIsRefusedInOneLineBeforeAnythingIsDone() {
+    cluster.lumeo("volume create db 1G");
+
+    assertThat(cluster.refused(ExitCode.USAGE, "volume create a 1G -O copies=2"))
+        .contains("replicas, min-replicas");
+    assertThat(cluster.refused(ExitCode.USAGE, "volume create a 1G -O replicas=4"))
+        .contains("1, 2, 3");
+    assertThat(cluster.refused(ExitCode.USAGE, "volume create a,b 1G"))
+        .contains("not a volume name");
+    assertThat(cluster.refused(ExitCode.USAGE, "volume create a 1000")).contains("multiple of 512");
+    cluster.refused(ExitCode.EXISTS, "volume create db 1G --dry-run");
+    cluster.refused(ExitCode.OUT_OF_SPACE, "volume create a 1T -O thick --dry-run");
+    cluster.refused(ExitCode.UNSUPPORTED, "volume create a 1G --quota 1M");
+    cluster.refused(ExitCode.UNSUPPORTED, "volume resize db 512M --yes");
+    assertThat(cluster.lumeo("volume list")).hasLineCount(2);
+  }
+
+  @Test
+  void aVolumeIsSnapshottedClonedRolledBackRenamedAndComesBackFromTheTrash() throws Exception {
+    cluster.lumeo("volume create db 1G --tag prod");
+    cluster.write("db", 0, 1);
+    cluster.lumeo("snapshot create db@monday");
+    cluster.write("db", 0, 2);
+
+    cluster.lumeo("volume clone db@monday test");
+    cluster.lumeo("snapshot rollback db@monday --yes");
+    cluster.lumeo("volume resize db +1G");
+    cluster.lumeo("volume rename db main");
+    cluster.lumeo("volume delete main");
+    assertThatThrownBy(() -> cluster.connect("main")).isInstanceOf(IOException.class);
+    cluster.lumeo("trash restore main");
+
+    assertThat(cluster.read("main", 0)).isEqualTo(1);
+    assertThat(cluster.read("test", 0)).isEqualTo(1);
+    assertThat(cluster.lumeo("volume list"))
+        .containsPattern("main +volume +2 GiB .* prod")
+        .containsPattern("test +clone .* monday");
+    assertThat(cluster.lumeo("audit list"))
+        .contains("volume.rollback", "volume.delete", "trash.restore");
+  }
+
+  @Test
+  void severalVolumesAreSnapshottedInOneDecisionOrNotAtAll() throws Exception {
+    cluster.lumeo("volume create data 1G");
+    cluster.lumeo("volume create log 1G");
+    long before = sequence();
+
+    assertThatThrownBy(() -> cluster.apply(together("a", "data")))
+        .isInstanceOf(StorageFailure.AlreadyExists.class);
+    cluster.apply(together("a", "b"));
+
+    assertThat(sequence()).isEqualTo(before + 1);
+    assertThat(cluster.volume("a").createdAt()).isEqualTo(cluster.volume("b").createdAt());
+  }
+
+  private long sequence() throws StorageFailure {
+    return cluster.system().inventory().pools().getFirst().sequence();
+  }
+
+  private Change together(String ofData, String ofLog) throws StorageFailure {
+    return new Change.CreateSnapshots(
+        List.of(
+            new Change.CreateSnapshot(
+                cluster.volume("data").uuid(), ofData, null, true, true, new TreeSet<>()),
+            new Change.CreateSnapshot(
+                cluster.volume("log").uuid(), ofLog, null, true, true, new TreeSet<>())));
+  }
+
+  @Test
+  void aVolumeInUseIsNotDeletedButItsSnapshotHasWhatWasWritten() throws Exception {
+    cluster.lumeo("volume create db 1G");
+    try (var device = cluster.connect("db")) {
+      device.write(0, MemorySegment.ofArray(new byte[] {5}));
+
+      assertThat(cluster.refused(ExitCode.BUSY, "volume delete db --wait 0s"))
+          .contains("gateway-1");
+      cluster.lumeo("snapshot create db@live");
+    }
+
+    assertThat(cluster.read("live", 0)).isEqualTo(5);
+  }
+
+  @Test
+  void aHoldThatComesAfterThePlanStillKeepsTheSnapshot() throws Exception {
+    cluster.lumeo("volume create db 1G");
+    cluster.lumeo("snapshot create db@monday");
+    var uuid = cluster.volume("monday").uuid();
+    var plan = cluster.system().plan(new Change.Delete(uuid));
+    var tags = cluster.volume("monday").tags();
+
+    cluster.apply(
+        new Change.SetTags(uuid, new TreeSet<>(Set.of(OwnTags.hold("audit"))), new TreeSet<>()));
+
+    assertThatThrownBy(() -> cluster.system().apply(plan, Progress.none()))
+        .hasMessageContaining("held by audit");
+    assertThatThrownBy(() ->
+            cluster.submit(
+                List.of(new VolumeChange.RequireTags(uuid, tags), new VolumeChange.Delete(uuid))))
+        .as("the masters' own check, for a hold in the last moment")
+        .hasMessageContaining("have changed meanwhile");
+  }
+
+  @Test
+  void whatIsExplainedIsWhatThenHappens() throws Exception {
+    cluster.lumeo("volume create db 512M -O thick");
+    cluster.write("db", 0, 1);
+    cluster.lumeo("snapshot create db@monday");
+    cluster.write("db", 0, 2);
+    awaitAllocated(6 * EXTENT + 3 * BLOCK);
+
+    var explanation = cluster.system().explain(cluster.volume("monday").uuid());
+    var clone =
+        explanation.effects().stream()
+            .filter(effect -> effect.action() == SpaceExplanation.Action.THICK_CLONE)
+            .findFirst()
+            .orElseThrow();
+
+    assertThat(explanation.uniqueBytes()).isEqualTo(3 * BLOCK);
+    assertThat(explanation.sharedBytes()).isEqualTo(3 * EXTENT);
+    assertThat(clone.settledBytes()).isEqualTo(3 * (EXTENT - BLOCK));
+    assertThat(cluster.lumeo("volume explain db"))
+        .contains(
+            "costs 1.5 GiB: 768 MiB alone and 768 MiB shared",
+            "take a snapshot",
+            "datanode-1/disk-1");
+    cluster.lumeo("volume clone db@monday test -O thick");
+    awaitAllocated(6 * EXTENT + 3 * BLOCK + clone.settledBytes());
+  }
+
+  private void awaitAllocated(long bytes) {
+    await()
+        .untilAsserted(() ->
+            assertThat(cluster.administration().scan().space().allocatedBytes()).isEqualTo(bytes));
+  }
+
+  @Test
+  void aDeltaHasTheBlocksThatChangedAlsoSinceASnapshotInTheTrash() throws Exception {
+    cluster.lumeo("volume create db 1G");
+    cluster.write("db", 0, 1);
+    cluster.write("db", BLOCK, 1);
+    cluster.lumeo("snapshot create db@monday");
+    cluster.lumeo("volume resize db 2G");
+    cluster.write("db", 5 * EXTENT, 2);
+    try (var device = cluster.connect("db")) {
+      device.discard(BLOCK, BLOCK);
+    }
+    cluster.lumeo("snapshot create db@tuesday");
+    var monday = cluster.volume("monday").uuid();
+    cluster.lumeo("snapshot delete db@monday");
+
+    assertThat(cluster.system().delta(cluster.volume("tuesday").uuid(), monday))
+        .isEqualTo(
+            new Delta(List.of(new Extent(5 * EXTENT, BLOCK)), List.of(new Extent(BLOCK, BLOCK))));
+  }
+
+  @Test
+  void snapshotsAreCopiedToAPoolAndBackByWhatHasChanged() throws Exception {
+    cluster.lumeo("volume create db 1G");
+    cluster.write("db", 0, 1);
+    cluster.lumeo("snapshot create db@monday");
+    cluster.write("db", 2 * EXTENT, 2);
+    cluster.lumeo("snapshot create db@tuesday");
+    cluster.lumeo("snapshot copy db@monday DIR/backup");
+    assertThat(cluster.lumeo("snapshot copy db@tuesday DIR/backup")).contains("256 KiB");
+    cluster.empty();
+
+    cluster.lumeo("snapshot copy DIR/backup:monday cluster:");
+    assertThat(cluster.lumeo("snapshot copy DIR/backup:tuesday cluster:")).contains("256 KiB");
+
+    assertThat(cluster.volume("tuesday").isSnapshot()).isTrue();
+    assertThat(cluster.read("monday", 2 * EXTENT)).isZero();
+    assertThat(cluster.read("tuesday", 0)).isEqualTo(1);
+    assertThat(cluster.read("tuesday", 2 * EXTENT)).isEqualTo(2);
+    assertThat(cluster.lumeo("cluster nodes")).doesNotContain("admin");
+  }
+
+  @Test
+  void anInspectionWritesOnlyToACloneThatIsGoneAfterwards() throws Exception {
+    cluster.lumeo("volume create db 1G");
+    cluster.write("db", 0, 1);
+    cluster.lumeo("snapshot create db@monday");
+    var options = Map.of("credentials", cluster.nodes().credentials().toString());
+    var system =
+        new ClusterDriver()
+            .open(
+                "cluster",
+                options,
+                folder,
+                InstantSource.system(),
+                (_, address, _, _) -> readThenOverwrite(address));
+    var request =
+        new InspectionRequest(
+            cluster.volume("monday").uuid(), true, List.of(), Map.of(), List.of(), null);
+
+    assertThat(system.inspect(request, Progress.none()).passed()).isTrue();
+
+    assertThat(cluster.read("monday", 0)).isEqualTo(1);
+    assertThat(system.inventory().volumes())
+        .extracting(Volume::name)
+        .containsExactly("db", "monday");
+  }
+
+  private static Inspection readThenOverwrite(String address) {
+    var one = new byte[1];
+    try (var device =
+        NbdClient.connect(UnixDomainSocketAddress.of(address.split("socket=", 2)[1]), "clone")) {
+      device.read(0, MemorySegment.ofArray(one));
+      device.writeThrough(0, MemorySegment.ofArray(new byte[] {9}));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return new Inspection(List.of(new Inspection.Finding("read", one[0] == 1, "")), List.of());
+  }
+
+  @Test
+  void tenThousandVolumesAreOneInventory() throws Exception {
+    var options = new VolumeChange.Options(3, 1, false, null, false);
+    cluster.submit(
+        IntStream.range(0, 10_000)
+            .<VolumeChange>mapToObj(i ->
+                new VolumeChange.Create(
+                    new UUID(1, i).toString(), "v" + i, EXTENT, options, new TreeSet<>()))
+            .toList());
+
+    var volumes = cluster.system().inventory().volumes();
+
+    assertThat(volumes.stream().map(Volume::name).distinct().count()).isEqualTo(10_000);
+    assertThat(cluster.system().isInventoryCheap()).as("so the server keeps it").isFalse();
+  }
+}
