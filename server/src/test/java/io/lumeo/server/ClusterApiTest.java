@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.operations.ConfigurationFile;
 import io.lumeo.cli.operations.ProcessEnvironment;
+import io.lumeo.storage.Json;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,12 +17,16 @@ import java.util.Random;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A server and its agent look after a real cluster: REST as it is described, a policy, an alert.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ClusterApiTest {
   private static final String SYSTEM = "/systems/cluster";
 
@@ -90,10 +95,10 @@ class ClusterApiTest {
     assertThat(ask("GET", "/pools", "", "")).contains("\"nodes\"", "\"name\":\"replicas\"");
     var body =
         "{\"name\": \"db\", \"sizeBytes\": 1048576, \"options\": {\"replicas\": 2, \"thick\": true}}";
-    var sequence = api.ask("POST", SYSTEM + "/volumes?dryRun=true", body).get("sequence");
+    var planned = api.ask("POST", SYSTEM + "/volumes?dryRun=true", body);
     cluster.administration().scan();
 
-    api.ask("POST", SYSTEM + "/volumes?sequence=" + sequence, body);
+    api.ask("POST", SYSTEM + "/volumes?sequence=" + Json.at(planned.get("plan"), "sequence"), body);
     ask("POST", "/snapshots", "", "{\"name\": \"monday\", \"origin\": \"db\"}");
 
     await().until(() -> api.send("GET", SYSTEM + "/snapshots/monday", "").statusCode() == 200);
@@ -103,7 +108,7 @@ class ClusterApiTest {
         .contains("thick-clone");
     api.refused(
         400, "no option 'copies'", "POST", SYSTEM + "/volumes", body.replace("replicas", "copies"));
-    api.refused(400, "no option", "POST", "/systems/local/volumes", body);
+    api.refused(400, "no option", "POST", "/systems/served/volumes", body);
   }
 
   @Test
@@ -125,14 +130,16 @@ class ClusterApiTest {
     api.refused(404, "no node", "DELETE", SYSTEM + "/nodes/none", "");
     assertThat(api.send("DELETE", SYSTEM + "/nodes/master-1", "").body())
         .contains("the only master");
-    api.refused(422, "no cluster", "GET", "/systems/local/cluster", "");
+    api.refused(422, "no cluster", "GET", "/systems/served/cluster", "");
 
     assertThat(api.list("/audit?result=done"))
         .extracting(line -> line.get("verb"))
         .contains("cluster.change", "node.maintenance", "node.decommission", "node.resume");
   }
 
+  /// Last: a run that is still under way would change the pool under another test.
   @Test
+  @Order(Integer.MAX_VALUE)
   void aPolicyTakesSnapshotsOfAClusterVolume() throws Exception {
     ask(
         "POST",

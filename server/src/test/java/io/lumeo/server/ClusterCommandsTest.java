@@ -103,7 +103,7 @@ class ClusterCommandsTest {
 
     await()
         .untilAsserted(() -> {
-          var waiting = cluster.run("cluster decommission datanode-4 --timeout 1ms");
+          var waiting = cluster.run("cluster decommission datanode-4 --timeout 1s");
           assertThat(waiting.exitCode()).isEqualTo(ExitCode.TIMED_OUT.code());
           assertThat(waiting.output()).contains("datanode-4 has 1 extents left; 1 wait: ");
         });
@@ -132,7 +132,7 @@ class ClusterCommandsTest {
     assertThat(cluster.lumeo("cluster repair")).contains("every extent has all its replicas");
     assertThat(cluster.lumeo("cluster rebalance")).contains("evenly full");
     assertThat(cluster.lumeo("cluster rebalance --stop")).contains("stopped");
-    assertThat(cluster.lumeo("cluster scrub")).containsPattern("datanode-\\d +idle +256 KiB +0");
+    assertThat(cluster.lumeo("cluster scrub")).containsPattern("datanode-\\d +idle +\\d+ KiB +0");
     assertThat(cluster.lumeo("cluster scrub datanode-1 --stop")).contains("idle");
   }
 

@@ -88,7 +88,8 @@ class ClusterVolumesTest {
         .contains("1, 2, 3");
     assertThat(cluster.refused(ExitCode.USAGE, "volume create a,b 1G"))
         .contains("not a volume name");
-    assertThat(cluster.refused(ExitCode.USAGE, "volume create a 1000")).contains("multiple of 512");
+    assertThat(cluster.refused(ExitCode.USAGE, "volume create a 100000001"))
+        .contains("multiple of 512");
     cluster.refused(ExitCode.EXISTS, "volume create db 1G --dry-run");
     cluster.refused(ExitCode.OUT_OF_SPACE, "volume create a 1T -O thick --dry-run");
     cluster.refused(ExitCode.UNSUPPORTED, "volume create a 1G --quota 1M");

@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
@@ -48,7 +49,11 @@ class OperationsOnClusterTest extends OperationsSuite {
         new ClusterDriver().open("fs", options, folder.resolve("state"), InstantSource.system());
     var pool = system.inventory().pools().getFirst().uuid();
     for (var name : List.of("busy", "quiet", "foreign")) {
-      var create = new Change.CreateVolume(pool, name, 64 * MIB, new TreeSet<>());
+      // Tests run without the optimising compiler, where TLS is slow, and `quiet` gets 24 MiB.
+      var replicas = new TreeMap<>(Map.of("replicas", name.equals("quiet") ? "1" : "3"));
+      var create =
+          new Change.CreateVolume(
+              pool, name, 64 * MIB, new TreeSet<>(), null, null, null, replicas);
       system.apply(system.plan(create), Progress.none());
     }
     return new Served(cluster, system);
@@ -71,7 +76,7 @@ class OperationsOnClusterTest extends OperationsSuite {
     private static final int BUSY_BLOCKS = 48;
 
     /// Leaves the processor to the suite.
-    private static final Duration BETWEEN_WRITES = Duration.ofMillis(10);
+    private static final Duration BETWEEN_WRITES = Duration.ofMillis(50);
 
     private final InProcessCluster cluster;
     private final StorageSystem system;
@@ -146,7 +151,9 @@ class OperationsOnClusterTest extends OperationsSuite {
     @Override
     public void writeAndDelete(long bytes) throws Exception {
       try (var device = connect("quiet")) {
-        device.writeThrough(16 * MIB, MemorySegment.ofArray(new byte[(int) bytes]));
+        for (long done = 0; done < bytes; done += MIB) {
+          device.writeThrough(16 * MIB + done, MemorySegment.ofArray(new byte[(int) MIB]));
+        }
       }
       rest();
     }

@@ -8,6 +8,7 @@ import io.lumeo.cluster.datanode.Datanode;
 import io.lumeo.cluster.metadata.Extent;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.simulation.SimulatedCluster.Shape;
@@ -268,7 +269,7 @@ class DatanodeFailuresTest {
     long pid = it.extent(0).pid();
     it.store(node).flip(pid, 3);
 
-    it.cluster.call(new AdminRequest.ScrubNode(node, true));
+    it.cluster.call(new AdminRequest.ScrubNode(node, ScrubAction.START));
     it.cluster.runUntil("it is mended", () -> it.store(node).damagedBlocks(pid).isEmpty());
     it.cluster.run(seconds(2));
 
@@ -294,7 +295,7 @@ class DatanodeFailuresTest {
       throws IOException {
     var it = new Scenario(random, Shape.SMALL, 1, thin(1));
     it.store(it.holder()).flip(it.extent(0).pid(), 3);
-    it.cluster.call(new AdminRequest.ScrubNode(it.holder(), true));
+    it.cluster.call(new AdminRequest.ScrubNode(it.holder(), ScrubAction.START));
     it.cluster.run(seconds(5));
 
     assertThat(it.status().healing().damaged()).isOne();

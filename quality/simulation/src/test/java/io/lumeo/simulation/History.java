@@ -5,6 +5,7 @@ import io.lumeo.cluster.metadata.CommandCodec;
 import io.lumeo.cluster.metadata.Outcome;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.NodeMode;
 import java.io.IOException;
@@ -181,7 +182,7 @@ final class History {
         var _ = cluster.send(new AdminRequest.SetMode(node.id(), NodeMode.IN_SERVICE));
       }
       if (excuses.isRotten()) {
-        var _ = cluster.send(new AdminRequest.ScrubNode(node.id(), true));
+        var _ = cluster.send(new AdminRequest.ScrubNode(node.id(), ScrubAction.START));
       }
     }
   }

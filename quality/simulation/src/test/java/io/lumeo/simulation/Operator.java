@@ -3,6 +3,7 @@ package io.lumeo.simulation;
 import static java.util.Objects.requireNonNull;
 
 import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.VolumeChange;
@@ -78,7 +79,7 @@ final class Operator {
       case 2 -> send(new AdminRequest.SetMode(node, NodeMode.MAINTENANCE));
       case 3, 4 -> send(new AdminRequest.SetMode(node, NodeMode.IN_SERVICE));
       case 5 -> send(new AdminRequest.Rebalance(random.nextInt(4) > 0));
-      case 6 -> send(new AdminRequest.ScrubNode(node, true));
+      case 6 -> send(new AdminRequest.ScrubNode(node, ScrubAction.START));
       case 7 -> send(new AdminRequest.RemoveNode(node));
       default -> start("datanode-" + (datanodes.size() + 1));
     }

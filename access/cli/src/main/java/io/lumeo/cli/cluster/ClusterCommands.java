@@ -217,7 +217,8 @@ public final class ClusterCommands {
 
   @Command(
       name = "add-master",
-      description = "Makes a new master that runs a member of the group; no other restarts.")
+      description =
+          "Makes a master that runs a member of the group. One that joins with a token asks for that by itself.")
   void addMaster(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "NODE", description = "Its name.") String node,

@@ -277,6 +277,9 @@ public record SystemLocator(ProcessEnvironment environment, SystemOptions option
 
   private Optional<Configuration> folderConfiguration() throws IOException {
     var folder = defaultFolder().filter(Files::isDirectory);
+    if (folder.isPresent() && PoolLocation.holdsCluster(folder.get())) {
+      return Optional.of(PoolConfiguration.readOfCluster(folder.get()));
+    }
     return folder.isPresent() && PoolConfiguration.mayNameOthers(folder.get())
         ? PoolConfiguration.read(folder.get(), null, environment)
         : Optional.empty();

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.AdminRequest.ExtentInfo;
 import io.lumeo.cluster.protocol.AdminRequest.Volumes;
@@ -9,7 +10,7 @@ import io.lumeo.cluster.protocol.VolumeInfo;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.NoSuchFileException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -142,12 +143,13 @@ final class Masters {
 
   private synchronized AdminClient acquire() throws StorageFailure {
     if (client == null) {
+      if (Files.notExists(folder) || (Files.isReadable(folder) && !Credentials.exist(folder))) {
+        throw new StorageFailure.NotFound(
+            "%s holds no administrator's credentials; name the folder that 'lumeo cluster init' made"
+                .formatted(folder));
+      }
       try {
         client = AdminClient.open(folder);
-      } catch (NoSuchFileException e) {
-        throw new StorageFailure.NotFound(
-            "%s holds no administrator's credentials, as there is no %s; name the folder that 'lumeo cluster init' made"
-                .formatted(folder, e.getFile()));
       } catch (AccessDeniedException e) {
         throw new StorageFailure.Denied(
             "the credentials in %s may not be read; run this as their owner"
