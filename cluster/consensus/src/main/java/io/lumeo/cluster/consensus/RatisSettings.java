@@ -5,6 +5,8 @@ import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.net.InetSocketAddress;
+import java.security.Provider;
+import java.security.Security;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -17,6 +19,7 @@ import org.apache.ratis.server.RaftServerConfigKeys.Log;
 import org.apache.ratis.server.RaftServerConfigKeys.Rpc;
 import org.apache.ratis.server.RaftServerConfigKeys.Snapshot;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.util.BouncyCastleUtil;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
@@ -27,6 +30,10 @@ final class RatisSettings {
 
   /// Bounds the time of a restart when entries are small.
   private static final int MAX_ENTRIES_BETWEEN_SNAPSHOTS = 20_000;
+
+  static {
+    keepNettyFromBouncyCastle();
+  }
 
   private RatisSettings() {}
 
@@ -52,6 +59,24 @@ final class RatisSettings {
             .setProtocols("TLSv1.3")
             .build());
     return parameters;
+  }
+
+  /// Netty builds Bouncy Castle's provider if it finds the class, for reading key files, which we
+  /// never ask of it. That takes a third of a master's start, unless one of that name is installed.
+  private static void keepNettyFromBouncyCastle() {
+    var placeholder = new EmptyProvider();
+    if (Security.addProvider(placeholder) > 0) {
+      var _ = BouncyCastleUtil.isBcProvAvailable();
+      Security.removeProvider(placeholder.getName());
+    }
+  }
+
+  private static final class EmptyProvider extends Provider {
+    private static final long serialVersionUID = 1;
+
+    EmptyProvider() {
+      super("BC", "0", "A provider of nothing");
+    }
   }
 
   private static void transport(RaftProperties properties, InetSocketAddress listen) {
