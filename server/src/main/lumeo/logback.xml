@@ -26,4 +26,6 @@
   <logger name="org.apache.ratis.grpc" level="error"/>
   <!-- Whether leadership was handed over, a master says itself. -->
   <logger name="org.apache.ratis.server.impl.TransferLeadership" level="error"/>
+  <!-- It warns on a machine without a network card, of a number that only names channels. -->
+  <logger name="org.apache.ratis.thirdparty.io.netty.util.internal.MacAddressUtil" level="error"/>
 </configuration>

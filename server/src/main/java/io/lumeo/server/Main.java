@@ -91,7 +91,7 @@ public final class Main {
         .toList();
   }
 
-  /// `bin/lumeo` gives these, and no others, the libraries in `lib/cluster`.
+  /// `bin/lumeo` gives those that need them the libraries in `lib/cluster`.
   private static List<Entry> clusterProcesses(
       ProcessEnvironment environment, Console console, StopSignal stop) {
     return List.of(
@@ -103,6 +103,10 @@ public final class Main {
             "cluster init",
             "Founds a cluster for real machines: its authority, first master and administrator.",
             () -> new ClusterInitCommand(console)),
+        new Entry(
+            "cluster join",
+            "Gets the credentials of a further administrator, for a token.",
+            () -> new ClusterJoinCommand(console)),
         new Entry(
             "cluster master",
             "Runs a master, which keeps the cluster's decisions.",

@@ -41,7 +41,10 @@ class TestSelectionTest {
   @Test
   void everyTestIsInThePackageOfItsModule() throws IOException {
     for (var module : modules()) {
-      var folder = "/src/test/java/io/lumeo/" + nameOf(Path.of(module)).replace("-", "") + "/";
+      var folder =
+          "/src/test/java/io/lumeo/"
+              + (module.startsWith("cluster/") ? module : nameOf(Path.of(module)).replace("-", ""))
+              + "/";
       assertThat(testsOf(module)).allMatch(test -> test.toString().contains(folder), folder);
     }
   }

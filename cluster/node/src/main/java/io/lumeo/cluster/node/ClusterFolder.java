@@ -4,6 +4,8 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedFolder;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.network.CertificateAuthority;
+import io.lumeo.cluster.network.Enrollment;
+import io.lumeo.cluster.network.JoinToken;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.io.IOException;
@@ -79,6 +81,21 @@ public record ClusterFolder(Path path) {
     masters.forEach(master -> addresses.addAll(master.masters()));
     AdminClient.setMasters(credentials(), List.copyOf(addresses));
     return authority.clusterUuid();
+  }
+
+  /// Makes this folder for a cluster that runs. If it fails, it can be repeated with the same
+  /// token.
+  ///
+  /// @param name of the administrator
+  /// @return the uuid of the cluster
+  /// @throws StorageException.AlreadyExists if the folder has a configuration
+  public String join(JoinToken token, String name, List<String> masters) throws IOException {
+    requireAbsent(configuration());
+    FolderLock.makePrivate(path);
+    var joined = Enrollment.join(token, new Peer(Peer.Role.ADMIN, name), masters, credentials());
+    write(configuration(), configurationText());
+    AdminClient.setMasters(credentials(), masters);
+    return joined.clusterUuid();
   }
 
   void requireUnused() throws StorageException {
