@@ -233,8 +233,10 @@ final class Inspector {
 
   /// Of two copies one is being moved, or on a disk that was taken out; only reads show which.
   private @Nullable MemoryExtentStore onlyHolder(long pid, String node) {
-    var holders = cluster.stores(node).stream().filter(store -> store.holds(pid)).toList();
-    return holders.size() == 1 ? holders.getFirst() : null;
+    var stores = cluster.stores(node);
+    var holders = stores.stream().filter(store -> store.holds(pid)).toList();
+    boolean seesAll = !excuses.hasLostDisk(node) && stores.stream().allMatch(Inspector::works);
+    return holders.size() == 1 && (seesAll || stores.size() == 1) ? holders.getFirst() : null;
   }
 
   private static boolean works(MemoryExtentStore store) {

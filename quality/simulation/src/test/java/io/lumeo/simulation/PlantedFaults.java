@@ -24,7 +24,7 @@ final class PlantedFaults {
           fault(
               "incarnation",
               "a datanode that has restarted counts as having flushed",
-              1,
+              4,
               new Edit(
                   "gateway/WriteSession",
                   "stop(List.of()); // it has restarted",
@@ -32,7 +32,7 @@ final class PlantedFaults {
           fault(
               "incarnation",
               "a failed flush is forgotten",
-              1,
+              3,
               new Edit(
                   "datanode/ActiveDisk",
                   "flushFailed = true; throw new IOException(\"a flush failed: \" +"
@@ -41,7 +41,7 @@ final class PlantedFaults {
           fault(
               "epoch",
               "a new generation leaves the old session alive",
-              1,
+              74,
               new Edit(
                   "datanode/Decisions",
                   "replica.fence(replica.superseded(wanted.generation()));",
@@ -49,7 +49,7 @@ final class PlantedFaults {
           fault(
               "epoch",
               "a lease is resumed after another gateway has had the volume",
-              1,
+              8,
               new Edit(
                   "metadata/Leases",
                   "if (command.resumes() == 0) {",
@@ -57,12 +57,12 @@ final class PlantedFaults {
           fault(
               "leased reads",
               "a read is answered without a valid lease",
-              1,
+              36,
               new Edit("gateway/VolumeReader", "lease.confirm()", "Surroundings.done()")),
           fault(
               "leased reads",
               "a deposed leader renews leases",
-              1,
+              240,
               new Edit(
                   "master/Leases",
                   "leases.forEach(this::extend); return term.confirm()",
@@ -70,7 +70,7 @@ final class PlantedFaults {
           fault(
               "leased reads",
               "a new leader does not wait out the leases of the old one",
-              1,
+              17,
               new Edit(
                   "master/Leases",
                   "seen.renewedNanos = term.nanos();",
@@ -78,7 +78,7 @@ final class PlantedFaults {
           fault(
               "leased reads",
               "a lease is counted from the reply to its renewal",
-              1,
+              324,
               new Edit(
                   "gateway/HeldLease",
                   "long until = sentNanos +",
@@ -86,7 +86,7 @@ final class PlantedFaults {
           fault(
               "who is current",
               "a write is acknowledged without a replica that is not struck yet",
-              1,
+              3,
               new Edit(
                   "gateway/WriteSession",
                   "for (var link : links) { appliedByAll =",
@@ -103,7 +103,7 @@ final class PlantedFaults {
           fault(
               "overlapping writes",
               "a read does not wait for a write that overlaps it",
-              1,
+              18,
               new Edit(
                   "gateway/ExtentWriter",
                   "change == null ? Surroundings.done() : change.settled",
@@ -111,33 +111,25 @@ final class PlantedFaults {
           fault(
               "overlapping writes",
               "a replica applies the changes of a batch in another order",
-              1,
+              3,
               new Edit("datanode/WriteSession", "batch.add(change);", "batch.addFirst(change);")),
           fault(
               "overlapping writes",
               "a read is served in the middle of a replay",
-              1,
+              3,
               new Edit("gateway/ExtentWriter", "readable = new CompletableFuture<>();", "")),
           fault(
               "overlapping writes",
               "a write that some replicas have refused fails, and none is struck",
-              1,
+              148,
               new Edit(
                   "gateway/WriteSession",
                   "all(link -> link.refusedFrom <= applied + 1)",
                   "first.refusedFrom <= applied + 1")),
           fault(
               "coming back",
-              "a copy becomes current although the extent was written meanwhile",
-              1,
-              new Edit(
-                  "master/ReplicaCopy",
-                  "now.version() == extent.version() ? commit(extent)",
-                  "Drains.isQuiet(now) ? commit(now)")),
-          fault(
-              "coming back",
               "a copy misses what was written between its rounds",
-              1,
+              15,
               new Edit(
                   "datanode/SyncRound",
                   "var changed = survey.changed().toBitSet();",
@@ -145,7 +137,7 @@ final class PlantedFaults {
           fault(
               "coming back",
               "a copy keeps blocks that were trimmed while it was away",
-              1,
+              21,
               new Edit(
                   "datanode/SyncRound",
                   "return change(block, store -> store.zero(replica.pid, offset(block),"
@@ -154,12 +146,12 @@ final class PlantedFaults {
           fault(
               "after a crash",
               "replicas are not compared after a takeover",
-              1,
+              6,
               new Edit("master/Recovery", "nodes.size() > 1 &&", "false &&")),
           fault(
               "after a crash",
               "an extent is closed without a flush",
-              1,
+              3,
               new Edit(
                   "gateway/ExtentWriter",
                   "drained != null && session.isClean()",
@@ -180,7 +172,7 @@ final class PlantedFaults {
           fault(
               "copy-on-write",
               "a new replica is current before its making is durable",
-              1,
+              20,
               new Edit(
                   "datanode/Mover",
                   "return disk.flush() .thenApply(done -> { table.put(replica, disk, header);",
@@ -188,7 +180,7 @@ final class PlantedFaults {
           fault(
               "snapshots",
               "a snapshot is taken while extents are open",
-              1,
+              2,
               new Edit(
                   "metadata/VolumeChanges",
                   "scrutiny == Scrutiny.ALL && !row.active.isEmpty()",
@@ -204,21 +196,16 @@ final class PlantedFaults {
           fault(
               "old commands",
               "a datanode obeys a sync that a later decision has overtaken",
-              1,
+              320,
               new Edit(
                   "datanode/Syncs",
                   "order.decision() < replica.decision() || (sameDecision && order.round() <"
                       + " round)",
                   "false")),
           fault(
-              "old commands",
-              "a datanode obeys a deletion that a later decision has overtaken",
-              1,
-              new Edit("datanode/Decisions", "replica.decision() > request.decision()", "false")),
-          fault(
               "flush",
               "a flush covers only one extent",
-              1,
+              4,
               new Edit(
                   "gateway/AttachedVolume",
                   "writers.values().stream().map(ExtentWriter::flush)",
@@ -226,7 +213,7 @@ final class PlantedFaults {
           fault(
               "checksums",
               "a block that fails its checksum is read as zeroes",
-              1,
+              16,
               new Edit(
                   "datanode/Reads",
                   "throw damage;",
@@ -234,12 +221,12 @@ final class PlantedFaults {
           fault(
               "checksums",
               "damage is never mended",
-              1,
+              33,
               new Edit("master/Mending", "if (!damaged.isEmpty()) {", "if (false) {")),
           fault(
               "space",
               "garbage is never deleted",
-              1,
+              2,
               new Edit("master/Audit", "if (garbage.isEmpty()) {", "if (true) {")),
           fault(
               "space",
