@@ -4,6 +4,7 @@ import io.lumeo.compatibility.History.Operation;
 import io.lumeo.compatibility.History.Type;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,10 @@ final class Linearizability {
           value,
           Math.min(firstCompletion, read.completed()),
           Math.max(lastInvocation, read.invoked()));
+    }
+
+    long start() {
+      return Math.min(firstCompletion, lastInvocation);
     }
 
     boolean isForward() {
@@ -75,17 +80,11 @@ final class Linearizability {
   }
 
   private static Optional<String> conflict(Collection<Zone> zones) {
-    var forward = new TreeMap<Long, Zone>();
-    zones.stream()
-        .filter(Zone::isForward)
-        .forEach(zone -> forward.put(zone.firstCompletion(), zone));
-    for (var zone : zones) {
-      // Forward zones that do not overlap are ordered, so the nearest before is the one to ask.
-      var before = forward.lowerEntry(Math.min(zone.firstCompletion(), zone.lastInvocation()));
-      if (before != null && before.getValue().lastInvocation() > zone.firstCompletion()) {
-        var held = before.getValue();
+    Zone held = null; // the last forward zone so far
+    for (var zone : zones.stream().sorted(Comparator.comparingLong(Zone::start)).toList()) {
+      if (held != null && held.lastInvocation() > zone.firstCompletion()) {
         return Optional.of(
-            "it held %d from event %d to %d, yet also %d between %d and %d"
+            "it held %d from %d ns to %d, yet also %d between %d and %d"
                 .formatted(
                     held.value(),
                     held.firstCompletion(),
@@ -94,6 +93,7 @@ final class Linearizability {
                     zone.firstCompletion(),
                     zone.lastInvocation()));
       }
+      held = zone.isForward() ? zone : held;
     }
     return Optional.empty();
   }

@@ -36,7 +36,7 @@ final class Machines implements AutoCloseable {
     ip("link set %s address 02:00:00:00:%02x:fe up", bridge(subnet), subnet);
   }
 
-  Machine add(String name) throws IOException {
+  Machine add(String name) {
     var machine = new Machine(name, machines.size() + 1);
     machines.add(machine);
     machine.connect();
@@ -114,8 +114,7 @@ final class Machines implements AutoCloseable {
       ip("-n %s link set lo up", namespace);
     }
 
-    private void format() throws IOException {
-      Files.createDirectories(disk());
+    private void format() {
       Tool.named("mkfs.ext4").run("-q", "-m", 0, "-b", 4096, image(), "4G").expectSuccess();
       mount();
     }
@@ -124,7 +123,9 @@ final class Machines implements AutoCloseable {
     private void mount() {
       loopDevice =
           Tool.named("losetup").run("--find", "--show", image()).expectSuccess().stdout().strip();
-      Tool.named("mount").run("-o", "discard,noinit_itable", loopDevice, disk()).expectSuccess();
+      Tool.named("mount")
+          .run("--mkdir", "-o", "discard,noinit_itable", loopDevice, disk())
+          .expectSuccess();
     }
 
     private void unmount() {

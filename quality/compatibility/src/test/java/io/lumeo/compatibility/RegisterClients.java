@@ -32,6 +32,9 @@ final class RegisterClients implements AutoCloseable {
   static final int BLOCK_BYTES = 4096;
   static final int EXTENTS = 3;
 
+  /// So many writes may be answered before a fault has ended, and counted after it.
+  static final int WRITERS = 4;
+
   /// What a block reads as if it is not what any write has put there.
   private static final long GARBAGE = -1;
 

@@ -1,0 +1,181 @@
+package io.lumeo.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.LocalCluster;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.compatibility.Machines.Machine;
+import io.lumeo.testing.Launcher;
+import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.Tool;
+import java.io.IOException;
+import java.net.SocketAddress;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// A cluster of real processes, each on one of [Machines]: 3 masters, 4 datanodes and 2 gateways.
+final class ClusterOnMachines implements AutoCloseable {
+  /// Nothing here runs long enough for the second compiler to pay.
+  private static final String OPTIONS = "-ea -XX:TieredStopAtLevel=1";
+
+  private static final Duration LOOK_AGAIN = Duration.ofMillis(200);
+  private static final int LOG_LINES = 40;
+
+  private final Machines machines;
+  private final Map<String, Machine> hosts = new TreeMap<>();
+  private final Map<String, Tool.Background> processes = new ConcurrentHashMap<>();
+  private final Path logs;
+  private LocalCluster layout;
+  private AdminClient admin;
+
+  /// Starts nothing yet, so that [#close] tidies up after a start that fails.
+  ///
+  /// @param logs the folder for what the processes have said
+  ClusterOnMachines(Path dir, Path logs) {
+    this.machines = new Machines(dir);
+    this.logs = logs;
+  }
+
+  void start(Path dir) throws IOException {
+    var shape =
+        new LocalCluster.Shape(
+            3, 4, 2, node -> hosts.computeIfAbsent(node, machines::add).address());
+    layout = LocalCluster.create(new ClusterFolder(dir), shape);
+    admin = AdminClient.open(layout.folder().credentials());
+    nodes().forEach(this::start);
+    awaitWhole();
+  }
+
+  List<String> nodes() {
+    return List.copyOf(hosts.keySet());
+  }
+
+  /// The nodes of a role: `master`, `datanode` or `gateway`.
+  List<String> nodes(String role) {
+    return nodes().stream().filter(node -> node.startsWith(role)).toList();
+  }
+
+  Machine machine(String node) {
+    return hosts.get(node);
+  }
+
+  AdminClient admin() {
+    return admin;
+  }
+
+  List<SocketAddress> gateways() {
+    return layout.nbdSockets().values().stream()
+        .<SocketAddress>map(UnixDomainSocketAddress::of)
+        .toList();
+  }
+
+  ClusterStatus status() throws IOException {
+    return admin.call(new AdminRequest.Status(false), Duration.ofSeconds(2), Duration.ofSeconds(4));
+  }
+
+  void start(String node) {
+    var command = new ArrayList<>(machine(node).enter());
+    command.add(Launcher.path());
+    command.addAll(layout.arguments(layout.node(node)));
+    var tool =
+        Tool.of(command)
+            .with("JAVA_HOME", System.getProperty("java.home"))
+            .with(Launcher.OPTIONS_VARIABLE, OPTIONS);
+    processes.put(node, tool.start());
+  }
+
+  /// `kill -9` of all at one instant.
+  void kill(List<String> nodes) throws IOException {
+    signal("KILL", nodes);
+    for (var node : nodes) {
+      try (var process = processes.remove(node)) {
+        process.awaitEnd();
+        Files.writeString(
+            logs.resolve(node + ".log"),
+            process.output() + "-- killed\n",
+            StandardOpenOption.CREATE,
+            StandardOpenOption.APPEND);
+      }
+    }
+  }
+
+  void signal(String signal, List<String> nodes) {
+    var pids = nodes.stream().map(node -> processes.get(node).pid());
+    Tool.of(List.of("kill", "-" + signal)).run(pids.toArray()).expectSuccess();
+  }
+
+  /// No fault here is a reason for a process to end by itself.
+  void assertAllRun() {
+    processes.forEach((node, process) ->
+        assertThat(ProcessHandle.of(process.pid()))
+            .as(() -> node + " has ended:\n" + tail(process))
+            .isPresent());
+  }
+
+  /// Waits until every node is up and every extent has all its replicas.
+  void awaitWhole() {
+    awaitThat(() -> {
+      var status = status();
+      assertThat(status.masters().silent()).as("silent masters").isEmpty();
+      assertThat(status.gateways()).hasSize(2).allMatch(ClusterStatus.Gateway::up, "up");
+      assertThat(status.datanodes())
+          .hasSize(4)
+          .allMatch(node -> node.up() && node.space().failedBytes() == 0, "up, with its disk");
+      var healing = status.healing();
+      assertThat(healing.degraded() + healing.unavailable() + healing.damaged())
+          .as("%s", healing)
+          .isZero();
+    });
+  }
+
+  void awaitThat(org.awaitility.core.ThrowingRunnable assertion) {
+    await()
+        .atMost(Timeouts.HANG)
+        .pollInSameThread()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(LOOK_AGAIN)
+        .failFast(this::assertAllRun)
+        .untilAsserted(() -> {
+          try {
+            assertion.run();
+          } catch (ClusterException noLeader) {
+            throw new AssertionError(noLeader.getMessage(), noLeader);
+          }
+        });
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (machines;
+        var _ = admin) {
+      var running = new ArrayList<>(processes.keySet());
+      for (var node : running) {
+        try (var process = processes.remove(node)) {
+          Files.writeString(
+              logs.resolve(node + ".log"),
+              process.output(),
+              StandardOpenOption.CREATE,
+              StandardOpenOption.APPEND);
+        }
+      }
+    }
+  }
+
+  private static String tail(Tool.Background process) {
+    var lines = process.output().lines().toList();
+    return String.join("\n", lines.subList(Math.max(0, lines.size() - LOG_LINES), lines.size()));
+  }
+}

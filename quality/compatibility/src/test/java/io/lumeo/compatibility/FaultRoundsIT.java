@@ -1,0 +1,179 @@
+package io.lumeo.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.Slot;
+import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.testing.InMemory;
+import io.lumeo.testing.Repetitions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Real processes with real TCP and ext4, under load, and one fault after another: `kill -9`,
+/// SIGSTOP, partitions, full disks and power cuts. What the clients saw must be linearizable for
+/// each block, and so must what every replica of a snapshot holds.
+///
+/// A round causes a fault, holds it, ends it, and waits for a durable write. Mostly the next then
+/// begins while the cluster still heals. `-Drounds=N` runs more, `-Dseed=N` other faults. The
+/// history and the logs stay in `target/faults/SEED`.
+@Tag("node")
+@Order(1)
+class FaultRoundsIT {
+  private static final int ROUNDS = Integer.getInteger("rounds", Repetitions.of(30, 100));
+  private static final long SEED = Long.getLong("seed", 1);
+  private static final String VOLUME = "registers";
+
+  /// Every so many rounds the cluster must become whole, and every so many all power is cut.
+  private static final int WHOLE_ROUNDS = 10;
+
+  private static final int BLACKOUT_ROUNDS = 25;
+
+  /// Too short for anybody to act on a fault; and long enough for a takeover and a repair.
+  private static final Duration SHORT = Duration.ofSeconds(1);
+
+  private static final Duration LONG = Duration.ofSeconds(8);
+
+  private final History history = new History();
+  private final Random random = new Random(SEED);
+  private final String volume = UUID.randomUUID().toString();
+  private int snapshots;
+
+  @Test
+  @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
+  void whatWasFlushedSurvivesAndNothingStaleIsRead(@TempDir(factory = InMemory.class) Path dir)
+      throws IOException {
+    var results = Files.createDirectories(Path.of("target", "faults", Long.toString(SEED)));
+    try (var old = Files.list(results)) {
+      for (var file : old.toList()) {
+        Files.delete(file);
+      }
+    }
+    try (var cluster = new ClusterOnMachines(dir, results)) {
+      cluster.start(dir);
+      createVolume(cluster);
+      var nemesis = new Nemesis(cluster, history, random);
+      try (var clients = new RegisterClients(history, VOLUME, cluster.gateways(), random)) {
+        for (int round = 1; round <= ROUNDS; round++) {
+          round(round, cluster, nemesis, clients);
+        }
+      }
+      assertThat(nemesis.counts()).containsOnlyKeys(Nemesis.Kind.values());
+      System.out.printf(
+          "%d rounds from seed %d, %s; %d operations and %d snapshots checked%n",
+          ROUNDS, SEED, nemesis.counts(), history.operations().size(), snapshots);
+    } finally {
+      history.save(results.resolve("history.edn"));
+    }
+    assertLinearizable();
+  }
+
+  private void round(int round, ClusterOnMachines cluster, Nemesis nemesis, RegisterClients clients)
+      throws IOException {
+    var remedy = nemesis.strike(round % BLACKOUT_ROUNDS == 0);
+    var snapshot =
+        random.nextInt(3) == 0
+            ? CompletableFuture.supplyAsync(
+                () -> checkSnapshot(cluster), Thread::startVirtualThread)
+            : CompletableFuture.completedFuture(false);
+    LockSupport.parkNanos(random.nextLong((random.nextInt(3) == 0 ? LONG : SHORT).toNanos()));
+    cluster.assertAllRun();
+    history.fault("end of round " + round);
+    remedy.apply();
+
+    long written = clients.durableWrites();
+    cluster.awaitThat(() ->
+        assertThat(clients.durableWrites())
+            .as("durable writes after round %d", round)
+            .isGreaterThan(written + RegisterClients.WRITERS));
+    snapshots += snapshot.join() ? 1 : 0;
+    if (round % WHOLE_ROUNDS == 0 || round == ROUNDS) {
+      cluster.awaitWhole();
+      cluster.awaitThat(
+          () -> assertThat(checkSnapshot(cluster)).as("a snapshot is taken and read").isTrue());
+      snapshots++;
+      assertLinearizable();
+    }
+  }
+
+  private void createVolume(ClusterOnMachines cluster) {
+    var options = new VolumeChange.Options(3, 1, false, null, false);
+    long size = RegisterClients.EXTENTS * Geometry.STANDARD.extentBytes();
+    var create = submit(new VolumeChange.Create(volume, VOLUME, size, options, new TreeSet<>()));
+    cluster.awaitThat(() -> cluster.admin().call(create));
+  }
+
+  /// Takes a snapshot, which makes the next writes copy, and reads each of its replicas. That
+  /// counts as reading the volume while the snapshot was taken.
+  ///
+  /// @return whether all could be read; a fault may be in the way
+  private boolean checkSnapshot(ClusterOnMachines cluster) {
+    var uuid = UUID.randomUUID().toString();
+    var of = new VolumeChange.SnapshotOf(volume, uuid, "at-" + uuid, new TreeSet<>());
+    long before = history.now();
+    try {
+      cluster.admin().call(submit(new VolumeChange.Snapshot(List.of(of))));
+      long after = history.now();
+      try {
+        for (var extent :
+            cluster
+                .admin()
+                .call(new AdminRequest.ListExtents(uuid, 0, RegisterClients.EXTENTS))
+                .extents()) {
+          readReplicas(cluster, extent.slot(), before, after);
+        }
+      } finally {
+        cluster.admin().call(submit(new VolumeChange.Delete(uuid)));
+      }
+      return true;
+    } catch (IOException _) {
+      return false;
+    }
+  }
+
+  private void readReplicas(ClusterOnMachines cluster, Slot slot, long before, long after)
+      throws IOException {
+    for (var replica : slot.current()) {
+      for (int block = slot.index();
+          block < RegisterClients.BLOCKS;
+          block += RegisterClients.EXTENTS) {
+        long offset = RegisterClients.offset(block) % Geometry.STANDARD.extentBytes();
+        var read =
+            new DatanodeRequest.Read(
+                slot.pid(),
+                slot.generation(),
+                DatanodeRequest.CLOSED,
+                offset,
+                RegisterClients.BLOCK_BYTES);
+        var data = cluster.admin().call(replica.address(), read, Duration.ofSeconds(2));
+        history.readBetween(before, after, block, RegisterClients.value(block, data.bytes()));
+      }
+    }
+  }
+
+  private static AdminRequest.Submit submit(VolumeChange change) {
+    return new AdminRequest.Submit(UUID.randomUUID().toString(), change);
+  }
+
+  private void assertLinearizable() {
+    assertThat(Linearizability.anomalies(history.operations()))
+        .as("anomalies; see target/faults/%d", SEED)
+        .isEmpty();
+  }
+}
