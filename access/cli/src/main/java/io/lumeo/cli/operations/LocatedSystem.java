@@ -22,6 +22,7 @@ import io.lumeo.storage.Pool;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.UnfinishedPlan;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -92,6 +93,11 @@ public record LocatedSystem(
           changes.recordedIn(LocalOperations.recorder(environment, system.configuration().get()));
     }
     return new StorageSystems.Writable(system.setup().system(), changes, environment.byHand());
+  }
+
+  @Override
+  public List<UnfinishedPlan> unfinished() throws StorageFailure, IOException {
+    return configured().setup().system().unfinished();
   }
 
   /// Protects what is mounted, and keeps new volumes within the owner's limits.

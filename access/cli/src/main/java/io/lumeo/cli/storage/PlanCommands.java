@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /// `lumeo plan …`: unfinished plans.
-@Command(name = "plan", synopsisSubcommandLabel = "COMMAND")
+@Command(name = "plan", addMethodSubcommands = false, synopsisSubcommandLabel = "COMMAND")
 final class PlanCommands {
   private static final List<Column<PlanView>> COLUMNS =
       List.of(
@@ -42,10 +42,7 @@ final class PlanCommands {
         "A running command's plan is among them while it runs."
       })
   void list(@Mixin SystemOptions options) throws StorageFailure, IOException {
-    var plans =
-        session.locate(options, null).writable().system().unfinished().stream()
-            .map(PlanView::of)
-            .toList();
+    var plans = session.locate(options, null).unfinished().stream().map(PlanView::of).toList();
     session.printer(options).list(plans, COLUMNS);
   }
 

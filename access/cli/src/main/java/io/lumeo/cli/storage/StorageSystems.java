@@ -9,6 +9,7 @@ import io.lumeo.storage.NameResolver;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
+import io.lumeo.storage.UnfinishedPlan;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
@@ -41,6 +42,9 @@ public interface StorageSystems {
     StorageSystem reader();
 
     Writable writable() throws StorageFailure, IOException;
+
+    /// The unfinished plans of [#writable], without opening the state database.
+    List<UnfinishedPlan> unfinished() throws StorageFailure, IOException;
 
     /// `warning` or `critical` if a pool's usage makes it worse than its health says, else null.
     @Nullable String usageLevel(Pool pool);

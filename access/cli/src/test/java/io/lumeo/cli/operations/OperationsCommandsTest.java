@@ -323,6 +323,15 @@ class OperationsCommandsTest {
   }
 
   @Test
+  void plansAreListedWithoutTheStateDatabase() throws IOException {
+    var state = Files.createDirectories(folder.resolve("state"));
+    Files.writeString(state.resolve("state.db"), "not a database, and longer than its header");
+
+    assertThat(lumeo.run("audit", "list").exitCode()).isNotZero();
+    assertThat((List<?>) lumeo.json("plan list")).isEmpty();
+  }
+
+  @Test
   void everySnapshotHasItsReason() throws IOException {
     host.thin("home-new", "pool", 100)
         .tagged("lumeo.managed", "lumeo.policy=homes", "lumeo.of=" + "h")
