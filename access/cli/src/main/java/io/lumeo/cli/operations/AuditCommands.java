@@ -4,7 +4,6 @@ import io.lumeo.agent.Agent;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
-import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.Executed;
 import io.lumeo.audit.Verification;
 import io.lumeo.block.StorageException;
@@ -14,20 +13,17 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.storage.Words;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
 /// `lumeo audit …`
 @Command(name = "audit", synopsisSubcommandLabel = "COMMAND", addMethodSubcommands = false)
@@ -84,59 +80,18 @@ record AuditCommands(OperationsSession session) {
   @Command(
       name = "list",
       description = "Lists what was decided and done, refused and dry ones too, the latest first.")
-  void list(
-      @Mixin ConfigurationOptions options,
-      @Option(names = "--since", paramLabel = "TIME", description = "Only of the last 12h, 7d, …")
-          @Nullable Duration since,
-      @Option(names = "--actor", paramLabel = "ACTOR", description = "Only by policy:ID, agent, …")
-          @Nullable String actor,
-      @Option(
-              names = "--verb",
-              paramLabel = "VERB",
-              description = "Only this, or all that begin so when it ends with a dot: snapshot.")
-          @Nullable String verb,
-      @Option(
-              names = "--target",
-              paramLabel = "NAME",
-              description = "Only about this name or uuid.")
-          @Nullable String target,
-      @Option(
-              names = "--result",
-              paramLabel = "RESULT",
-              converter = ResultWord.class,
-              description = "Only with this result: done, partial, failed, refused, dry-run.")
-          @Nullable AuditResult result,
-      @Option(
-              names = "--limit",
-              paramLabel = "N",
-              defaultValue = "50",
-              description = "At most so many (default: 50).")
-          int limit)
-      throws IOException {
-    if (limit < 0) {
-      throw new StorageException.InvalidArgument(
-          "--limit %d is negative; write how many records to show".formatted(limit));
-    }
-    var from = Optional.ofNullable(since).map(session.now()::minus);
-    Function<Optional<String>, AuditQuery> about =
-        object ->
-            new AuditQuery(
-                from,
-                Optional.empty(),
-                Optional.ofNullable(actor),
-                Optional.ofNullable(verb),
-                object,
-                Optional.ofNullable(result),
-                limit);
+  void list(@Mixin ConfigurationOptions options, @Mixin AuditFilter filter) throws IOException {
+    int limit = filter.limit();
+    var target = filter.target();
+    var now = session.now();
     var configuration = session.configuration(options);
     var naming = List.<Line>of();
-    var queries = List.of(about.apply(Optional.empty()));
+    var queries = List.of(filter.query(Optional.empty(), now));
     if (target != null) {
       naming = find(configuration, List.of(AuditNames.mentioning(target)));
       queries =
           Stream.concat(Stream.of(target), AuditNames.uuids(target, naming))
-              .map(Optional::of)
-              .map(about)
+              .map(object -> filter.query(Optional.of(object), now))
               .toList();
     }
     var lines = find(configuration, queries).stream().limit(limit).toList();

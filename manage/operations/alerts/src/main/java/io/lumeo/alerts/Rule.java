@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.regex.Matcher;
 import java.util.stream.Collectors;
 
 /// An alert rule: its condition, severities and text.
@@ -141,14 +140,17 @@ public record Rule(
         options.stream()
             .map(word -> " " + io.lumeo.storage.Words.quoted(word))
             .collect(Collectors.joining());
-    var located =
-        next.stream()
-            .map(step ->
-                step.startsWith("lumeo ")
-                    ? step.replaceFirst("(?= # )|$", Matcher.quoteReplacement(words))
-                    : step)
-            .toList();
-    return Records.with(this, "next", located);
+    return Records.with(this, "next", next.stream().map(step -> withWords(step, words)).toList());
+  }
+
+  private static String withWords(String step, String words) {
+    if (!step.startsWith("lumeo ")) {
+      return step;
+    }
+    int comment = step.indexOf(" # ");
+    return comment < 0
+        ? step + words
+        : step.substring(0, comment) + words + step.substring(comment);
   }
 
   /// Whether only a check finds it, and no figure of an inventory.

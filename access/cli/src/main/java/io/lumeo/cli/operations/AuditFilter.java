@@ -1,0 +1,68 @@
+package io.lumeo.cli.operations;
+
+import io.lumeo.audit.AuditQuery;
+import io.lumeo.audit.AuditResult;
+import io.lumeo.block.StorageException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/// The options that say which audit records to list. As parameters of the command's method they
+/// would cost 40 ms: Java parses the annotations of all parameters at each look at one.
+final class AuditFilter {
+  @Option(names = "--since", paramLabel = "TIME", description = "Only of the last 12h, 7d, …")
+  private @Nullable Duration since;
+
+  @Option(names = "--actor", paramLabel = "ACTOR", description = "Only by policy:ID, agent, …")
+  private @Nullable String actor;
+
+  @Option(
+      names = "--verb",
+      paramLabel = "VERB",
+      description = "Only this, or all that begin so when it ends with a dot: snapshot.")
+  private @Nullable String verb;
+
+  @Option(names = "--target", paramLabel = "NAME", description = "Only about this name or uuid.")
+  private @Nullable String target;
+
+  @Option(
+      names = "--result",
+      paramLabel = "RESULT",
+      converter = ResultWord.class,
+      description = "Only with this result: done, partial, failed, refused, dry-run.")
+  private @Nullable AuditResult result;
+
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      defaultValue = "50",
+      description = "At most so many (default: 50).")
+  private int limit;
+
+  @Nullable String target() {
+    return target;
+  }
+
+  /// @throws StorageException.InvalidArgument if it is negative
+  int limit() throws StorageException {
+    if (limit < 0) {
+      throw new StorageException.InvalidArgument(
+          "--limit %d is negative; write how many records to show".formatted(limit));
+    }
+    return limit;
+  }
+
+  /// @param object a name or uuid of the [#target]; empty for any
+  AuditQuery query(Optional<String> object, Instant now) {
+    return new AuditQuery(
+        Optional.ofNullable(since).map(now::minus),
+        Optional.empty(),
+        Optional.ofNullable(actor),
+        Optional.ofNullable(verb),
+        object,
+        Optional.ofNullable(result),
+        limit);
+  }
+}
