@@ -16,6 +16,7 @@ final class TrainingOfLists {
     "snapshot list",
     "pool list",
     "pool show",
+    "pool status",
     "trash list",
     "plan list",
     "policy list",
@@ -48,6 +49,9 @@ final class TrainingOfLists {
     Training.runOn(served, "alerts list");
     Training.runOn(served.resolve(UNSERVED), LISTS);
     Training.runOn(served.resolve(UNSERVED), "retention explain");
-    WarmUp.in(served).commands(Training.silent(), "host show", "host usage", "volume list");
+    WarmUp.in(served)
+        .commands(Training.silent(), "host show", "host usage", "volume list", "forecast");
+    // Once by the real entry: a class that the cache lacks is searched for in the archives.
+    Main.main(new String[] {"ls", "--dir", served.toString()});
   }
 }

@@ -123,6 +123,7 @@ class FirstUseOfACheckoutIT {
     "up --help, server",
     "agent --help, agent",
     "policy list --help, lists",
+    "pool status --help, lists",
     "policy run --help, agent",
     "snapshot create --host here --help, agent"
   })

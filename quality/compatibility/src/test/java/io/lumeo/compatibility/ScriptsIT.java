@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The two scripts on machines that lack something: played by a path that has nothing but what a
@@ -149,6 +150,24 @@ class ScriptsIT {
           .contains(" -XX:TieredStopAtLevel=1 ")
           .doesNotContain(" -Xmx768m ");
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "LANG=, true",
+    "LANG=C.UTF-8, true",
+    "LANG=en_GB.UTF-8, true",
+    "LANG=ar_EG.UTF-8, false",
+    "LC_CTYPE=de_DE.UTF-8, false"
+  })
+  void aListDoesWithoutLocaleDataOnlyInEnglish(String locale, boolean without) throws IOException {
+    program(jdk("root/opt/jdk-25", "25.0.1+8").resolve("bin/java"), "echo \"$*\"");
+    var variables = new ArrayList<>(root());
+    variables.add(locale);
+
+    var options = run(installed(), variables, "audit", "list").expectSuccess().stdout();
+
+    assertThat(options.contains("-Djava.locale.providers=")).as(options).isEqualTo(without);
   }
 
   @Test
