@@ -5,6 +5,7 @@ import { useResource } from './api/live.ts';
 import type { Task } from './api/model.ts';
 import { AlertsPage, useFiring } from './pages/alerts.tsx';
 import { AuditPage } from './pages/audit.tsx';
+import { ClusterPage, useClusters } from './pages/cluster.tsx';
 import { HostPage, HostsPage } from './pages/hosts.tsx';
 import { OverviewPage } from './pages/overview.tsx';
 import { ChangePassword } from './pages/password.tsx';
@@ -20,7 +21,7 @@ import { Action } from './parts/action.tsx';
 import { Opener } from './parts/dialog.tsx';
 import { Boundary, Empty, Page } from './parts/page.tsx';
 import { Begun } from './parts/work.tsx';
-import { Link, useAddress } from './router.tsx';
+import { Link, to, useAddress } from './router.tsx';
 import { SessionGate, useSession } from './session.tsx';
 import { chooseLanguage, chooseLight, useLanguage, useLight } from './settings.ts';
 import { Mark, SignIn } from './sign-in.tsx';
@@ -45,13 +46,14 @@ const GROUPS: (keyof Words['pages'])[][] = [
   ['settings'],
 ];
 
-const PAGES: Record<keyof Words['pages'], (rest: string[]) => ReactNode> = {
+const PAGES: Record<keyof Words['pages'] | 'clusters', (rest: string[]) => ReactNode> = {
   overview: () => <OverviewPage />,
   alerts: () => <AlertsPage />,
   volumes: ([system, id]) => (system && id ? <VolumePage what="volumes" system={system} id={id} /> : <VolumesPage />),
   snapshots: ([system, id]) => (system && id ? <VolumePage what="snapshots" system={system} id={id} /> : <SnapshotsPage />),
   pools: ([system, id]) => (system && id ? <PoolPage system={system} id={id} /> : <PoolsPage />),
   hosts: ([name]) => (name ? <HostPage name={name} /> : <HostsPage />),
+  clusters: ([name]) => (name ? <ClusterPage system={name} /> : <HostsPage />),
   trash: () => <TrashPage />,
   policies: ([id]) => (id === undefined ? <PoliciesPage /> : <PolicyPage key={id} id={id} />),
   tasks: () => <TasksPage />,
@@ -64,7 +66,7 @@ function Shell() {
   const { t } = useWords();
   const [first = 'overview', ...rest] = useAddress();
   const [isOpen, setOpen] = useState(false);
-  const page = first in PAGES ? PAGES[first as keyof Words['pages']] : undefined;
+  const page = first in PAGES ? PAGES[first as keyof typeof PAGES] : undefined;
   return (
     <div className="shell">
       <a className="skip" href="#page">
@@ -102,6 +104,11 @@ function Shell() {
                 </Link>
               </li>
             ))}
+            {group.includes('overview') && (
+              <Boundary instead={null}>
+                <Clusters current={first === 'clusters' ? rest[0] : undefined} onGo={() => setOpen(false)} />
+              </Boundary>
+            )}
           </ul>
         ))}
         <Person />
@@ -117,6 +124,17 @@ function Shell() {
       </Boundary>
     </div>
   );
+}
+
+function Clusters({ current, onGo }: { current: string | undefined; onGo: () => void }) {
+  const { t } = useWords();
+  return useClusters().map((name) => (
+    <li key={name}>
+      <Link href={to('clusters', name)} aria-current={name === current ? 'page' : undefined} onClick={onGo}>
+        {t.cluster.link(name)}
+      </Link>
+    </li>
+  ));
 }
 
 function Firing() {

@@ -95,6 +95,8 @@ export interface System {
   where: string;
   /** This server has its pool open, and so knows its exports and its allocation map. */
   served: boolean;
+  /** Those of its pools. */
+  capabilities: string[];
   /** Whether it answers. */
   state: 'ok' | 'failing' | 'unknown';
   status: Status;

@@ -10,6 +10,7 @@ import { go, to } from '../router.tsx';
 import type { Located } from '../storage.ts';
 import { at, pathOf, useStorage } from '../storage.ts';
 import { useWords } from '../words/index.ts';
+import { EffectOf } from './explanation.tsx';
 
 /** The dialogs that change volumes, snapshots and pools, the same for every system. */
 
@@ -92,6 +93,7 @@ export function TakeSnapshot({ choices, onClose }: Closing & { choices: Located<
       )}
       <TextField label={t.name} value={name} onChange={setName} />
       {needsStore && <TextField label={t.changes.store} hint={t.changes.storeHint} value={percent} onChange={setPercent} />}
+      <EffectOf volume={volume} actions={['snapshot']} />
     </Planned>
   );
 }
@@ -108,6 +110,7 @@ export function Clone({ volume, onClose }: OfVolume) {
       leave={(uuid) => go(to('volumes', volume.system, uuid))}
     >
       <TextField label={t.name} value={name} onChange={setName} />
+      <EffectOf volume={volume} actions={['thin-clone', 'thick-clone']} />
     </Planned>
   );
 }
@@ -223,6 +226,7 @@ export function Delete({ volume, onClose }: OfVolume) {
     >
       <p>{t.changes.deleteAbout}</p>
       <Counted volumes={[volume]}>{wouldFree(volume, t)}</Counted>
+      <EffectOf volume={volume} actions={['delete']} />
       <Check label={t.changes.now} value={isNow} onChange={setNow} />
     </Planned>
   );

@@ -1,0 +1,79 @@
+/** What the server answers for the capabilities `nodes` and `explain`. Sizes are in bytes, over all replicas. */
+
+export interface ClusterSpace {
+  validBytes: number;
+  failedBytes: number;
+  allocatedBytes: number;
+  usedBytes: number;
+}
+
+export interface ClusterNode {
+  name: string;
+  role: 'master' | 'datanode' | 'gateway';
+  state: 'up' | 'down' | 'unknown';
+  leader: boolean;
+  address: string;
+  zone: string | null;
+  mode: 'in-service' | 'maintenance' | 'decommissioning' | null;
+  space: ClusterSpace | null;
+  disks: { name: string; capacityBytes: number; usedBytes: number; failure: string | null }[];
+  /** Whether each of its extents has a current replica elsewhere that is up. */
+  safeToStop: boolean | null;
+  /** What a decommission has still to move. */
+  remainingExtents: number | null;
+}
+
+export interface Cluster {
+  /** No master has a majority, so all of this may be old. */
+  stale: boolean;
+  /** The most urgent first, each with what to do. */
+  attention: string[];
+  rebalancing: boolean;
+  /** 0 for no limit. */
+  repairBytesPerSecond: number;
+  space: ClusterSpace;
+  healing: {
+    extents: number;
+    degraded: number;
+    unavailable: number;
+    damaged: number;
+    copies: { pid: number; target: string; purpose: string; copiedBytes: number; remainingBytes: number }[];
+    waiting: { extents: number; reason: string }[];
+  };
+  nodes: ClusterNode[];
+}
+
+export interface Scrub {
+  running: boolean;
+  checkedBytes: number;
+  damagedBlocks: number;
+  lastFinished: string | null;
+}
+
+/** By how much an action would change the used space of the pool; negative if it frees some. */
+export interface Effect {
+  action: 'snapshot' | 'thin-clone' | 'thick-clone' | 'delete';
+  atOnceBytes: number;
+  settledBytes: number;
+  /** Further, when every extent that it makes shared has been written. */
+  firstWriteBytes: number;
+  refusal: string | null;
+}
+
+export interface DiskLoss {
+  node: string;
+  disk: string;
+  extents: number;
+  onlyReplicas: number;
+  repairable: boolean;
+}
+
+export interface Explanation {
+  mappedBytes: number;
+  uniqueBytes: number;
+  sharedBytes: number;
+  debtBytes: number;
+  parts: { thin: boolean; shared: boolean; extents: number; replicas: number; heldBytes: number; costBytes: number }[];
+  effects: Effect[];
+  diskLosses: DiskLoss[];
+}

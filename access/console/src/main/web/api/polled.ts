@@ -1,0 +1,16 @@
+import { useEffect } from 'react';
+import type { Resource } from './live.ts';
+import { useResource } from './live.ts';
+
+const POLL_MILLIS = 2_000;
+
+/** A resource of which no event tells: it is asked for again while somebody can see it. */
+export function usePolled<T>(path: string): Resource<T> {
+  const resource = useResource<T>(path);
+  const { reload } = resource;
+  useEffect(() => {
+    const polling = window.setInterval(() => void (document.hidden || reload()), POLL_MILLIS);
+    return () => window.clearInterval(polling);
+  }, [reload]);
+  return resource;
+}

@@ -1,0 +1,24 @@
+import type { ClusterNode, DiskLoss } from './api/cluster.ts';
+import { bytes } from './format.ts';
+import { grouped } from './grouped.ts';
+
+/** What the pages conclude from the state of a cluster. */
+
+/** The datanodes of each zone, the zones by name. */
+export function zonesOf<T extends Pick<ClusterNode, 'role' | 'zone'>>(nodes: T[]): [string, T[]][] {
+  const datanodes = nodes.filter(({ role }) => role === 'datanode');
+  return [...grouped(datanodes, ({ zone }) => zone ?? '')].toSorted(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }));
+}
+
+/** What losing a disk would do to a volume. */
+export function outcomeOf({ extents, onlyReplicas, repairable }: Omit<DiskLoss, 'node' | 'disk'>): 'lost' | 'untouched' | 'repaired' | 'degraded' {
+  if (onlyReplicas > 0) {
+    return 'lost';
+  }
+  return extents === 0 ? 'untouched' : repairable ? 'repaired' : 'degraded';
+}
+
+/** A change of size, with its sign. */
+export function difference(size: number): string {
+  return size > 0 ? `+${bytes(size)}` : bytes(size);
+}

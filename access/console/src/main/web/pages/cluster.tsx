@@ -1,0 +1,158 @@
+import { useState } from 'react';
+import type { Cluster } from '../api/cluster.ts';
+import { useResource } from '../api/live.ts';
+import type { System } from '../api/model.ts';
+import { usePolled } from '../api/polled.ts';
+import { change } from '../api/request.ts';
+import { zonesOf } from '../cluster.ts';
+import { bytes, count, parseBytes } from '../format.ts';
+import { Action } from '../parts/action.tsx';
+import type { Closing } from '../parts/dialog.tsx';
+import { Dialog, Opener, TextField } from '../parts/dialog.tsx';
+import { Line, Loaded, Page, Section } from '../parts/page.tsx';
+import { Bar, Fact, Facts, State } from '../parts/small.tsx';
+import { changed } from '../parts/work.tsx';
+import { useSession } from '../session.tsx';
+import { at } from '../storage.ts';
+import { useWords } from '../words/index.ts';
+import { Nodes } from './nodes.tsx';
+
+/** The names of the systems that consist of nodes. */
+export function useClusters(): string[] {
+  const systems = useResource<System[]>('/systems').data ?? [];
+  return systems.filter(({ capabilities }) => capabilities.includes('nodes')).map(({ name }) => name);
+}
+
+interface Of {
+  system: string;
+  cluster: Cluster;
+}
+
+/** A system of several nodes: what needs a person, its space, what heals, and the nodes. */
+export function ClusterPage({ system }: { system: string }) {
+  const { t } = useWords();
+  const state = usePolled<Cluster>(at(system, 'cluster'));
+  return (
+    <Page title={system} within={{ title: t.pages.hosts, href: '/hosts' }} about={t.cluster.about}>
+      <Loaded of={state}>
+        {(cluster) => (
+          <>
+            <Attention cluster={cluster} />
+            <div className="two">
+              <Space cluster={cluster} />
+              <Healing system={system} cluster={cluster} />
+            </div>
+            {zonesOf(cluster.nodes).map(([zone, nodes]) => (
+              <Nodes key={zone} title={zone ? t.cluster.datanodesIn(zone) : t.cluster.datanodes} system={system} nodes={nodes} />
+            ))}
+            <div className="two">
+              <Nodes title={t.cluster.masters} system={system} nodes={cluster.nodes.filter(({ role }) => role === 'master')} />
+              <Nodes title={t.cluster.gateways} system={system} nodes={cluster.nodes.filter(({ role }) => role === 'gateway')} />
+            </div>
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+function Attention({ cluster: { attention, stale } }: Pick<Of, 'cluster'>) {
+  const { t, say } = useWords();
+  const [first, ...others] = attention;
+  return (
+    <Section title={t.overview.needs}>
+      {first !== undefined && (
+        <div className="failure" role="status">
+          <strong>{say(first)}</strong>
+          {others.map((each) => (
+            <p key={each}>{say(each)}</p>
+          ))}
+        </div>
+      )}
+      {(stale || first === undefined) && (
+        <p className="calm">
+          <State tone={stale ? 'warning' : 'good'}>{stale ? t.cluster.stale : t.overview.nothing}</State> {stale && t.cluster.staleAbout}
+        </p>
+      )}
+    </Section>
+  );
+}
+
+function Space({ cluster: { space } }: Pick<Of, 'cluster'>) {
+  const { t } = useWords();
+  const free = Math.max(0, space.validBytes - space.allocatedBytes);
+  return (
+    <Section title={t.overview.capacity}>
+      <p className="figure">
+        {bytes(free)} <span>{t.overview.freeOf(bytes(space.validBytes))}</span>
+      </p>
+      <Bar
+        label={t.overview.capacity}
+        whole={space.validBytes}
+        shares={[
+          { kind: 'used', label: t.cluster.allocated, value: space.allocatedBytes },
+          { kind: 'free', label: t.free, value: free },
+        ]}
+      />
+      <p className="hint">{t.cluster.spaceAbout(bytes(space.usedBytes))}</p>
+      {space.failedBytes > 0 && <p className="mistake">{t.cluster.failedSpace(bytes(space.failedBytes))}</p>}
+    </Section>
+  );
+}
+
+function Healing({ system, cluster }: Of) {
+  const { t, say, language } = useWords();
+  const { may } = useSession();
+  const { healing, rebalancing, repairBytesPerSecond } = cluster;
+  const path = at(system, 'cluster');
+  return (
+    <Section title={t.cluster.healing}>
+      <Facts>
+        {(['extents', 'degraded', 'unavailable', 'damaged'] as const).map((what) => (
+          <Fact key={what} name={t.cluster.counts[what]}>
+            {count(healing[what], language)}
+          </Fact>
+        ))}
+        <Fact name={t.cluster.speed}>{repairBytesPerSecond === 0 ? t.cluster.noLimit : `${bytes(repairBytesPerSecond)}/s`}</Fact>
+      </Facts>
+      <ul className="lines">
+        {healing.copies.map(({ pid, target, purpose, copiedBytes, remainingBytes }) => (
+          <Line key={`${pid} ${target}`} title={t.cluster.purposes[purpose] ?? purpose} about={t.cluster.copying(String(pid), target, bytes(remainingBytes))}>
+            <progress aria-label={t.cluster.copying(String(pid), target, bytes(remainingBytes))} max={copiedBytes + remainingBytes || 1} value={copiedBytes} />
+          </Line>
+        ))}
+        {healing.waiting.map(({ extents, reason }) => (
+          <Line key={reason} title={t.cluster.waiting(count(extents, language))} about={say(reason)}>
+            {null}
+          </Line>
+        ))}
+      </ul>
+      {may('operator') && (
+        <div className="actions">
+          <Action
+            label={rebalancing ? t.cluster.stopRebalance : t.cluster.rebalance}
+            onDo={() => change('PATCH', path, { rebalancing: !rebalancing }).then(changed)}
+          />
+          <Opener label={t.cluster.speed} dialog={(onClose) => <RepairSpeed path={path} now={repairBytesPerSecond} onClose={onClose} />} />
+        </div>
+      )}
+    </Section>
+  );
+}
+
+function RepairSpeed({ path, now, onClose }: Closing & { path: string; now: number }) {
+  const { t } = useWords();
+  const [text, setText] = useState(now === 0 ? '' : bytes(now));
+  const repairBytesPerSecond = ['', '0'].includes(text.trim()) ? 0 : parseBytes(text);
+  return (
+    <Dialog
+      title={t.cluster.speed}
+      action={t.save}
+      isReady={repairBytesPerSecond !== null}
+      onDo={() => change('PATCH', path, { repairBytesPerSecond }).then(changed)}
+      onClose={onClose}
+    >
+      <TextField label={t.cluster.perSecond} hint={t.cluster.speedHint} mistake={repairBytesPerSecond === null ? t.sizeMistake : null} value={text} onChange={setText} />
+    </Dialog>
+  );
+}

@@ -1,0 +1,98 @@
+import type { Effect, Explanation } from '../api/cluster.ts';
+import { useResource } from '../api/live.ts';
+import type { Volume } from '../api/model.ts';
+import { difference, outcomeOf } from '../cluster.ts';
+import { bytes, count } from '../format.ts';
+import { Line, Loaded, Section } from '../parts/page.tsx';
+import { State } from '../parts/small.tsx';
+import type { Located } from '../storage.ts';
+import { pathOf } from '../storage.ts';
+import { useWords } from '../words/index.ts';
+
+/** What a volume with the capability `explain` costs and why, and what would change that. For any other, nothing. */
+
+interface Of {
+  volume: Located<Volume>;
+}
+
+const TONES = { lost: 'critical', degraded: 'warning', repaired: 'good', untouched: 'quiet' } as const;
+
+const canExplain = ({ capabilities }: Volume): boolean => capabilities.includes('explain');
+
+function useExplanation(volume: Located<Volume>) {
+  return useResource<Explanation>(canExplain(volume) ? `${pathOf(volume)}/explanation` : null);
+}
+
+export function Explained({ volume }: Of) {
+  const { t, language } = useWords();
+  const explanation = useExplanation(volume);
+  return (
+    canExplain(volume) && (
+      <Loaded of={explanation}>
+        {({ mappedBytes, uniqueBytes, sharedBytes, debtBytes, parts, effects, diskLosses }) => (
+          <>
+            <Section title={t.costs.title} about={t.costs.about(bytes(uniqueBytes + sharedBytes), bytes(mappedBytes))}>
+              <ul className="lines">
+                {parts.map(({ thin, shared, extents, replicas, heldBytes, costBytes }) => (
+                  <Line
+                    key={`${thin} ${shared}`}
+                    title={t.costs.parts[thin ? 'thin' : 'thick'][shared ? 'shared' : 'own']}
+                    about={t.costs.part(count(extents, language), count(replicas, language), bytes(heldBytes))}
+                  >
+                    <strong>{bytes(costBytes)}</strong>
+                  </Line>
+                ))}
+              </ul>
+              {debtBytes > 0 && <p className="mistake">{t.costs.debt(bytes(debtBytes))}</p>}
+            </Section>
+            <div className="two">
+              <Section title={t.costs.effects}>
+                <ul className="lines">
+                  {effects.map((effect) => (
+                    <EffectLine key={effect.action} effect={effect} />
+                  ))}
+                </ul>
+              </Section>
+              <Section title={t.costs.losses}>
+                <ul className="lines">
+                  {diskLosses.map((loss) => (
+                    <Line key={`${loss.node} ${loss.disk}`} title={`${loss.node} · ${loss.disk}`} about={t.costs.outcomes[outcomeOf(loss)].about}>
+                      <State tone={TONES[outcomeOf(loss)]}>{t.costs.outcomes[outcomeOf(loss)].title}</State>
+                    </Line>
+                  ))}
+                </ul>
+              </Section>
+            </div>
+          </>
+        )}
+      </Loaded>
+    )
+  );
+}
+
+/** For a dialog: what its action would do to the pool. */
+export function EffectOf({ volume, actions }: Of & { actions: Effect['action'][] }) {
+  const effects = useExplanation(volume).data?.effects.filter(({ action }) => actions.includes(action));
+  return (
+    effects && (
+      <ul className="lines">
+        {effects.map((effect) => (
+          <EffectLine key={effect.action} effect={effect} />
+        ))}
+      </ul>
+    )
+  );
+}
+
+function EffectLine({ effect: { action, atOnceBytes, settledBytes, firstWriteBytes, refusal } }: { effect: Effect }) {
+  const { t, say } = useWords();
+  const sentences = [
+    atOnceBytes === settledBytes ? t.costs.atOnce : t.costs.later(difference(atOnceBytes)),
+    firstWriteBytes !== 0 && t.costs.whenWritten(difference(firstWriteBytes)),
+  ];
+  return (
+    <Line title={t.costs.actions[action]} about={refusal === null ? sentences.filter(Boolean).join(' ') : say(refusal)}>
+      <strong>{refusal === null ? difference(settledBytes) : t.costs.refused}</strong>
+    </Line>
+  );
+}

@@ -1,0 +1,120 @@
+import type { ClusterNode, Scrub } from '../api/cluster.ts';
+import { usePolled } from '../api/polled.ts';
+import { change } from '../api/request.ts';
+import { bytes, count } from '../format.ts';
+import { Action } from '../parts/action.tsx';
+import type { Closing } from '../parts/dialog.tsx';
+import { Dialog, Opener } from '../parts/dialog.tsx';
+import { Loaded, Section } from '../parts/page.tsx';
+import { Fact, Facts, State, Time, Usage } from '../parts/small.tsx';
+import { changed } from '../parts/work.tsx';
+import { useSession } from '../session.tsx';
+import { at } from '../storage.ts';
+import { useWords } from '../words/index.ts';
+
+interface Of {
+  node: ClusterNode;
+  /** Of the node, below /api/v1. */
+  path: string;
+}
+
+/** Some nodes of a cluster, each with what can be done to it. */
+export function Nodes({ title, system, nodes }: { title: string; system: string; nodes: ClusterNode[] }) {
+  const { t } = useWords();
+  return (
+    <Section title={title}>
+      {nodes.length === 0 && <p className="hint">{t.none}</p>}
+      <ul className="lines nodes">
+        {nodes.map((node) => (
+          <NodeLine key={node.name} node={node} path={at(system, 'nodes', node.name)} />
+        ))}
+      </ul>
+    </Section>
+  );
+}
+
+function NodeLine({ node, path }: Of) {
+  const { t, say, language } = useWords();
+  const { name, state, mode, space } = node;
+  const isAway = mode === 'maintenance' || mode === 'decommissioning';
+  return (
+    <li aria-label={name}>
+      <State tone={state === 'up' ? 'good' : state === 'unknown' || mode === 'maintenance' ? 'quiet' : 'critical'}>{t.cluster.states[state]}</State>
+      <div>
+        <strong>{name}</strong> {node.leader && <span className="tag">{t.cluster.leader}</span>}
+        {isAway && <span className="tag">{t.cluster.modes[mode]}</span>}
+        <p>{node.address}</p>
+        {mode === 'maintenance' && state === 'up' && <p>{node.safeToStop ? t.cluster.safe : t.cluster.unsafe}</p>}
+        {mode === 'decommissioning' && <p>{t.cluster.remaining(count(node.remainingExtents ?? 0, language))}</p>}
+      </div>
+      {space && (
+        <div>
+          <Usage label={name} used={space.allocatedBytes} whole={space.validBytes} />
+          {node.disks.map((disk) => (
+            <p key={disk.name} className={disk.failure === null ? undefined : 'mistake'}>
+              {disk.name}: {disk.failure === null ? `${bytes(disk.usedBytes)} / ${bytes(disk.capacityBytes)}` : say(disk.failure)}
+            </p>
+          ))}
+        </div>
+      )}
+      <NodeActions node={node} path={path} />
+    </li>
+  );
+}
+
+function NodeActions({ node, path }: Of) {
+  const { t } = useWords();
+  const { name, role, state, mode } = node;
+  const post = (verb: string) => (): Promise<void> => change('POST', `${path}/${verb}`).then(changed);
+  const asking = (label: string, about: string, onDo: () => Promise<void>, confirm?: string) => (onClose: () => void) => (
+    <Dialog title={t.changes.of(label, name)} action={label} confirm={confirm} onDo={onDo} onClose={onClose}>
+      <p>{about}</p>
+    </Dialog>
+  );
+  const remove = (): Promise<void> => change('DELETE', path).then(changed);
+  return (
+    <footer className="actions">
+      {useSession().may('operator') && mode !== null && (
+        <Action label={mode === 'in-service' ? t.cluster.maintenance : t.cluster.resume} of={name} onDo={post(mode === 'in-service' ? 'maintenance' : 'resume')} />
+      )}
+      {role === 'datanode' && state === 'up' && (
+        <Opener label={t.cluster.scrub} of={name} dialog={(onClose) => <Scrubbing node={node} path={`${path}/scrub`} onClose={onClose} />} />
+      )}
+      {role === 'datanode' && mode !== 'decommissioning' && (
+        <Opener label={t.cluster.decommission} of={name} needs="administrator" dialog={asking(t.cluster.decommission, t.cluster.decommissionAbout, post('decommission'))} />
+      )}
+      {/* One that still runs would join again. */}
+      {state === 'down' && (
+        <Opener label={t.cluster.remove} of={name} style="dangerous" needs="administrator" dialog={asking(t.cluster.remove, t.cluster.removeAbout[role], remove, name)} />
+      )}
+    </footer>
+  );
+}
+
+function Scrubbing({ node, path, onClose }: Of & Closing) {
+  const { t, language } = useWords();
+  const scrub = usePolled<Scrub>(path);
+  const isRunning = scrub.data?.running;
+  return (
+    <Dialog
+      title={t.changes.of(t.cluster.scrub, node.name)}
+      action={isRunning ? t.cluster.stopScrub : t.cluster.scrub}
+      isReady={isRunning !== undefined}
+      onDo={() => change(isRunning ? 'DELETE' : 'POST', path)}
+      onClose={onClose}
+    >
+      <p>{t.cluster.scrubAbout}</p>
+      <Loaded of={scrub}>
+        {({ checkedBytes, damagedBlocks, lastFinished }) => (
+          <Facts>
+            <Fact name={t.cluster.checked}>{bytes(checkedBytes)}</Fact>
+            <Fact name={t.cluster.damagedBlocks}>{count(damagedBlocks, language)}</Fact>
+            <Fact name={t.cluster.lastScrub}>
+              <Time at={lastFinished} />
+            </Fact>
+          </Facts>
+        )}
+      </Loaded>
+    </Dialog>
+  );
+}
