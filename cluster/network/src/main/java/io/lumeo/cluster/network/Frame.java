@@ -17,6 +17,7 @@ import java.util.List;
 ///
 /// @param id chosen by the sender of a request, and repeated in its reply
 /// @param data bulk bytes on the heap, which are not encoded
+@SuppressWarnings("ArrayRecordComponent") // frames are never compared
 record Frame(Kind kind, long id, byte[] body, MemorySegment data) {
   static final int HEADER_BYTES = 17;
   static final MemorySegment NO_DATA = MemorySegment.ofArray(new byte[0]);
