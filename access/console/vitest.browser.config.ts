@@ -12,11 +12,14 @@ class InOrder extends BaseSequencer {
   }
 }
 
+/** Set by `ClusterInChromiumIT`, whose server has a cluster and nothing that the other tests need. */
+const isCluster = process.env['LUMEO_CLUSTER'] !== undefined;
+
 /** The console in a real browser before a real server: `LUMEO_DIR=… LUMEO_ARCHIVE=… npm run browse`. */
 export default defineConfig({
   test: {
-    include: ['src/test/browser/**/*.test.ts'],
-    globalSetup: 'src/test/browser/prepare.ts',
+    include: [isCluster ? 'src/test/browser/cluster/*.test.ts' : 'src/test/browser/*.test.ts'],
+    globalSetup: isCluster ? [] : ['src/test/browser/prepare.ts'],
     fileParallelism: false, // one server, and jobs that change it
     sequence: { sequencer: InOrder },
     isolate: false, // and one browser

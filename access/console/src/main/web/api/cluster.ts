@@ -4,6 +4,8 @@ export interface ClusterSpace {
   validBytes: number;
   failedBytes: number;
   allocatedBytes: number;
+  /** Admitted, and allocated by the next count. */
+  promisedBytes: number;
   usedBytes: number;
 }
 

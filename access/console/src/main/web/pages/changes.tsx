@@ -10,7 +10,7 @@ import { go, to } from '../router.tsx';
 import type { Located } from '../storage.ts';
 import { at, pathOf, useStorage } from '../storage.ts';
 import { useWords } from '../words/index.ts';
-import { EffectOf } from './explanation.tsx';
+import { EffectOf, canExplain } from './explanation.tsx';
 
 /** The dialogs that change volumes, snapshots and pools, the same for every system. */
 
@@ -225,8 +225,7 @@ export function Delete({ volume, onClose }: OfVolume) {
       leave={() => go(volume.isSnapshot ? '/snapshots' : '/volumes', 'replace')}
     >
       <p>{t.changes.deleteAbout}</p>
-      <Counted volumes={[volume]}>{wouldFree(volume, t)}</Counted>
-      <EffectOf volume={volume} actions={['delete']} />
+      {canExplain(volume) ? <EffectOf volume={volume} actions={['delete']} /> : <Counted volumes={[volume]}>{wouldFree(volume, t)}</Counted>}
       <Check label={t.changes.now} value={isNow} onChange={setNow} />
     </Planned>
   );

@@ -80,7 +80,8 @@ function Attention({ cluster: { attention, stale } }: Pick<Of, 'cluster'>) {
 
 function Space({ cluster: { space } }: Pick<Of, 'cluster'>) {
   const { t } = useWords();
-  const free = Math.max(0, space.validBytes - space.allocatedBytes);
+  const taken = Math.min(space.validBytes, space.allocatedBytes + space.promisedBytes);
+  const free = space.validBytes - taken;
   return (
     <Section title={t.overview.capacity}>
       <p className="figure">
@@ -90,7 +91,7 @@ function Space({ cluster: { space } }: Pick<Of, 'cluster'>) {
         label={t.overview.capacity}
         whole={space.validBytes}
         shares={[
-          { kind: 'used', label: t.cluster.allocated, value: space.allocatedBytes },
+          { kind: 'used', label: t.cluster.allocated, value: taken },
           { kind: 'free', label: t.free, value: free },
         ]}
       />

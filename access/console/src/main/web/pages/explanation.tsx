@@ -1,15 +1,16 @@
+import { useEffect } from 'react';
 import type { Effect, Explanation } from '../api/cluster.ts';
 import { useResource } from '../api/live.ts';
 import type { Volume } from '../api/model.ts';
 import { difference, outcomeOf } from '../cluster.ts';
 import { bytes, count } from '../format.ts';
 import { Line, Loaded, Section } from '../parts/page.tsx';
-import { State } from '../parts/small.tsx';
+import { Bar, State } from '../parts/small.tsx';
 import type { Located } from '../storage.ts';
 import { pathOf } from '../storage.ts';
 import { useWords } from '../words/index.ts';
 
-/** What a volume with the capability `explain` costs and why, and what would change that. For any other, nothing. */
+/** What a volume with the capability `explain` costs and why, and what would change that. */
 
 interface Of {
   volume: Located<Volume>;
@@ -17,7 +18,7 @@ interface Of {
 
 const TONES = { lost: 'critical', degraded: 'warning', repaired: 'good', untouched: 'quiet' } as const;
 
-const canExplain = ({ capabilities }: Volume): boolean => capabilities.includes('explain');
+export const canExplain = ({ capabilities }: Volume): boolean => capabilities.includes('explain');
 
 function useExplanation(volume: Located<Volume>) {
   return useResource<Explanation>(canExplain(volume) ? `${pathOf(volume)}/explanation` : null);
@@ -27,52 +28,63 @@ export function Explained({ volume }: Of) {
   const { t, language } = useWords();
   const explanation = useExplanation(volume);
   return (
-    canExplain(volume) && (
-      <Loaded of={explanation}>
-        {({ mappedBytes, uniqueBytes, sharedBytes, debtBytes, parts, effects, diskLosses }) => (
-          <>
-            <Section title={t.costs.title} about={t.costs.about(bytes(uniqueBytes + sharedBytes), bytes(mappedBytes))}>
+    <Loaded of={explanation}>
+      {({ mappedBytes, uniqueBytes, sharedBytes, debtBytes, parts, effects, diskLosses }) => (
+        <>
+          <Section title={t.costs.title}>
+            <p className="figure">
+              {bytes(uniqueBytes + sharedBytes)} <span>{t.costs.about(bytes(mappedBytes))}</span>
+            </p>
+            <Bar
+              label={t.costs.title}
+              whole={uniqueBytes + sharedBytes}
+              shares={[
+                { kind: 'exclusive', label: t.exclusive, value: uniqueBytes },
+                { kind: 'shared', label: t.shared, value: sharedBytes },
+              ]}
+            />
+            <ul className="lines">
+              {parts.map(({ thin, shared, extents, replicas, heldBytes, costBytes }) => (
+                <Line
+                  key={`${thin} ${shared}`}
+                  title={t.costs.parts[thin ? 'thin' : 'thick'][shared ? 'shared' : 'own']}
+                  about={t.costs.part(count(extents, language), count(replicas, language), bytes(heldBytes))}
+                >
+                  <strong>{bytes(costBytes)}</strong>
+                </Line>
+              ))}
+            </ul>
+            {debtBytes > 0 && <p className="mistake">{t.costs.debt(bytes(debtBytes))}</p>}
+          </Section>
+          <div className="two">
+            <Section title={t.costs.effects}>
               <ul className="lines">
-                {parts.map(({ thin, shared, extents, replicas, heldBytes, costBytes }) => (
-                  <Line
-                    key={`${thin} ${shared}`}
-                    title={t.costs.parts[thin ? 'thin' : 'thick'][shared ? 'shared' : 'own']}
-                    about={t.costs.part(count(extents, language), count(replicas, language), bytes(heldBytes))}
-                  >
-                    <strong>{bytes(costBytes)}</strong>
+                {effects.map((effect) => (
+                  <EffectLine key={effect.action} effect={effect} />
+                ))}
+              </ul>
+            </Section>
+            <Section title={t.costs.losses}>
+              <ul className="lines">
+                {diskLosses.map((loss) => (
+                  <Line key={`${loss.node} ${loss.disk}`} title={`${loss.node} · ${loss.disk}`} about={t.costs.outcomes[outcomeOf(loss)].about}>
+                    <State tone={TONES[outcomeOf(loss)]}>{t.costs.outcomes[outcomeOf(loss)].title}</State>
                   </Line>
                 ))}
               </ul>
-              {debtBytes > 0 && <p className="mistake">{t.costs.debt(bytes(debtBytes))}</p>}
             </Section>
-            <div className="two">
-              <Section title={t.costs.effects}>
-                <ul className="lines">
-                  {effects.map((effect) => (
-                    <EffectLine key={effect.action} effect={effect} />
-                  ))}
-                </ul>
-              </Section>
-              <Section title={t.costs.losses}>
-                <ul className="lines">
-                  {diskLosses.map((loss) => (
-                    <Line key={`${loss.node} ${loss.disk}`} title={`${loss.node} · ${loss.disk}`} about={t.costs.outcomes[outcomeOf(loss)].about}>
-                      <State tone={TONES[outcomeOf(loss)]}>{t.costs.outcomes[outcomeOf(loss)].title}</State>
-                    </Line>
-                  ))}
-                </ul>
-              </Section>
-            </div>
-          </>
-        )}
-      </Loaded>
-    )
+          </div>
+        </>
+      )}
+    </Loaded>
   );
 }
 
 /** For a dialog: what its action would do to the pool. */
 export function EffectOf({ volume, actions }: Of & { actions: Effect['action'][] }) {
-  const effects = useExplanation(volume).data?.effects.filter(({ action }) => actions.includes(action));
+  const { data, reload } = useExplanation(volume);
+  useEffect(() => void reload(), [reload]); // the page behind it may have asked long ago
+  const effects = data?.effects.filter(({ action }) => actions.includes(action));
   return (
     effects && (
       <ul className="lines">
@@ -87,7 +99,7 @@ export function EffectOf({ volume, actions }: Of & { actions: Effect['action'][]
 function EffectLine({ effect: { action, atOnceBytes, settledBytes, firstWriteBytes, refusal } }: { effect: Effect }) {
   const { t, say } = useWords();
   const sentences = [
-    atOnceBytes === settledBytes ? t.costs.atOnce : t.costs.later(difference(atOnceBytes)),
+    atOnceBytes === settledBytes ? settledBytes !== 0 && t.costs.atOnce : t.costs.later(difference(atOnceBytes)),
     firstWriteBytes !== 0 && t.costs.whenWritten(difference(firstWriteBytes)),
   ];
   return (

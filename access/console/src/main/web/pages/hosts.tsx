@@ -94,6 +94,11 @@ function Details({ system }: { system: System }) {
         <Fact name={t.hosts.lookedAt}>
           <Time at={system.lookedAt} none={t.never} />
         </Fact>
+        {system.capabilities.includes('nodes') && (
+          <Fact name={t.cluster.nodes}>
+            <Link href={to('clusters', system.name)}>{t.cluster.link(system.name)}</Link>
+          </Fact>
+        )}
       </Facts>
       {system.lookedAt !== null && (
         <Section title={t.pages.pools}>

@@ -50,9 +50,10 @@ function NodeLine({ node, path }: Of) {
       {space && (
         <div>
           <Usage label={name} used={space.allocatedBytes} whole={space.validBytes} />
+          <p>{t.cluster.allocatedOf(bytes(space.allocatedBytes), bytes(space.validBytes))}</p>
           {node.disks.map((disk) => (
             <p key={disk.name} className={disk.failure === null ? undefined : 'mistake'}>
-              {disk.name}: {disk.failure === null ? `${bytes(disk.usedBytes)} / ${bytes(disk.capacityBytes)}` : say(disk.failure)}
+              {disk.failure === null ? t.cluster.disk(disk.name, bytes(disk.usedBytes), bytes(disk.capacityBytes)) : t.cluster.failedDisk(disk.name, say(disk.failure))}
             </p>
           ))}
         </div>

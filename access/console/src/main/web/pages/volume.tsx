@@ -17,7 +17,7 @@ import { addressOf, at, find, isFolder, pageOf, quoted, useStorage, useSystem } 
 import { useWords } from '../words/index.ts';
 import { AlertsOf } from './alerts.tsx';
 import { Clone, Delete, GrowVolume, Rename, RollBack, SetTags, Simple, TakeSnapshot, canGrow, canSnapshot } from './changes.tsx';
-import { Explained } from './explanation.tsx';
+import { Explained, canExplain } from './explanation.tsx';
 import { Keeping } from './keeping.tsx';
 import { MakePolicy } from './policies.tsx';
 import { Recovery } from './recovery.tsx';
@@ -91,8 +91,7 @@ function Details({ volume, all }: Of & { all: Located<Volume>[] }) {
   return (
     <>
       <AlertsOf system={volume.system} subject={volume.uuid} />
-      <Space volume={volume} others={all.length} />
-      <Explained volume={volume} />
+      {canExplain(volume) ? <Explained volume={volume} /> : <Space volume={volume} others={all.length} />}
       {family && family.children.length > 0 && (
         <Section title={t.volumes.lineage} about={t.volumes.lineageAbout}>
           <ul className="family">

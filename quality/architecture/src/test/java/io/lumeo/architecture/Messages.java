@@ -28,13 +28,16 @@ final class Messages {
   private static final Pattern SPEAKS =
       Pattern.compile(
           "io/lumeo/(accounts|agent|alerts|audit|commands|configuration|copies|forecasts|lvm|oidc"
-              + "|policies|pools|reports|rest|state|storage|cluster/driver|block/(FileDevice|Descriptor)"
+              + "|policies|pools|reports|rest|state|storage|block/(FileDevice|Descriptor)"
+              + "|cluster/(driver|master|metadata)"
               + "|thin/(Volumes?|VolumeRules|Pool|PoolFiles|PoolState|Catalogue)\\b"
               + "|server/(ServedPool|PoolExports)).*");
 
   /// Classes among them that write for other readers.
   private static final Pattern SILENT =
-      Pattern.compile(".*/(Metric\\w*|OpenApi|PrometheusRules|AutoscalerImport|helper/\\w+)\\b.*");
+      Pattern.compile(
+          ".*/(Metric\\w*|OpenApi|PrometheusRules|AutoscalerImport|helper/\\w+"
+              + "|metadata/(Invariants|StateImage|\\w*Codec|Decoder|Encoder|Frames))\\b.*");
 
   /// Calls whose texts are for logs, programmers and reference documents.
   private static final Pattern NOT_SHOWN =

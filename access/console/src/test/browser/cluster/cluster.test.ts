@@ -1,0 +1,72 @@
+import { join } from 'node:path';
+import { beforeAll, expect } from 'vitest';
+import type { Cluster } from '../../../main/web/api/cluster.ts';
+import type { Role, System } from '../../../main/web/api/model.ts';
+import { PASSWORD, api } from '../api.ts';
+import { DESK, NIGHT, PHONE, Visit, test } from '../visit.ts';
+
+/** The real cluster of `ClusterInChromiumIT`: it has the thick volume `db` of 1 GiB, and `datanode-3` has been stopped. */
+
+const name = process.env['LUMEO_CLUSTER'] ?? '';
+const pictures = process.env['LUMEO_PICTURES'];
+
+beforeAll(async () => {
+  for (const role of ['viewer', 'administrator'] satisfies Role[]) {
+    await api('POST', '/users', { name: role, role, password: PASSWORD });
+  }
+});
+
+test('the page tells of a stopped datanode, and its button begins and ends maintenance', async ({ browser }) => {
+  await expect.poll(async () => (await api<System[]>('GET', '/systems')).find((each) => each.name === name)?.volumes).toBe(1);
+  const visit = await Visit.signedIn(browser, 'administrator');
+  const { page } = visit;
+  const node = page.getByRole('listitem', { name: 'datanode-3' });
+  const mode = async (): Promise<unknown> => (await api<Cluster>('GET', `/systems/${name}/cluster`)).nodes.find((each) => each.name === 'datanode-3')?.mode;
+
+  await page.getByRole('link', { name: `Cluster: ${name}` }).click();
+  await page.getByText('datanode datanode-3 is down; start it, or remove it').waitFor();
+  await node.getByText('Down', { exact: true }).waitFor();
+  expect(await visit.barriers()).toEqual([]);
+  if (pictures) {
+    await page.screenshot({ path: join(pictures, 'cluster.png') });
+  }
+
+  await node.getByRole('button', { name: 'Maintenance' }).click();
+  await node.getByText('in maintenance').waitFor();
+  expect(await mode()).toBe('maintenance');
+  await node.getByRole('button', { name: 'Resume' }).click();
+  await node.getByRole('button', { name: 'Maintenance' }).waitFor();
+  expect(await mode()).toBe('in-service');
+
+  await node.getByRole('button', { name: 'Remove' }).click();
+  expect(await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).isDisabled()).toBe(true);
+  await page.keyboard.press('Escape');
+
+  await page.getByRole('button', { name: 'Repair speed' }).click();
+  await page.getByRole('dialog').getByRole('textbox').fill('50 MiB');
+  await visit.confirm('Save');
+  await page.getByText('50 MiB/s').waitFor();
+  await visit.end();
+});
+
+test('a volume says what it costs, and its dialog what deleting it would free', async ({ browser }) => {
+  const visit = await Visit.signedIn(browser, 'administrator', DESK);
+  const { page } = visit;
+
+  await visit.go('/volumes');
+  await page.getByRole('link', { name: /db$/ }).click();
+  await page.getByRole('region', { name: 'What it costs' }).getByText('3 GiB over all replicas').waitFor();
+  await page.getByRole('button', { name: 'Delete', exact: true }).click();
+  await page.getByRole('dialog').getByText('−3 GiB', { exact: true }).waitFor();
+  await visit.end();
+});
+
+test('a viewer reads the masters in Chinese on a phone, and has no button', async ({ browser }) => {
+  const visit = await Visit.signedIn(browser, 'viewer', { ...PHONE, light: NIGHT.light }, 'zh-CN');
+
+  await visit.go(`/clusters/${name}`);
+  await visit.page.getByText('数据节点 datanode-3 已宕机；请启动它，或将其移除').waitFor();
+  expect(await visit.page.locator('main button').count()).toBe(0);
+  expect(await visit.overhang()).toBe(0);
+  await visit.end();
+});

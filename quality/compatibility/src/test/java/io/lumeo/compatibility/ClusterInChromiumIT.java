@@ -1,0 +1,60 @@
+package io.lumeo.compatibility;
+
+import io.lumeo.cluster.node.InProcessCluster;
+import io.lumeo.server.WholeCommand;
+import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.Tool;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The web console in a real browser before a real cluster. What is looked at and done there is in
+/// `access/console/src/test/browser/cluster`; with `-Drewrite=true` it makes the manual's picture
+/// anew.
+@Order(8)
+@Tag("console")
+@Tag("driver")
+@Tag("master")
+class ClusterInChromiumIT {
+  private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
+
+  @Test
+  void aStoppedDatanodeIsShownAndAVolumeExplained(@TempDir Path nodes, @TempDir Path folder)
+      throws IOException {
+    try (var cluster = InProcessCluster.start(nodes.resolve("c"), 1, 3, 1)) {
+      WholeCommand.run(
+              "volume", "create", "db", "1G", "-O", "replicas=3,thick", "--dir", cluster.folder())
+          .expectSuccess();
+      cluster.stop("datanode-3");
+      Files.writeString(
+          folder.resolve("lumeo.yaml"),
+          """
+          state: %1$s/state
+          audit: {file: %1$s/state/audit.jsonl}
+          hosts:
+            - {name: local, kind: pool, folder: %1$s}
+            - {name: east, kind: lumeofs, credentials: %2$s}
+          metrics: {port: 0}
+          monitors: {pollInterval: 5s, slowestPoll: 5s}
+          """
+              .formatted(folder, cluster.credentials()));
+      try (var _ = LumeoUp.in(folder)) {
+        var browser =
+            Tool.of(List.of(ROOT.resolve("access/console/build").toString()))
+                .with("LUMEO_DIR", folder.toString())
+                .with("LUMEO_CLUSTER", "east")
+                .with("NO_COLOR", "1")
+                .within(Timeouts.LONG_JOB);
+        if (Boolean.getBoolean("rewrite")) {
+          browser = browser.with("LUMEO_PICTURES", ROOT.resolve("docs/images/console").toString());
+        }
+        browser.run("browse").expectSuccess();
+      }
+    }
+  }
+}
