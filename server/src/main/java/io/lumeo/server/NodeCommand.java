@@ -3,8 +3,8 @@ package io.lumeo.server;
 import io.lumeo.agent.Signals;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.StopSignal;
-import io.lumeo.cluster.node.Node;
 import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.cluster.node.RestartingNode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.storage.Records;
 import java.io.IOException;
@@ -53,7 +53,7 @@ final class NodeCommand implements Callable<Integer> {
     }
     try (var log = NodeLog.begin(configuration)) {
       Signals.on("USR1", log::reopen);
-      try (var _ = Node.start(configuration, NodeCommand::die)) {
+      try (var _ = RestartingNode.start(configuration, NodeCommand::die)) {
         stop.arm();
         stop.await();
         LOG.log(Level.INFO, "stopping");

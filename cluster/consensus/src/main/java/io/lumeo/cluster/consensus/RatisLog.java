@@ -364,7 +364,10 @@ final class RatisLog implements Consensus.Log {
     @Override
     public void failed(Throwable cause) {
       if (running) {
-        loop.fatal(new IOException("the Raft log cannot be written: " + cause.getMessage(), cause));
+        settings
+            .onFailure()
+            .accept(
+                new IOException("the Raft log cannot be written: " + cause.getMessage(), cause));
       }
     }
 
@@ -378,7 +381,7 @@ final class RatisLog implements Consensus.Log {
       if (division.getInfo().isCandidate() || division.getRaftConf().getPeer(self) == null) {
         LOG.log(Level.WARNING, "{0} was removed from the masters; it can be stopped", self);
       } else {
-        loop.fatal(new IllegalStateException("the Raft server has shut down"));
+        settings.onFailure().accept(new IllegalStateException("the Raft server has shut down"));
       }
     }
   }

@@ -99,7 +99,7 @@ final class RatisGroup implements AutoCloseable {
     var state = new Words();
     var settings =
         new Consensus.Settings(
-            folder(name), socketAddress(name), Duration.ofMillis(500), MAX_LOG_BYTES);
+            folder(name), socketAddress(name), Duration.ofMillis(500), MAX_LOG_BYTES, loop::fatal);
     try {
       var log = new RatisConsensus().open(loop, credentials, settings, state);
       servers.put(name, new Server(name, loop, log, state));

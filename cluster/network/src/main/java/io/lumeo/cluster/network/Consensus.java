@@ -8,6 +8,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Consumer;
 
 /// Opens the replicated log of a master. A service, because the library behind it cannot be a Java
 /// module, and is on the class path of cluster processes only.
@@ -28,8 +29,13 @@ public interface Consensus {
   /// @param listen where it takes the connections of other masters
   /// @param electionTimeout a follower stands for election after one to two times this much silence
   /// @param maxLogBytes the log is cut by snapshots before it is larger
+  /// @param onFailure is told when the log is of no more use. The loop goes on, so it can be closed
   record Settings(
-      Path folder, InetSocketAddress listen, Duration electionTimeout, long maxLogBytes) {}
+      Path folder,
+      InetSocketAddress listen,
+      Duration electionTimeout,
+      long maxLogBytes,
+      Consumer<Throwable> onFailure) {}
 
   /// An open log. Closing it hands leadership over; the event loop must still be running, and the
   /// caller must not be on it.

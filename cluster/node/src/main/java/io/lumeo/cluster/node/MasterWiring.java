@@ -48,7 +48,8 @@ final class MasterWiring implements NodeReport {
             configuration.raftFolder(),
             new InetSocketAddress(configuration.listen(), role.raftPort()),
             role.electionTimeout(),
-            role.maxLogBytes());
+            role.maxLogBytes(),
+            node.onFatal());
     var log = node.own(consensus().open(loop, credentials, settings, state));
     var own = new Master.Settings(credentials.clusterUuid(), configuration.timings());
     // On the loop, where entries are being applied already.

@@ -140,6 +140,10 @@ public final class Node implements Closeable {
     return configuration;
   }
 
+  Consumer<Throwable> onFatal() {
+    return onFatal;
+  }
+
   /// Closes `part` with the node.
   <T extends AutoCloseable> T own(T part) {
     parts.push(part);
