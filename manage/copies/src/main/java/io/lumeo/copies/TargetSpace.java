@@ -9,6 +9,7 @@ import io.lumeo.storage.Usage;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.Words;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 
 /// Checks free space in the target pool before writing, since a full pool stops every volume in it
@@ -35,7 +36,9 @@ record TargetSpace(StorageSystem system, Pool pool) {
   }
 
   private void check(List<Extent> parts, Usage data) throws OutOfSpace {
-    long needed = Extent.coveredBytes(parts, pool.unitBytes());
+    // A copy is made without options.
+    long needed =
+        Extent.coveredBytes(parts, pool.unitBytes()) * pool.traits().replicasOfNew(Map.of());
     long missing = needed - data.freeBytes();
     if (missing > 0) {
       throw new OutOfSpace(

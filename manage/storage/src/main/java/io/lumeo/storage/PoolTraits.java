@@ -2,6 +2,8 @@ package io.lumeo.storage;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// The fixed properties of a pool, declared by its driver. Code above the drivers asks for these
@@ -52,6 +54,24 @@ public record PoolTraits(
   ///
   /// @param enforcer who refuses, for messages: `LVM`
   public record SnapshotLimits(String enforcer, long metadataFreeBytes, int metadataFreePercent) {}
+
+  /// How many bytes of the pool each byte of this volume takes.
+  public int replicasOf(Volume volume) {
+    return replicasOption().isPresent() ? volume.layout().copies() : 1;
+  }
+
+  /// The same for a new volume with these options. A value that is no choice counts as the default:
+  /// the driver refuses it.
+  public int replicasOfNew(Map<String, String> options) {
+    return replicasOption()
+        .map(it -> it.choices().contains(it.in(options)) ? it.in(options) : it.defaultValue())
+        .map(Integer::parseInt)
+        .orElse(1);
+  }
+
+  private Optional<VolumeOption> replicasOption() {
+    return volumeOptions.stream().filter(it -> it.name().equals(VolumeOption.REPLICAS)).findFirst();
+  }
 
   /// The term as one word, for JSON and tables: `volume-group`. For display only.
   public String label() {

@@ -12,6 +12,10 @@ import java.util.Map;
 /// @param defaultValue what holds when it is not given; empty for nothing
 public record VolumeOption(
     String name, String description, List<String> choices, String defaultValue) {
+  /// The name of the option that says how often a volume is stored, among numbers. The sizes of a
+  /// pool that declares it count every replica.
+  public static final String REPLICAS = "replicas";
+
   /// An option that is `true` or, by default, `false`.
   public static VolumeOption flag(String name, String description) {
     return new VolumeOption(name, description, List.of("false", "true"), "false");

@@ -189,6 +189,17 @@ class DatanodeSyncTest {
   }
 
   @Test
+  void aLimitThatIsRaisedOrLiftedHoldsNoSyncBack() {
+    for (long pid = 1; pid <= 2; pid++) {
+      a.write(first(pid, 1), IntStream.rangeClosed(1, 16).toArray());
+      var crawling = new Sync(pid, 2, 1, SyncMode.FINAL, 1, 0, true, false, List.of("a"), 1);
+      assertThat(b.call(crawling).done()).isFalse();
+
+      assertThat(b.call(slow(pid, SyncMode.FINAL, pid == 1 ? 1000 : 0)).done()).isTrue();
+    }
+  }
+
+  @Test
   void aSyncThatNobodyAsksAfterStops() {
     a.write(first(1, 1), IntStream.rangeClosed(1, 16).toArray());
     assertThat(b.call(slow(1, SyncMode.FINAL, 1)).done()).isFalse();

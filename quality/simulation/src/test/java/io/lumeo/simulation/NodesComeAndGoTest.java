@@ -155,6 +155,33 @@ class NodesComeAndGoTest {
   }
 
   @SeededTest(seeds = 3, nightly = 100)
+  void aDatanodeThatTakesOverAnAddressDoesNotPassForTheOneThatHadIt(Random random)
+      throws IOException {
+    var it = new Scenario(random, Shape.SMALL.withNodes(3, 3, 1), 4, thin(3));
+
+    it.cluster.kill("datanode-1");
+    it.cluster.start("datanode-4", "datanode-1");
+    it.awaitDown("datanode-1");
+    it.fill(2);
+    it.awaitWhole();
+    it.cluster.call(new AdminRequest.RemoveNode("datanode-1"));
+
+    assertThat(it.allExtents()).allMatch(extent -> extent.current().contains("datanode-4"));
+    it.assertFilled(it.volume, 2);
+  }
+
+  @SeededTest(seeds = 1)
+  void aTokenThatWouldOutlastTheCalendarIsRefused(Random random) {
+    var cluster = new SimulatedCluster(random, Shape.SMALL);
+    var forEver = Duration.ofSeconds(Long.MAX_VALUE);
+
+    assertRefused(
+        () -> cluster.call(new AdminRequest.AddToken("secret", Peer.Role.DATANODE, forEver)),
+        Code.INVALID,
+        "at most");
+  }
+
+  @SeededTest(seeds = 3, nightly = 100)
   void allMastersAreReplacedWhileAVolumeIsWritten(Random random) throws IOException {
     var it = new Scenario(random);
 

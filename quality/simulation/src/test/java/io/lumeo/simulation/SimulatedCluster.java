@@ -150,19 +150,25 @@ final class SimulatedCluster {
 
   /// Starts a process that is new or was killed. A new master waits to be added.
   void start(String name) {
+    start(name, name);
+  }
+
+  /// The same at another address than its name, which only a datanode can have.
+  void start(String name, String address) {
     var loop = new SimulatedLoop(clock, random);
     var role = role(name);
     var peers = network.from(name, new Peer(role, name), loop);
     Service service =
         switch (role) {
           case MASTER -> startMaster(name, loop, peers);
-          case DATANODE -> startDatanode(name, loop, peers);
+          case DATANODE -> startDatanode(name, address, loop, peers);
           case GATEWAY -> startGateway(name, loop, peers);
           case ADMIN, ANONYMOUS -> throw new IllegalArgumentException(name);
         };
     loops.put(name, loop);
     services.put(name, service);
-    network.listen(name, loop, (from, request) -> interceptor.handle(from, name, request, service));
+    network.listen(
+        address, loop, (from, request) -> interceptor.handle(from, name, request, service));
   }
 
   /// Cuts the power of a process: its disks lose or tear what was not flushed.
@@ -388,13 +394,13 @@ final class SimulatedCluster {
     return master;
   }
 
-  private Datanode startDatanode(String name, SimulatedLoop loop, Network peers) {
+  private Datanode startDatanode(String name, String address, SimulatedLoop loop, Network peers) {
     var own =
         disks.computeIfAbsent(
             name, _ -> IntStream.range(0, shape.disks()).mapToObj(this::emptyDisk).toList());
     var settings =
         new Datanode.Settings(
-            name, name, host(name), "zone", masterAddresses(), shape.geometry(), timings);
+            name, address, host(name), "zone", masterAddresses(), shape.geometry(), timings);
     var datanode = new Datanode(loop, peers, settings, own);
     datanode.start();
     return datanode;

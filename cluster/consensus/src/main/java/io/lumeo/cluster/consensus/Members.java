@@ -1,9 +1,12 @@
 package io.lumeo.cluster.consensus;
 
+import io.lumeo.cluster.network.Addresses;
+import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ReplicatedLog.Member;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
 import java.io.IOException;
+import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -33,6 +36,22 @@ final class Members {
     return Files.exists(file)
         ? Records.listFromTree(Json.read(file.toString(), Files.readAllBytes(file)), Member.class)
         : List.of();
+  }
+
+  /// Refuses what Ratis would take for a bug, which ends the leader. May block, to look a host up.
+  static void check(Member member) throws ClusterException {
+    if (member.node().isBlank()) {
+      throw new ClusterException(
+          ClusterException.Code.INVALID, "a master needs a name; give its node_id");
+    }
+    try {
+      var _ = Addresses.resolve(member.raftAddress());
+    } catch (UnknownHostException e) {
+      throw new ClusterException(
+          ClusterException.Code.INVALID,
+          "the Raft address of master %s cannot be used: %s"
+              .formatted(member.node(), e.getMessage()));
+    }
   }
 
   static List<RaftPeer> toPeers(List<Member> members) {

@@ -177,10 +177,16 @@ final class RatisLog implements Consensus.Log {
 
   @Override
   public CompletableFuture<Done> reconfigure(List<Member> members) {
-    var request =
-        new SetConfigurationRequest(
-            client, self, group, callIds.incrementAndGet(), Members.toPeers(members));
+    var known = members();
     return loop.blocking(() -> {
+      for (var member : members) {
+        if (!known.contains(member)) {
+          Members.check(member);
+        }
+      }
+      var request =
+          new SetConfigurationRequest(
+              client, self, group, callIds.incrementAndGet(), Members.toPeers(members));
       try {
         var reply = server.setConfiguration(request);
         if (reply.isSuccess()) {

@@ -96,6 +96,25 @@ class RatisLogTest {
   }
 
   @Test
+  void aMemberWithoutANameOrAnAddressIsRefused() throws IOException {
+    try (var group = new RatisGroup(folder, "a")) {
+      var leader = group.leader();
+      for (var wrong :
+          List.of(
+              new ReplicatedLog.Member("", "b:9000", "127.0.0.1:1"),
+              new ReplicatedLog.Member("b", "b:9000", "no address"))) {
+        var members = List.of(group.members("a").getFirst(), wrong);
+        var code =
+            leader
+                .ask(log -> log.reconfigure(members))
+                .handle((_, thrown) -> ClusterException.of(thrown).code());
+
+        assertThat(code.join()).isEqualTo(ClusterException.Code.INVALID);
+      }
+    }
+  }
+
+  @Test
   void aDamagedSnapshotIsNotLoaded() throws IOException {
     try (var group = new RatisGroup(folder, "a")) {
       group.commit("one", SMALL);

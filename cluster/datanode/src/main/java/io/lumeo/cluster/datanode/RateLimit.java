@@ -3,6 +3,8 @@ package io.lumeo.cluster.datanode;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.EventLoop;
 import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /// Paces work to so many bytes a second.
@@ -10,7 +12,10 @@ final class RateLimit {
   /// So much unused time is credited, or timers that fire late would lower the rate.
   private static final long BURST_NANOS = 20_000_000;
 
+  private record Wait(CompletableFuture<Done> paid) {}
+
   private final EventLoop loop;
+  private final Map<Wait, EventLoop.Timer> waiting = new LinkedHashMap<>();
   private long bytesPerSecond;
   private long paidUntilNanos;
 
@@ -19,17 +24,21 @@ final class RateLimit {
     this.paidUntilNanos = loop.nanos();
   }
 
-  /// Sets the rate; 0 is no limit.
+  /// Sets the rate; 0 is no limit. A change ends all waits: at the old rate they may last for days.
   void set(long newBytesPerSecond) {
     if (bytesPerSecond != newBytesPerSecond) {
       bytesPerSecond = newBytesPerSecond;
       paidUntilNanos = loop.nanos();
+      waiting.forEach((wait, timer) -> {
+        timer.cancel();
+        loop.schedule(Duration.ZERO, () -> wait.paid().complete(Done.DONE));
+      });
+      waiting.clear();
     }
   }
 
   /// Completes when these bytes, and all before, have had their time.
   CompletableFuture<Done> take(long bytes) {
-
     if (bytesPerSecond <= 0) {
       return Steps.done();
     }
@@ -41,7 +50,12 @@ final class RateLimit {
       return Steps.done();
     }
     var paid = new CompletableFuture<Done>();
-    loop.schedule(Duration.ofNanos(wait), () -> paid.complete(Done.DONE));
+    Runnable end =
+        () -> {
+          waiting.remove(new Wait(paid));
+          paid.complete(Done.DONE);
+        };
+    waiting.put(new Wait(paid), loop.schedule(Duration.ofNanos(wait), end));
     return paid;
   }
 }

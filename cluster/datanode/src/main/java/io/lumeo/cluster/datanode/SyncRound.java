@@ -100,10 +100,11 @@ final class SyncRound {
   /// next to ask begins the round again.
   CompletableFuture<SyncProgress> ask(Sync again) {
     askedNanos = context.loop().nanos();
-    limited = again.bytesPerSecond() > 0;
-    if (limited) {
+    // A round that never had a limit must not lift that of the others.
+    if (limited || again.bytesPerSecond() > 0) {
       context.limit().set(again.bytesPerSecond());
     }
+    limited = again.bytesPerSecond() > 0;
     var next = answer;
     if (ended) {
       tell();

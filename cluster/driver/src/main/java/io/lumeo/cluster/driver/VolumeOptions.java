@@ -13,7 +13,7 @@ final class VolumeOptions {
   private static final List<String> COUNTS = List.of("1", "2", "3");
 
   private static final VolumeOption REPLICAS =
-      new VolumeOption("replicas", "How many replicas it has", COUNTS, "3");
+      new VolumeOption(VolumeOption.REPLICAS, "How many replicas it has", COUNTS, "3");
   private static final VolumeOption MIN_REPLICAS =
       new VolumeOption("min-replicas", "Writes wait while it has fewer replicas than", COUNTS, "1");
   private static final VolumeOption THICK =

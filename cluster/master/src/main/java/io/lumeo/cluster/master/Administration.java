@@ -11,6 +11,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Done;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -18,6 +19,7 @@ import java.util.function.Supplier;
 /// Answers operators. Questions are answered from the state once it is known to be the newest.
 final class Administration {
   private static final int MAX_PAGE = 10_000;
+  private static final int MAX_TOKEN_DAYS = 3650;
 
   private interface Question<R> {
     R answer() throws ClusterException;
@@ -66,9 +68,18 @@ final class Administration {
       case AdminRequest.RemoveMaster(var node) -> membership.removeMaster(node);
       case AdminRequest.Rebalance(var running) -> rebalancer.setRunning(running);
       case AdminRequest.LimitRepair(var bytesPerSecond) -> rebalancer.setLimit(bytesPerSecond);
-      case AdminRequest.AddToken(var secretHash, var role, var validFor) ->
-          term.commit(new Command.AddToken(secretHash, role, term.loop().now().plus(validFor)));
+      case AdminRequest.AddToken token -> addToken(token);
     };
+  }
+
+  private CompletableFuture<Done> addToken(AdminRequest.AddToken token) {
+    if (!token.validFor().isPositive() || token.validFor().toDays() > MAX_TOKEN_DAYS) {
+      return ClusterException.failure(
+          Code.INVALID,
+          "a token is valid for at most %d days; give a time such as 1h".formatted(MAX_TOKEN_DAYS));
+    }
+    var expires = term.loop().now().plus(token.validFor());
+    return term.commit(new Command.AddToken(token.secretHash(), token.role(), expires));
   }
 
   static AdminRequest.Volumes volumes(

@@ -27,6 +27,9 @@ final class Ledger {
   /// What all extents will cost after the next scan.
   long settledBytes;
 
+  /// The slots of all volumes and snapshots.
+  long references;
+
   private final Geometry geometry;
   private final List<@Nullable NodeRow> nodes = new ArrayList<>();
 
@@ -90,6 +93,7 @@ final class Ledger {
     }
     countPhase(extent, sign);
     countHealth(extent, sign);
+    references += (long) sign * extent.referrers;
     boolean garbage = extent.referrers == 0;
     settledBytes += garbage ? 0 : sign * costBytes(extent, extent.admitted());
     if (garbage
@@ -127,7 +131,15 @@ final class Ledger {
   @Override
   public String toString() {
     return List.of(
-            open, recovering, toRepair, unsettled, waiting, degraded, unavailable, settledBytes)
+            open,
+            recovering,
+            toRepair,
+            unsettled,
+            waiting,
+            degraded,
+            unavailable,
+            settledBytes,
+            references)
         .toString();
   }
 

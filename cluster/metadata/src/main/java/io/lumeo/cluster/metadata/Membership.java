@@ -29,6 +29,7 @@ final class Membership {
       return;
     }
     node.space.report(status);
+    takeAddressFromOthers(node);
     for (var extent : tables.rows(node.unreported)) {
       if (extent.version <= command.seenDecision()) {
         tables.change(extent, () -> extent.flag(node, Place.UNREPORTED, false));
@@ -105,6 +106,27 @@ final class Membership {
     var node = new NodeRow(index, tables.geometry, status);
     tables.add(node);
     return node;
+  }
+
+  /// Calls go by address. So a datanode that has taken one over would answer for the one that had
+  /// it, keep that from being declared down, and be counted as two replicas.
+  private void takeAddressFromOthers(NodeRow node) {
+    for (var other : tables.nodes.values()) {
+      var old = other.status();
+      if (other != node && old.address().equals(node.status().address())) {
+        other.space.report(
+            new DatanodeStatus(
+                old.node(),
+                "",
+                old.host(),
+                old.zone(),
+                old.incarnation(),
+                old.version(),
+                old.thinUsedBytes(),
+                old.disks(),
+                old.performance()));
+      }
+    }
   }
 
   private void take(Command.Usage usage, ExtentRow extent, int at) {

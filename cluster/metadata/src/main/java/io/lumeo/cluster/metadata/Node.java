@@ -5,7 +5,7 @@ import io.lumeo.cluster.protocol.NodeMode;
 
 /// What the masters know of a datanode.
 ///
-/// @param status of its last report
+/// @param status of its last report; its address is empty once another datanode reports from there
 /// @param throttled whether its performance tier asks writers to slow down
 /// @param awaitsReport whether thin extents count in full until it reports, be it that nothing has
 ///   changed

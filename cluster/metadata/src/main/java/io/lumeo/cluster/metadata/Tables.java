@@ -22,7 +22,16 @@ final class Tables {
   /// @param spentBy the node and its key, or null
   record Token(Peer.Role role, Instant expires, @Nullable String spentBy) {}
 
+  /// How far volumes may make the state grow. Thin ones cost no space, and a command that masters
+  /// have no memory for would end them all, again at each start. Like every rule, it must be the
+  /// same on all masters.
+  record Limits(long extents, long slots) {
+    /// Fits a heap of 2 GiB twice, as it must while a master loads the leader's snapshot.
+    static final Limits STANDARD = new Limits(3_000_000, 30_000_000);
+  }
+
   final Geometry geometry;
+  final Limits limits;
   final Ledger ledger;
   final ExtentTable extents = new ExtentTable();
   final TreeMap<String, VolumeRow> volumes = new TreeMap<>();
@@ -50,10 +59,15 @@ final class Tables {
   private final Map<String, VolumeRow> byName = new HashMap<>();
 
   Tables(Geometry geometry) {
+    this(geometry, Limits.STANDARD);
+  }
+
+  Tables(Geometry geometry, Limits limits) {
     if (geometry.extentBlocks() > Place.MAX_BLOCKS) {
       throw new IllegalArgumentException(geometry + " has too many blocks in an extent");
     }
     this.geometry = geometry;
+    this.limits = limits;
     ledger = new Ledger(geometry);
   }
 

@@ -72,6 +72,23 @@ final class VolumeChanges {
   }
 
   void apply(VolumeChange change) throws ClusterException {
+    long extents = tables.extents.size();
+    long slots = tables.ledger.references;
+    make(change);
+    requireWithin(tables.limits.extents(), extents, tables.extents.size());
+    requireWithin(tables.limits.slots(), slots, tables.ledger.references);
+  }
+
+  private static void requireWithin(long most, long before, long after) throws ClusterException {
+    if (after > before && after > most) {
+      throw new ClusterException(
+          Code.REFUSED,
+          "volumes and snapshots would have %d extents, and the masters keep at most %d; ask for less, or delete some"
+              .formatted(after, most));
+    }
+  }
+
+  private void make(VolumeChange change) throws ClusterException {
     switch (change) {
       case VolumeChange.Create c -> create(c);
       case VolumeChange.Grow c -> grow(c);

@@ -11,6 +11,7 @@ import static io.lumeo.cluster.metadata.ModelCluster.trash;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 class ClusterStateTest {
@@ -37,6 +39,28 @@ class ClusterStateTest {
 
   ClusterStateTest() {
     cluster.change(create("v", 2 * EXTENT, options(3, false)));
+  }
+
+  @Test
+  void volumesAndSnapshotsCannotOutgrowTheMemoryOfTheMasters() {
+    var tables = new Tables(TINY, new Tables.Limits(5, 9));
+    var decisions = new Decisions(tables);
+    Function<VolumeChange, Outcome> make = change -> decisions.apply(cluster.command(change));
+    assertInstanceOf(Outcome.Applied.class, make.apply(create("a", 4 * EXTENT, options(1, false))));
+    assertInstanceOf(Outcome.Applied.class, make.apply(ModelCluster.snapshot("a", "first")));
+
+    for (var change :
+        List.of(
+            create("b", 2 * EXTENT, options(1, false)),
+            new VolumeChange.Grow("#a", 6 * EXTENT),
+            ModelCluster.snapshot("a", "second"),
+            ModelCluster.cloneOf("a", "clone", null))) {
+      assertEquals(
+          Code.REFUSED, assertInstanceOf(Outcome.Refused.class, make.apply(change)).code());
+    }
+
+    assertInstanceOf(Outcome.Applied.class, make.apply(create("b", EXTENT, options(1, false))));
+    assertEquals(List.of(), new Invariants(tables).violations());
   }
 
   @Test

@@ -8,7 +8,7 @@ import java.util.Locale;
 /// The over-provisioning of a thin pool: its volumes' virtual sizes against its real size. At a
 /// ratio of 2 the pool is full when every volume is half written.
 ///
-/// @param promisedBytes the sizes of the active thin volumes, without snapshots
+/// @param promisedBytes the sizes of the active thin volumes, over all replicas, without snapshots
 /// @param promisedWithSnapshotsBytes the same with snapshots, each counted at its full size
 /// @param sizeBytes the pool's data now
 /// @param reachableBytes what the pool's data can be extended to
@@ -29,8 +29,9 @@ public record OverProvisioning(
     var withSnapshots = 0L;
     for (var volume : inventory.volumes()) {
       if (volume.pool().equals(pool.uuid()) && volume.active() && isThin(volume)) {
-        withSnapshots += volume.sizeBytes();
-        promised += volume.isSnapshot() ? 0 : volume.sizeBytes();
+        long bytes = volume.sizeBytes() * pool.traits().replicasOf(volume);
+        withSnapshots += bytes;
+        promised += volume.isSnapshot() ? 0 : bytes;
       }
     }
     return new OverProvisioning(promised, withSnapshots, pool.data().sizeBytes(), reachableBytes);

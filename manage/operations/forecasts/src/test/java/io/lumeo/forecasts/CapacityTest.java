@@ -6,14 +6,18 @@ import static org.assertj.core.api.Assertions.within;
 
 import io.lumeo.storage.Health;
 import io.lumeo.storage.Inventory;
+import io.lumeo.storage.Layout;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.Records;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
+import io.lumeo.storage.VolumeOption;
 import io.lumeo.testing.SampleTraits;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -208,6 +212,23 @@ class CapacityTest {
             "volumes may grow to 1.50 times the pool (3.00 with snapshots, 0.75 of what it can be"
                 + " extended to): above 1 the pool fills before they do");
     assertThat(new OverProvisioning(5, 5, 0, 0).ratio()).isZero();
+  }
+
+  @Test
+  void aPoolThatCountsEveryReplicaIsPromisedEachOfThem() {
+    var replicas = new VolumeOption(VolumeOption.REPLICAS, "", List.of("1", "2", "3"), "3");
+    var traits = Records.with(POOL.traits(), "volumeOptions", List.of(replicas));
+    var cluster = Records.with(POOL, "traits", traits);
+    var twice = Records.with(volume("a", Volume.Kind.THIN, 1500, true), "layout", new Layout(1, 2));
+    var inventory =
+        new Inventory("host", NOW, List.of(cluster), List.of(twice), List.of(), List.of());
+
+    assertThat(OverProvisioning.of(inventory, cluster, 2000).promisedBytes()).isEqualTo(3000);
+    assertThat(OverProvisioning.of(inventory, POOL, 2000).promisedBytes()).isEqualTo(1500);
+    assertThat(traits.replicasOfNew(Map.of())).isEqualTo(3);
+    assertThat(traits.replicasOfNew(Map.of("replicas", "2"))).isEqualTo(2);
+    assertThat(traits.replicasOfNew(Map.of("replicas", "many"))).isEqualTo(3);
+    assertThat(POOL.traits().replicasOfNew(Map.of("replicas", "2"))).isEqualTo(1);
   }
 
   @Test

@@ -12,10 +12,13 @@ import io.lumeo.state.Database;
 import io.lumeo.storage.Change;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
+import io.lumeo.storage.PoolTraits;
+import io.lumeo.storage.Volume;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.ToIntFunction;
 
 /// Checks new and growing thin volumes against the over-provisioning limits.
 ///
@@ -34,26 +37,35 @@ public record OverProvisioningGuard(Configuration configuration, Optional<Databa
   public AdmissionCheck.Verdict judge(Inventory inventory, Change change, Instant now) {
     Optional<Promise> promise =
         switch (change) {
-          case Change.CreateVolume made -> Optional.of(new Promise(made.pool(), made.sizeBytes()));
+          case Change.CreateVolume made ->
+              Optional.of(
+                  new Promise(
+                      made.pool(),
+                      made.sizeBytes(),
+                      traits -> traits.replicasOfNew(made.options())));
           case Change.CreateClone clone ->
-              inventory.volume(clone.source()).map(it -> new Promise(it.pool(), it.sizeBytes()));
+              inventory.volume(clone.source()).map(it -> Promise.of(it, it.sizeBytes()));
           case Change.ExtendVolume to ->
               inventory
                   .volume(to.volume())
-                  .map(it -> new Promise(it.pool(), to.sizeBytes() - it.sizeBytes()))
+                  .map(it -> Promise.of(it, to.sizeBytes() - it.sizeBytes()))
                   .filter(more -> more.bytes() > 0);
           default -> Optional.empty();
         };
     return promise
-        .map(it -> judge(inventory, inventory.pool(it.pool()), it.bytes(), now))
+        .map(it -> judge(inventory, inventory.pool(it.pool()), it, now))
         .orElse(new AdmissionCheck.Open());
   }
 
   /// The provisioned space that a change adds to a pool.
-  private record Promise(String pool, long bytes) {}
+  private record Promise(String pool, long bytes, ToIntFunction<PoolTraits> replicas) {
+    static Promise of(Volume like, long bytes) {
+      return new Promise(like.pool(), bytes, traits -> traits.replicasOf(like));
+    }
+  }
 
   private AdmissionCheck.Verdict judge(
-      Inventory inventory, Optional<Pool> pool, long newBytes, Instant now) {
+      Inventory inventory, Optional<Pool> pool, Promise promise, Instant now) {
     if (pool.isEmpty() || !pool.get().isThin()) {
       return new AdmissionCheck.Open();
     }
@@ -62,7 +74,7 @@ public record OverProvisioningGuard(Configuration configuration, Optional<Databa
     var admission =
         OverProvisioning.of(inventory, pool.get(), terms.reachableBytes(inventory, pool.get()))
             .admit(
-                newBytes,
+                promise.bytes() * promise.replicas().applyAsInt(pool.get().traits()),
                 pool.get().data().freeBytes(),
                 dayGrowthBytes(inventory.system(), pool.get(), now),
                 limits.promisedPercent() / 100.0,
