@@ -5,7 +5,6 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Slot;
-import io.lumeo.cluster.protocol.Timings;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -18,7 +17,7 @@ import java.util.function.Supplier;
 /// Reads a volume: each piece from one replica, after the writes that overlap it, and under the
 /// lease.
 final class VolumeReader {
-  /// A read fails when no replica has answered for this many times [Timings#down].
+  /// A read fails when no replica has answered for this many times `Timings.down`.
   private static final int PATIENCE = 24;
 
   /// A question to a replica, and its answer for an extent that was never written.
