@@ -93,6 +93,7 @@
     <greenmail.version>2.1.9</greenmail.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <jmh.version>1.37</jmh.version>
+    <hadoop.version>3.5.0</hadoop.version>
 
     <!-- Build -->
     <error-prone.version>2.50.0</error-prone.version>

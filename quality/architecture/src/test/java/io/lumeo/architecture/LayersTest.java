@@ -219,6 +219,7 @@ class LayersTest {
               entry(
                   "benchmarks",
                   Set.of(
+                      "cluster.network",
                       "cluster.store",
                       "cluster.protocol",
                       "server",

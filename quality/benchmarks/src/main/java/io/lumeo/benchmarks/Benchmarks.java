@@ -34,6 +34,7 @@ public final class Benchmarks {
           new Chapter("Over NBD, beside peers", List.of("peers")),
           new Chapter("Flushed writes", List.of("flushes")),
           new Chapter("A datanode's store", List.of("store")),
+          new Chapter("The cluster, beside Ceph and HDFS", List.of("cluster")),
           new Chapter("In process", List.of("reads", "trees", "snapshots", "open")),
           new Chapter("The process", List.of("process")),
           new Chapter("Check and dump", List.of("metadata")),
@@ -108,6 +109,9 @@ public final class Benchmarks {
       case "peers" -> new PeerBenchmark(lumeo, scratch).run();
       case "flushes" -> FlushBenchmark.run(lumeo, scratch);
       case "store" -> StoreBenchmark.run(scratch);
+      case "cluster" -> new ClusterBenchmark(root, scratch).run();
+      case "cluster-lumeo", "cluster-ceph", "cluster-hdfs", "cluster-plain" ->
+          new ClusterBenchmark(root, scratch).alone(name.substring("cluster-".length()));
       case "reads" -> EngineBenchmark.reads();
       case "trees" -> EngineBenchmark.trees();
       case "snapshots" -> SnapshotBenchmark.run(scratch);
@@ -122,7 +126,8 @@ public final class Benchmarks {
       case "carry" -> CarryBenchmark.run(scratch);
       default ->
           throw new IllegalArgumentException(
-              ("no part '%s'; there are peers, flushes, store, reads, trees, snapshots, open, process, metadata, server, and"
+              ("no part '%s'; there are peers, flushes, store, reads, trees, snapshots, open, process, metadata, server,"
+                      + " cluster (or alone: cluster-lumeo, -ceph, -hdfs, -plain), and"
                       + " hosts with its parts digest, doctor, agent, ssh, carry")
                   .formatted(name));
     };

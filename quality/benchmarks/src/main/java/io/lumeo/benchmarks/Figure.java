@@ -4,7 +4,8 @@ package io.lumeo.benchmarks;
 ///
 /// @param what what was measured
 /// @param measured in words: `123,456/s beside 98,765/s`
-/// @param value the number that the target is about, a ratio or a quantity
+/// @param value the number that the target is about, a ratio or a quantity; NaN if the peer has
+///   none
 /// @param unit printed after it: `×`, ` ms`, ` MiB`
 /// @param target what was aimed at
 record Figure(String what, String measured, double value, String unit, Target target) {
@@ -47,7 +48,7 @@ record Figure(String what, String measured, double value, String unit, Target ta
 
   /// The number with its unit.
   String quantity() {
-    return plain(value) + unit;
+    return Double.isNaN(value) ? "–" : plain(value) + unit;
   }
 
   private String verdict() {

@@ -1,6 +1,7 @@
 package io.lumeo.benchmarks;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -11,18 +12,37 @@ final class Fio {
 
   private static final int WRITE_IOPS = 48;
 
+  /// Where it has the longest time that a write took, in microseconds.
+  private static final int SLOWEST_WRITE = 79;
+
   private Fio() {}
 
   /// Reads and writes together, of one job or one group of jobs.
   static double requestsPerSecond(List<String> options) throws IOException, InterruptedException {
-    var fio = Stream.of("fio", "--output-format=terse", "--terse-version=3", "--randrepeat=0");
-    var fields =
-        Program.run(Stream.concat(fio, options.stream()).toArray(String[]::new))
-            .lines()
-            .filter(line -> line.startsWith("3;"))
-            .findFirst()
-            .orElseThrow()
-            .split(";", -1);
+    return rateOf(Stream.concat(Stream.of("fio"), options.stream()).toList());
+  }
+
+  /// The same of a whole command, in which `fio` is a word.
+  static double rateOf(List<String> command) throws IOException, InterruptedException {
+    var fields = fields(command);
     return Double.parseDouble(fields[READ_IOPS]) + Double.parseDouble(fields[WRITE_IOPS]);
+  }
+
+  /// The longest time that a write of this command took.
+  static double slowestWriteMillis(List<String> command) throws IOException, InterruptedException {
+    return Double.parseDouble(fields(command)[SLOWEST_WRITE]) / 1000;
+  }
+
+  private static String[] fields(List<String> command) throws IOException, InterruptedException {
+    var terse = new ArrayList<>(command);
+    terse.addAll(
+        command.indexOf("fio") + 1,
+        List.of("--output-format=terse", "--terse-version=3", "--randrepeat=0"));
+    return Program.run(terse)
+        .lines()
+        .filter(line -> line.startsWith("3;"))
+        .findFirst()
+        .orElseThrow()
+        .split(";", -1);
   }
 }

@@ -68,18 +68,30 @@ final class Program implements AutoCloseable {
   /// Starts a command and returns when `ready` exists.
   static Program start(Path ready, Path log, List<String> command)
       throws IOException, InterruptedException {
-    var process =
-        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
-    var program = new Program(process, log);
+    var program = launch(log, command);
     var deadline = System.nanoTime() + PATIENCE.toNanos();
     while (!Files.exists(ready)) {
-      if (process.waitFor(10, TimeUnit.MILLISECONDS) || System.nanoTime() > deadline) {
+      if (program.process.waitFor(10, TimeUnit.MILLISECONDS) || System.nanoTime() > deadline) {
         program.close();
         throw new IOException(
             "%s did not get ready: %s".formatted(String.join(" ", command), Files.readString(log)));
       }
     }
     return program;
+  }
+
+  /// Starts a command, and does not wait for it.
+  static Program launch(Path log, List<String> command) throws IOException {
+    return new Program(
+        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start(),
+        log);
+  }
+
+  /// Ends it and all that it has started, at once.
+  void kill() {
+    var started = process.descendants().toList();
+    process.destroyForcibly().onExit().join();
+    started.forEach(ProcessHandle::destroyForcibly);
   }
 
   long pid() {

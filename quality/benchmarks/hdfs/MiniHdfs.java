@@ -1,0 +1,203 @@
+import java.io.File;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadLocalRandom;
+import org.apache.hadoop.fs.CreateFlag;
+import org.apache.hadoop.fs.FSDataOutputStream;
+import org.apache.hadoop.fs.Path;
+import org.apache.hadoop.fs.permission.FsPermission;
+import org.apache.hadoop.hdfs.DistributedFileSystem;
+import org.apache.hadoop.hdfs.HdfsConfiguration;
+import org.apache.hadoop.hdfs.MiniDFSCluster;
+import org.apache.hadoop.hdfs.client.HdfsDataOutputStream;
+import org.apache.hadoop.hdfs.protocol.DatanodeID;
+import org.apache.hadoop.hdfs.protocol.DatanodeInfo;
+import org.apache.log4j.Level;
+import org.apache.log4j.Logger;
+
+/// The HDFS of `./dev bench cluster`: a namenode, four datanodes and a client, in the current
+/// folder. Reads the name of a `ClusterRow` from each line, and prints its value. It is run from
+/// its source, so that the build needs no Hadoop.
+final class MiniHdfs {
+  private static final int MIB = 1 << 20;
+  private static final int STREAM_MIB = 512;
+  private static final int FULL_MIB = 1024;
+  private static final long ROUND_NANOS = 2_000_000_000L;
+  private static final Path FOLDER = new Path("/data");
+  private static final Path FULL = new Path(FOLDER, "full");
+  private static final Path STREAMS = new Path("/streams");
+
+  private final byte[] buffer = new byte[MIB];
+  private MiniDFSCluster cluster;
+  private DistributedFileSystem files;
+  private int made;
+
+  void main() {
+    var answers = System.out;
+    System.setOut(System.err);
+    Logger.getRootLogger().setLevel(Level.ERROR);
+    new Random().nextBytes(buffer);
+    try {
+      for (var row = IO.readln(); row != null; row = IO.readln()) {
+        answers.println(measure(row));
+      }
+    } catch (Throwable failure) {
+      failure.printStackTrace();
+    }
+    Runtime.getRuntime().halt(1); // the cluster's threads would keep it alive
+  }
+
+  private double measure(String row) throws Exception {
+    return switch (row) {
+      case "START" -> seconds(this::start);
+      case "STREAM_WRITE" ->
+          STREAM_MIB / seconds(() -> write(new Path(STREAMS, "file-" + made++), STREAM_MIB));
+      case "STREAM_READ" -> readStream();
+      case "READ_1" -> readAtRandom(1);
+      case "READ_16" -> readAtRandom(16);
+      case "SNAPSHOT" -> 1000 * seconds(() -> files.createSnapshot(FOLDER, "snapshot-" + made++));
+      case "REPAIR" -> repair();
+      case "DATANODE_KILLED" -> longestPauseMillis();
+      default -> throw new IllegalArgumentException("no row " + row);
+    };
+  }
+
+  private void start() throws IOException {
+    var configuration = new HdfsConfiguration();
+    // Repair at full speed, as Lumeo's.
+    configuration.set("dfs.heartbeat.interval", "1");
+    configuration.set("dfs.namenode.redundancy.interval.seconds", "1");
+    configuration.set("dfs.namenode.replication.max-streams", "8");
+    configuration.set("dfs.namenode.replication.max-streams-hard-limit", "8");
+    configuration.set("dfs.namenode.replication.work.multiplier.per.iteration", "8");
+    // A copy is durable before it counts, as with the others.
+    configuration.set("dfs.datanode.synconclose", "true");
+    // A writer goes on with two replicas, as with the others.
+    configuration.set("dfs.client.block.write.replace-datanode-on-failure.policy", "NEVER");
+    cluster = new MiniDFSCluster.Builder(configuration, new File("data")).numDataNodes(4).build();
+    cluster.waitActive();
+    files = cluster.getFileSystem();
+    files.mkdirs(FOLDER);
+    files.allowSnapshot(FOLDER);
+  }
+
+  private void write(Path file, int mebibytes) throws IOException {
+    try (var output = create(file)) {
+      for (int i = 0; i < mebibytes; i++) {
+        output.write(buffer);
+      }
+      output.hsync();
+    }
+  }
+
+  /// Without `SYNC_BLOCK`, `hsync` would make only the last block durable.
+  private FSDataOutputStream create(Path file) throws IOException {
+    var flags = EnumSet.of(CreateFlag.CREATE, CreateFlag.SYNC_BLOCK);
+    return files.create(
+        file, FsPermission.getFileDefault(), flags, MIB, (short) 3, 128L * MIB, null);
+  }
+
+  private double readStream() throws Exception {
+    if (!files.exists(FULL)) {
+      files.delete(STREAMS, true);
+      write(FULL, FULL_MIB);
+    }
+    try (var input = files.open(FULL, MIB)) {
+      return STREAM_MIB
+          / seconds(() -> {
+            for (int i = 0; i < STREAM_MIB; i++) {
+              input.readFully(buffer);
+            }
+          });
+    }
+  }
+
+  private double readAtRandom(int depth) throws Exception {
+    long began = System.nanoTime();
+    Callable<Long> reader =
+        () -> {
+          var page = new byte[4096];
+          long count = 0;
+          try (var input = files.open(FULL)) {
+            for (; System.nanoTime() - began < ROUND_NANOS; count++) {
+              input.readFully(4096L * ThreadLocalRandom.current().nextInt(STREAM_MIB * 256), page);
+            }
+          }
+          return count;
+        };
+    long count = 0;
+    try (var threads = Executors.newCachedThreadPool()) {
+      for (var done : threads.invokeAll(Collections.nCopies(depth, reader))) {
+        count += done.get();
+      }
+    }
+    return count * 1e9 / (System.nanoTime() - began);
+  }
+
+  /// By itself the namenode would wait ten minutes for the datanode: it is told at once.
+  private double repair() throws Exception {
+    var holders = holders();
+    var victim =
+        Collections.max(holders, Comparator.comparing(one -> Collections.frequency(holders, one)));
+    stop(victim);
+    return seconds(() -> {
+      cluster.setDataNodeDead(victim);
+      while (holders().contains(victim) || holders().size() < holders.size()) {
+        Thread.sleep(100);
+      }
+    });
+  }
+
+  /// A datanode for each replica of each block of the full file.
+  private ArrayList<DatanodeInfo> holders() throws IOException {
+    var holders = new ArrayList<DatanodeInfo>();
+    var blocks = files.getClient().getLocatedBlocks(FULL.toString(), 0, (long) FULL_MIB * MIB);
+    blocks.getLocatedBlocks().forEach(block -> Collections.addAll(holders, block.getLocations()));
+    return holders;
+  }
+
+  /// Appends 4 KiB a hundred times a second, each acknowledged by all replicas.
+  private double longestPauseMillis() throws Exception {
+    try (var output = (HdfsDataOutputStream) create(new Path("/appended"))) {
+      Action append =
+          () -> {
+            output.write(buffer, 0, 4096);
+            output.hflush();
+          };
+      append.run();
+      var victim = files.getClient().getLocatedBlocks("/appended", 0).get(0).getLocations()[0];
+      double longest = 0;
+      for (int i = 0; i < 700; i++) {
+        if (i == 300) {
+          Thread.ofPlatform().start(() -> stop(victim));
+        }
+        longest = Math.max(longest, seconds(append));
+        Thread.sleep(10);
+      }
+      return 1000 * longest;
+    }
+  }
+
+  /// The nearest to a kill that one process allows.
+  private void stop(DatanodeID datanode) {
+    if (cluster.stopDataNode(datanode.getXferAddr()) == null) {
+      throw new IllegalStateException("no datanode " + datanode);
+    }
+  }
+
+  private interface Action {
+    void run() throws Exception;
+  }
+
+  private static double seconds(Action action) throws Exception {
+    long began = System.nanoTime();
+    action.run();
+    return (System.nanoTime() - began) / 1e9;
+  }
+}
