@@ -456,11 +456,20 @@ final class Transmission {
     try {
       requests.read(buffer, lengthBytes);
       replies.gather();
-      var payload = buffer.slice(0, lengthBytes);
-      Operation operation =
-          (flags & Protocol.CMD_FLAG_FUA) != 0
-              ? () -> writeThrough(offset, payload)
-              : () -> write(offset, payload);
+    } catch (IOException | RuntimeException | Error e) {
+      giveBack(buffer);
+      throw e;
+    }
+    var payload = buffer.slice(0, lengthBytes);
+    Operation operation =
+        (flags & Protocol.CMD_FLAG_FUA) != 0
+            ? () -> writeThrough(offset, payload)
+            : () -> write(offset, payload);
+    if (device.isRemote()) {
+      execute(Command.WRITE, cookie, lengthBytes, () -> giveBack(buffer), operation);
+      return true;
+    }
+    try {
       return inPlace(Command.WRITE, cookie, lengthBytes, operation);
     } finally {
       giveBack(buffer);
