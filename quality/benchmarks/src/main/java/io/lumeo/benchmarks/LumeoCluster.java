@@ -50,17 +50,11 @@ final class LumeoCluster implements VolumeCluster {
     Program.run(Set.of(USAGE_ERROR), List.of(lumeo.toString(), "cluster", "master"));
     var log = folder.resolveSibling("up.log");
     long began = System.nanoTime();
-    var up =
+    program =
         Program.launch(
             log,
             List.of(lumeo.toString(), "cluster", "up", folder.toString(), "--restart-after=1h"));
-    program = up;
-    await(
-        "start",
-        () -> {
-          up.runFor(Duration.ZERO);
-          return Files.readString(log).contains("nbd+unix:");
-        });
+    await("start", () -> Files.readString(log).contains("nbd+unix:"));
     var took = Duration.ofNanos(System.nanoTime() - began);
     admin = AdminClient.open(folder.resolve("admin"));
     return took;
@@ -160,14 +154,13 @@ final class LumeoCluster implements VolumeCluster {
     boolean holds() throws IOException, InterruptedException;
   }
 
-  private static void await(String what, Condition condition)
-      throws IOException, InterruptedException {
+  private void await(String what, Condition condition) throws IOException, InterruptedException {
     long began = System.nanoTime();
     while (!condition.holds()) {
       if (System.nanoTime() - began > PATIENCE.toNanos()) {
         throw new IOException("the cluster did not %s within %s".formatted(what, PATIENCE));
       }
-      Thread.sleep(POLL);
+      requireNonNull(program).runFor(POLL);
     }
   }
 

@@ -10,6 +10,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /// The rows as jobs of fio, the same for every cluster of volumes.
@@ -159,8 +161,12 @@ final class VolumeJobs implements ClusterContestant {
     try (var threads = Executors.newCachedThreadPool()) {
       var running =
           jobs.stream().map(job -> threads.submit(() -> Fio.slowestWriteMillis(job))).toList();
-      Thread.sleep(UNTIL_KILL);
-      kill(victim);
+      try {
+        running.getFirst().get(UNTIL_KILL.toMillis(), TimeUnit.MILLISECONDS);
+        throw new IOException("a writer has ended before the node was killed");
+      } catch (TimeoutException _) {
+        kill(victim);
+      }
       var pauses = new ArrayList<Double>();
       for (var job : running) {
         pauses.add(job.get());
