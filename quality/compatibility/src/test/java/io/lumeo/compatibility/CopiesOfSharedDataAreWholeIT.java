@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Random;
-import java.util.Set;
 import java.util.TreeMap;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Tag;
@@ -37,51 +36,56 @@ class CopiesOfSharedDataAreWholeIT {
   /// What each export holds.
   private final Map<String, byte[]> contents = new TreeMap<>();
 
+  /// What the suite is run on.
+  ServedVolumes serveIn(Path folder) throws IOException {
+    return ServedPool.in(folder);
+  }
+
   @Test
   void ofAVolumeASnapshotAndACloneBeforeAndAfterWrites() throws IOException {
-    try (var pool = ServedPool.in(directory);
+    try (var served = serveIn(directory);
         var qemu = new StorageDaemon(directory)) {
-      share(pool);
+      share(served);
       for (var name : contents.keySet()) {
-        new Source(pool, qemu, name, "before writes").copyInEveryWay();
+        new Source(served, qemu, name, "before writes").copyInEveryWay();
       }
-      new Source(pool, qemu, "volume", "being written").commitInto(900 * KIB);
-      new Source(pool, qemu, "clone", "being written").commitInto(2900 * KIB);
+      new Source(served, qemu, "volume", "being written").commitInto(900 * KIB);
+      new Source(served, qemu, "clone", "being written").commitInto(2900 * KIB);
       for (var name : contents.keySet()) {
-        new Source(pool, qemu, name, "after writes").copyInEveryWay();
+        new Source(served, qemu, name, "after writes").copyInEveryWay();
       }
     }
     softly.assertAll();
   }
 
   /// Two MiB of data between two holes, which all three have in common.
-  private void share(ServedPool pool) throws IOException {
+  private void share(ServedVolumes served) throws IOException {
     byte[] content = new byte[SIZE];
     System.arraycopy(Contents.random(new Random(17), 2 * MIB), 0, content, MIB, 2 * MIB);
-    pool.createVolume("volume", SIZE);
-    try (var volume = pool.connect("volume")) {
+    served.createVolume("volume", SIZE);
+    try (var volume = served.connect("volume")) {
       volume.write(MIB, MemorySegment.ofArray(content).asSlice(MIB, 2 * MIB));
     }
-    pool.createSnapshot("snapshot", "volume");
-    pool.volumes().createClone("clone", "snapshot", Set.of());
+    served.createSnapshot("snapshot", "volume");
+    served.createClone("clone", "snapshot");
     contents.putAll(Map.of("volume", content, "snapshot", content, "clone", content));
   }
 
   /// One export at one moment.
   private final class Source {
-    private final ServedPool pool;
+    private final ServedVolumes served;
     private final StorageDaemon qemu;
     private final String name;
     private final String moment;
     private final String uri;
     private final byte[] content;
 
-    Source(ServedPool pool, StorageDaemon qemu, String name, String moment) {
-      this.pool = pool;
+    Source(ServedVolumes served, StorageDaemon qemu, String name, String moment) {
+      this.served = served;
       this.qemu = qemu;
       this.name = name;
       this.moment = moment;
-      this.uri = pool.uri(name);
+      this.uri = served.uri(name);
       this.content = contents.get(name);
     }
 
@@ -150,7 +154,7 @@ class CopiesOfSharedDataAreWholeIT {
       softly
           .assertThat(measured.get("required").asLong() - overheadBytes)
           .as(about("measure"))
-          .isEqualTo(pool.mappedBytes(name));
+          .isEqualTo(served.mappedBytes(name));
     }
 
     /// Copies as a backup program does: only what the map calls data.
@@ -207,7 +211,7 @@ class CopiesOfSharedDataAreWholeIT {
       'driver': 'raw', 'read-only': %b, 'file':
         {'driver': 'nbd', 'export': '%s', 'server': {'type': 'unix', 'path': '%s'}}
       """
-          .formatted(name.equals("snapshot"), name, pool.socket());
+          .formatted(name.equals("snapshot"), name, served.socket());
     }
 
     private void expect(String way, byte[] found, byte[] expected) {

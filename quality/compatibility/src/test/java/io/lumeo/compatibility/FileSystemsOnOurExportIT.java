@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
-import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -44,17 +43,22 @@ class FileSystemsOnOurExportIT {
   }
 
   @TempDir Path directory;
-  private ServedPool pool;
+  private ServedVolumes served;
+
+  /// What the suite is run on.
+  ServedVolumes serveIn(Path folder) throws IOException {
+    return ServedPool.in(folder);
+  }
 
   @BeforeEach
   void serve() throws IOException {
-    pool = ServedPool.in(directory);
-    pool.createVolume("vol0", SIZE);
+    served = serveIn(directory);
+    served.createVolume("vol0", SIZE);
   }
 
   @AfterEach
   void stop() throws IOException {
-    pool.close();
+    served.close();
   }
 
   @ParameterizedTest
@@ -63,7 +67,7 @@ class FileSystemsOnOurExportIT {
     var content = Files.createDirectory(directory.resolve("content"));
     FileSystemImage.fill(content, new Random(11), 150);
     try (var mounts = new HostMounts(directory)) {
-      String device = mounts.attach(pool.uri("vol0"));
+      String device = mounts.attach(served.uri("vol0"));
       run(kind.make, device);
       var mounted = mounts.mount(device, "defaults");
       Tool.named("cp").run("-r", content + "/.", mounted).expectSuccess();
@@ -71,18 +75,18 @@ class FileSystemsOnOurExportIT {
       run(kind.check, device);
       Tool.named("sync").run().expectSuccess();
       Tool.named("blockdev").run("--flushbufs", device).expectSuccess();
-      pool.createSnapshot("snap", "vol0");
+      served.createSnapshot("snap", "vol0");
 
       mounted = mounts.mount(device, "defaults");
       expectSame(content, mounted);
       Tool.named("rm").run("-r", mounted.resolve("d1"), mounted.resolve("d2")).expectSuccess();
       Tool.named("sync").run("-f", mounted).expectSuccess();
-      long mappedBefore = pool.mappedBytes("vol0");
+      long mappedBefore = served.mappedBytes("vol0");
       trimUntilLessThan(mappedBefore, mounted);
       mounts.undoLast();
       run(kind.check, device);
 
-      String snapshot = mounts.attach(pool.uri("snap"));
+      String snapshot = mounts.attach(served.uri("snap"));
       expectSame(content, mounts.mount(snapshot, kind.mountOfSnapshot));
     }
   }
@@ -94,13 +98,13 @@ class FileSystemsOnOurExportIT {
     var content = Files.createDirectory(directory.resolve("content"));
     FileSystemImage.fill(content, new Random(12), 60);
     try (var mounts = new HostMounts(directory)) {
-      String device = mounts.attach(pool.uri("vol0"));
+      String device = mounts.attach(served.uri("vol0"));
       run(kind.make, device);
       Tool.named("cp").run("-r", content + "/.", mounts.mount(device, "defaults")).expectSuccess();
       mounts.undoLast();
       Tool.named("blockdev").run("--flushbufs", device).expectSuccess();
-      pool.createSnapshot("snap", "vol0");
-      long before = exclusiveBytes("snap");
+      served.createSnapshot("snap", "vol0");
+      long before = served.exclusiveBytes("snap");
 
       var mounted = mounts.mount(device, "defaults");
       long overwritten = overwriteAll(mounted);
@@ -111,9 +115,9 @@ class FileSystemsOnOurExportIT {
       run(kind.check, device);
       Tool.named("blockdev").run("--flushbufs", device).expectSuccess();
 
-      assertThat(exclusiveBytes("snap") - before).isGreaterThanOrEqualTo(overwritten);
+      assertThat(served.exclusiveBytes("snap") - before).isGreaterThanOrEqualTo(overwritten);
       expectSame(expected, mounts.mount(device, "defaults"));
-      String snapshot = mounts.attach(pool.uri("snap"));
+      String snapshot = mounts.attach(served.uri("snap"));
       expectSame(content, mounts.mount(snapshot, kind.mountOfSnapshot));
     }
   }
@@ -123,13 +127,8 @@ class FileSystemsOnOurExportIT {
     var end = System.nanoTime() + Timeouts.HANG.toNanos();
     do {
       Tool.named("fstrim").run(mounted).expectSuccess();
-    } while (pool.mappedBytes("vol0") >= bytes && System.nanoTime() < end);
-    assertThat(pool.mappedBytes("vol0")).isLessThan(bytes);
-  }
-
-  private long exclusiveBytes(String name) throws IOException {
-    pool.volumes().flush();
-    return pool.volumes().usage(name, Progress.NONE).exclusiveBytes();
+    } while (served.mappedBytes("vol0") >= bytes && System.nanoTime() < end);
+    assertThat(served.mappedBytes("vol0")).isLessThan(bytes);
   }
 
   /// Writes other bytes over those of every file, where they lie. Returns how many.

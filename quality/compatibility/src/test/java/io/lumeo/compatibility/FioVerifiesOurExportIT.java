@@ -2,10 +2,10 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -23,17 +23,26 @@ class FioVerifiesOurExportIT {
   private static final long SIZE = 256 * MIB;
 
   @TempDir Path directory;
-  private ServedPool pool;
+  private ServedVolumes served;
+
+  /// What the suite is run on.
+  ServedVolumes serveIn(Path folder) throws IOException {
+    return ServedPool.in(folder);
+  }
+
+  int mibPerConnection() {
+    return 32;
+  }
 
   @BeforeEach
   void serve() throws IOException {
-    pool = ServedPool.in(directory);
-    pool.createVolume("vol0", SIZE);
+    served = serveIn(directory);
+    served.createVolume("vol0", SIZE);
   }
 
   @AfterEach
   void stop() throws IOException {
-    pool.close();
+    served.close();
   }
 
   @Test
@@ -47,7 +56,7 @@ class FioVerifiesOurExportIT {
         "--numjobs=4",
         "--size=64m",
         "--offset_increment=64m",
-        "--io_size=32m",
+        "--io_size=%dm".formatted(mibPerConnection()),
         "--verify=crc32c",
         "--do_verify=1",
         "--verify_fatal=1",
@@ -58,9 +67,9 @@ class FioVerifiesOurExportIT {
   void writesOverASnapshotAreVerifiedAndTheSnapshotStays() throws IOException {
     var layout = new String[] {"--rw=write", "--bs=64k", "--iodepth=16", "--size=128m"};
     fio("vol0", with(layout, "--verify=sha256", "--do_verify=1", "--verify_fatal=1"));
-    pool.createSnapshot("snap", "vol0");
+    served.createSnapshot("snap", "vol0");
     long before;
-    try (var snapshot = pool.volumes().open("snap")) {
+    try (var snapshot = served.open("snap")) {
       before = Contents.crc32c(snapshot);
     }
     fio(
@@ -75,7 +84,7 @@ class FioVerifiesOurExportIT {
         "--verify=xxhash",
         "--do_verify=1",
         "--verify_fatal=1");
-    try (var snapshot = pool.volumes().open("snap")) {
+    try (var snapshot = served.open("snap")) {
       assertThat(Contents.crc32c(snapshot)).isEqualTo(before);
     }
     fio("snap", with(layout, "--readonly", "--rw=read", "--verify=sha256", "--verify_only"));
@@ -107,11 +116,11 @@ class FioVerifiesOurExportIT {
             List.of(
                 "--name=" + volume,
                 "--ioengine=nbd",
-                "--uri=" + pool.uri(volume),
+                "--uri=" + served.uri(volume),
                 "--thread",
                 "--randseed=42",
                 "--aux-path=" + directory));
     Collections.addAll(line, (Object[]) options);
-    Tool.named("fio").within(Duration.ofMinutes(3)).run(line.toArray()).expectSuccess();
+    Tool.named("fio").within(Timeouts.LONG_JOB).run(line.toArray()).expectSuccess();
   }
 }

@@ -22,29 +22,34 @@ class LibnbdReadsOurExportIT {
   private static final long SIZE = 128 * MIB;
 
   @TempDir Path directory;
-  private ServedPool pool;
+  private ServedVolumes served;
+
+  /// What the suite is run on.
+  ServedVolumes serveIn(Path folder) throws IOException {
+    return ServedPool.in(folder);
+  }
 
   @BeforeEach
   void serve() throws IOException {
-    pool = ServedPool.in(directory);
-    pool.createVolume("vol0", SIZE);
+    served = serveIn(directory);
+    served.createVolume("vol0", SIZE);
   }
 
   @AfterEach
   void stop() throws IOException {
-    pool.close();
+    served.close();
   }
 
   @Test
   void nbdinfoSeesEveryExportAndWhatItCan() throws IOException {
-    pool.createVolume("vol1", SIZE);
-    pool.createSnapshot("snap", "vol0");
-    String list = nbdinfo("--list", "--json", "nbd+unix:///?socket=" + pool.socket());
+    served.createVolume("vol1", SIZE);
+    served.createSnapshot("snap", "vol0");
+    String list = nbdinfo("--list", "--json", "nbd+unix:///?socket=" + served.socket());
     assertThat(list)
         .contains("\"export-name\": \"vol0\"", "\"export-name\": \"vol1\"")
         .doesNotContain("\"export-name\": \"snap\""); // served to those who name it
 
-    String volume = nbdinfo("--json", pool.uri("vol0"));
+    String volume = nbdinfo("--json", served.uri("vol0"));
     assertThat(volume)
         .contains(
             "\"protocol\": \"newstyle-fixed\"",
@@ -61,30 +66,30 @@ class LibnbdReadsOurExportIT {
             "\"can_flush\": true",
             "\"can_cache\": true",
             "\"can_df\": true");
-    assertThat(nbdinfo("--json", pool.uri("snap"))).contains("\"is_read_only\": true");
+    assertThat(nbdinfo("--json", served.uri("snap"))).contains("\"is_read_only\": true");
     for (var question : new String[] {"write", "trim", "zero", "flush", "fua", "multi-conn"}) {
-      nbdinfo("--can", question, pool.uri("vol0"));
+      nbdinfo("--can", question, served.uri("vol0"));
     }
   }
 
   @Test
   void theMapTellsHolesFromData() throws IOException {
-    try (var device = pool.volumes().open("vol0")) {
+    try (var device = served.open("vol0")) {
       device.write(MIB, MemorySegment.ofArray(Contents.random(new Random(1), (int) MIB)));
     }
     assertThat(map("vol0"))
         .containsExactly(
             "0 1048576 3 hole,zero", "1048576 1048576 0 data", "2097152 132120576 3 hole,zero");
-    pool.createSnapshot("snap", "vol0");
+    served.createSnapshot("snap", "vol0");
     assertThat(map("vol0"))
         .containsExactly(
             "0 1048576 3 hole,zero", "1048576 1048576 0 data", "2097152 132120576 3 hole,zero");
-    assertThat(nbdinfo("--map=lumeo:space", pool.uri("vol0")))
+    assertThat(nbdinfo("--map=lumeo:space", served.uri("vol0")))
         .containsPattern("1048576 +1048576 +1\\b");
   }
 
   private List<String> map(String volume) {
-    return nbdinfo("--map", pool.uri(volume))
+    return nbdinfo("--map", served.uri(volume))
         .lines()
         .map(line -> line.strip().replaceAll("\\s+", " "))
         .toList();
@@ -103,24 +108,24 @@ class LibnbdReadsOurExportIT {
     }
     var back = directory.resolve("back");
     FileDevice.create(back, SIZE).close();
-    nbdcopy("--connections=4", "--flush", source, pool.uri("vol0"));
-    nbdcopy("--connections=4", pool.uri("vol0"), back);
+    nbdcopy("--connections=4", "--flush", source, served.uri("vol0"));
+    nbdcopy("--connections=4", served.uri("vol0"), back);
     Tool.named("cmp").run(source, back).expectSuccess();
 
-    pool.createVolume("vol1", SIZE);
+    served.createVolume("vol1", SIZE);
     nbdcopy(
         "--connections=2",
         "--requests=32",
         "--destination-is-zero",
-        pool.uri("vol0"),
-        pool.uri("vol1"));
-    try (var first = pool.volumes().open("vol0");
-        var second = pool.volumes().open("vol1");
+        served.uri("vol0"),
+        served.uri("vol1"));
+    try (var first = served.open("vol0");
+        var second = served.open("vol1");
         var file = FileDevice.open(source, FileDevice.Access.READ_ONLY)) {
       assertThat(Contents.crc32c(first)).isEqualTo(Contents.crc32c(file));
       assertThat(Contents.crc32c(second)).isEqualTo(Contents.crc32c(file));
     }
-    assertThat(pool.mappedBytes("vol1")).isLessThanOrEqualTo(pool.mappedBytes("vol0"));
+    assertThat(served.mappedBytes("vol1")).isLessThanOrEqualTo(served.mappedBytes("vol0"));
   }
 
   @Test
@@ -174,8 +179,9 @@ class LibnbdReadsOurExportIT {
         h.block_status(%2$d, 0, visit, nbd.CMD_FLAG_REQ_ONE)
         assert len(extents) == 1, extents
 
-        h.trim(65536, 0)
+        h.trim(%3$d, 0)
         assert not any(h.pread(65536, 0))
+        h.pwrite(block, 100001)
         h.pwrite(block, 0)
         h.zero(30000, 10)
         assert h.pread(65536, 0) == block[:10] + bytes(30000) + block[30010:]
@@ -201,7 +207,7 @@ class LibnbdReadsOurExportIT {
         assert h.pread(65536, 100001)[-10:] == block[-10:]
         h.shutdown()
         """
-            .formatted(pool.uri("vol0"), SIZE);
+            .formatted(served.uri("vol0"), SIZE, served.blockBytes());
     nbdShell(script);
   }
 
@@ -223,13 +229,13 @@ class LibnbdReadsOurExportIT {
         for i in range(200):
             assert third.pread(4096, i * 70000) == bytes([i]) * 4096
         """
-            .formatted(pool.uri("vol0"));
+            .formatted(served.uri("vol0"));
     nbdShell(script);
   }
 
   @Test
   void aSnapshotAndAMissingVolumeAreRefusedProperly() throws IOException {
-    pool.createSnapshot("snap", "vol0");
+    served.createSnapshot("snap", "vol0");
     var script =
         """
         import errno
@@ -243,9 +249,9 @@ class LibnbdReadsOurExportIT {
             except nbd.Error as error:
                 assert error.errnum == errno.EPERM, error
         """
-            .formatted(pool.uri("snap"));
+            .formatted(served.uri("snap"));
     nbdShell(script);
-    assertThat(Tool.named("nbdinfo").run(pool.uri("missing")).exit()).isNotZero();
+    assertThat(Tool.named("nbdinfo").run(served.uri("missing")).exit()).isNotZero();
   }
 
   /// As `nbdsh -c`, which would take whichever Python comes first.

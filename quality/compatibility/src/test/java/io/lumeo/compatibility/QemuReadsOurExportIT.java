@@ -24,35 +24,40 @@ class QemuReadsOurExportIT {
   private static final long SIZE = 256 * MIB;
 
   @TempDir Path directory;
-  private ServedPool pool;
+  private ServedVolumes served;
+
+  /// What the suite is run on.
+  ServedVolumes serveIn(Path folder) throws IOException {
+    return ServedPool.in(folder);
+  }
 
   @BeforeEach
   void serve() throws IOException {
-    pool = ServedPool.in(directory);
-    pool.createVolume("vol0", SIZE);
+    served = serveIn(directory);
+    served.createVolume("vol0", SIZE);
   }
 
   @AfterEach
   void stop() throws IOException {
-    pool.close();
+    served.close();
   }
 
   @Test
   void anImageConvertedToUsComparesEqualAndComesBack() throws IOException {
     var image = sparseImage();
-    qemuImg("convert", "-n", "-W", "-m", 8, "-f", "raw", "-O", "raw", image, pool.uri("vol0"));
-    qemuImg("compare", "-f", "raw", "-F", "raw", image, pool.uri("vol0"));
-    assertThat(pool.mappedBytes("vol0")).isLessThan(64 * MIB);
+    qemuImg("convert", "-n", "-W", "-m", 8, "-f", "raw", "-O", "raw", image, served.uri("vol0"));
+    qemuImg("compare", "-f", "raw", "-F", "raw", image, served.uri("vol0"));
+    assertThat(served.mappedBytes("vol0")).isLessThan(64 * MIB);
 
-    pool.createSnapshot("snap", "vol0");
+    served.createSnapshot("snap", "vol0");
     qemuIo("vol0", "write -P 0x5a 1M 30M");
-    qemuImg("compare", "-f", "raw", "-F", "raw", image, pool.uri("snap"));
+    qemuImg("compare", "-f", "raw", "-F", "raw", image, served.uri("snap"));
     var back = directory.resolve("back.qcow2");
-    qemuImg("convert", "-f", "raw", "-O", "qcow2", pool.uri("snap"), back);
+    qemuImg("convert", "-f", "raw", "-O", "qcow2", served.uri("snap"), back);
     qemuImg("compare", "-f", "raw", "-F", "qcow2", image, back);
     assertThat(
             Tool.named("qemu-img")
-                .run("compare", "-f", "raw", "-F", "raw", image, pool.uri("vol0"))
+                .run("compare", "-f", "raw", "-F", "raw", image, served.uri("vol0"))
                 .exit())
         .isEqualTo(1);
   }
@@ -61,13 +66,13 @@ class QemuReadsOurExportIT {
   void theMapShowsWhatIsAllocated() {
     qemuIo("vol0", "write -P 1 10M 1M");
     qemuIo("vol0", "write -P 2 100M 64k");
-    String map = qemuImg("map", "-f", "raw", pool.uri("vol0")).stdout();
+    String map = qemuImg("map", "-f", "raw", served.uri("vol0")).stdout();
     assertThat(
             map.lines()
                 .skip(1)
                 .map(line -> line.split("\\s+", 3)[0] + " " + line.split("\\s+", 3)[1]))
-        .containsExactly("0xa00000 0x100000", "0x6400000 0x10000");
-    assertThat(qemuImg("info", "--output=json", pool.uri("vol0")).stdout())
+        .containsExactly("0xa00000 0x100000", "0x6400000 %#x".formatted(served.blockBytes()));
+    assertThat(qemuImg("info", "--output=json", served.uri("vol0")).stdout())
         .contains("\"virtual-size\": " + SIZE);
   }
 
@@ -94,17 +99,17 @@ class QemuReadsOurExportIT {
     qemuIo("vol0", "discard 1M 1M", "read -P 0 1M 1M", "read -P 0x77 2M 1M");
     qemuIo("vol0", "write -z 3000k 1000k", "read -P 0 3000k 1000k", "read -P 0x77 4000k 100k");
     qemuIo("vol0", "write -z -u 5M 1M", "read -P 0 5M 1M", "read -P 0x77 6M 2M");
-    assertThat(pool.mappedBytes("vol0")).isLessThanOrEqualTo(6 * MIB);
+    assertThat(served.mappedBytes("vol0")).isLessThanOrEqualTo(6 * MIB);
   }
 
   @Test
   void aSnapshotTakesNoWrites() throws IOException {
     qemuIo("vol0", "write -P 0x66 0 1M");
-    pool.createSnapshot("snap", "vol0");
-    var refused = Tool.named("qemu-io").run("-f", "raw", "-c", "write 0 512", pool.uri("snap"));
+    served.createSnapshot("snap", "vol0");
+    var refused = Tool.named("qemu-io").run("-f", "raw", "-c", "write 0 512", served.uri("snap"));
     assertThat(refused.exit()).isNotZero();
     Tool.named("qemu-io")
-        .run("-r", "-f", "raw", "-c", "read -P 0x66 0 1M", pool.uri("snap"))
+        .run("-r", "-f", "raw", "-c", "read -P 0x66 0 1M", served.uri("snap"))
         .expectSuccess();
   }
 
@@ -130,7 +135,7 @@ class QemuReadsOurExportIT {
                 "-S",
                 69632,
                 "--flush-interval=100",
-                pool.uri("vol0")
+                served.uri("vol0")
               }
               : new Object[] {
                 "bench",
@@ -144,7 +149,7 @@ class QemuReadsOurExportIT {
                 4096,
                 "-S",
                 69632,
-                pool.uri("vol0")
+                served.uri("vol0")
               };
       qemuImg(line);
     }
@@ -176,7 +181,7 @@ class QemuReadsOurExportIT {
       arguments.add("-c");
       arguments.add(command);
     }
-    arguments.add(pool.uri(volume));
+    arguments.add(served.uri(volume));
     var result = Tool.named("qemu-io").run(arguments.toArray()).expectSuccess();
     assertThat(result.stdout()).doesNotContain("verification failed").doesNotContain("failed:");
   }

@@ -1,11 +1,12 @@
 package io.lumeo.compatibility;
 
-import io.lumeo.nbd.NbdClient;
+import io.lumeo.block.BlockDevice;
 import io.lumeo.nbd.NbdServer;
 import io.lumeo.server.PoolExports;
 import io.lumeo.testing.ThinTools;
 import io.lumeo.thin.PoolFiles;
 import io.lumeo.thin.PoolOptions;
+import io.lumeo.thin.Progress;
 import io.lumeo.thin.Volumes;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
@@ -14,7 +15,9 @@ import java.util.Set;
 
 /// A new pool whose volumes are served over NBD as `lumeo up` serves them, on a Unix socket in the
 /// same folder.
-final class ServedPool implements AutoCloseable {
+final class ServedPool implements ServedVolumes {
+  private static final int BLOCK_BYTES = 64 << 10;
+
   private final PoolFiles files;
   private final Path socket;
   private final Volumes volumes;
@@ -40,15 +43,27 @@ final class ServedPool implements AutoCloseable {
     return new ServedPool(
         PoolFiles.in(folder),
         folder.resolve("nbd.sock"),
-        new Volumes.Format(64 << 10, dataBytes, 16 << 20, options));
+        new Volumes.Format(BLOCK_BYTES, dataBytes, 16 << 20, options));
   }
 
-  /// Connects to the volume as a client of our own.
-  NbdClient connect(String volume) throws IOException {
-    return NbdClient.connect(UnixDomainSocketAddress.of(socket), volume);
+  @Override
+  public BlockDevice open(String volume) throws IOException {
+    return volumes.open(volume);
   }
 
-  long mappedBytes(String volume) throws IOException {
+  @Override
+  public int blockBytes() {
+    return BLOCK_BYTES;
+  }
+
+  @Override
+  public long exclusiveBytes(String volume) throws IOException {
+    volumes.flush();
+    return volumes.usage(volume, Progress.NONE).exclusiveBytes();
+  }
+
+  @Override
+  public long mappedBytes(String volume) throws IOException {
     var details = volumes.details().get(volume);
     return details.mappedBlocks() * volumes.status().dataBlockBytes();
   }
@@ -57,21 +72,24 @@ final class ServedPool implements AutoCloseable {
     return volumes;
   }
 
-  void createVolume(String name, long sizeBytes) throws IOException {
+  @Override
+  public void createVolume(String name, long sizeBytes) throws IOException {
     volumes.createVolume(name, sizeBytes, Set.of(), null, null);
   }
 
-  void createSnapshot(String name, String origin) throws IOException {
+  @Override
+  public void createSnapshot(String name, String origin) throws IOException {
     volumes.createSnapshot(name, origin, Set.of());
   }
 
-  Path socket() {
-    return socket;
+  @Override
+  public void createClone(String name, String snapshot) throws IOException {
+    volumes.createClone(name, snapshot, Set.of());
   }
 
-  /// What NBD clients call the volume.
-  String uri(String volume) {
-    return "nbd+unix:///" + volume + "?socket=" + socket;
+  @Override
+  public Path socket() {
+    return socket;
   }
 
   /// Stops to serve and fails the test unless the pool that is left is clean.

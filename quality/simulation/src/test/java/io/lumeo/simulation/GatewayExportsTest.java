@@ -89,7 +89,7 @@ class GatewayExportsTest {
   }
 
   @Test
-  void snapshotsAreListedAndReadOnlyAtEveryGateway() throws Exception {
+  void snapshotsAreNotListedButReadAtEveryGateway() throws Exception {
     var volume = cluster.attach("gateway-1", "data");
     cluster.write(volume, 0, BLOCK, 1);
     cluster.snapshot("data", "monday");
@@ -97,7 +97,7 @@ class GatewayExportsTest {
 
     beside(() -> {
       assertThat(NbdClient.list(addresses.getLast()))
-          .containsExactly(new ExportInfo("data", "volume"), new ExportInfo("monday", "snapshot"));
+          .containsExactly(new ExportInfo("data", "volume"));
       try (var snapshot = NbdClient.connect(addresses.getLast(), "monday")) {
         assertThat(snapshot.isReadOnly()).isTrue();
         assertThat(read(snapshot, 0, BLOCK)).isEqualTo(filled(BLOCK, 1));
@@ -132,10 +132,10 @@ class GatewayExportsTest {
         assertThat(told)
             .containsExactly(
                 "0+6 HOLE",
-                "6+1 DATA",
+                "6+1 SHARED",
                 "7+1 HOLE",
                 "8+1 HOLE",
-                "9+1 DATA",
+                "9+1 SHARED",
                 "10+6 HOLE",
                 "16+8 HOLE");
         assertThat(read(volume, EXTENT - BLOCK - 1, 2)).containsExactly(1, 0);

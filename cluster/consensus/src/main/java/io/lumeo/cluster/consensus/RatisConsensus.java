@@ -19,6 +19,11 @@ public final class RatisConsensus implements Consensus {
   }
 
   @Override
+  public Path setAside(Path folder) throws IOException {
+    return new Seal(folder).setAside();
+  }
+
+  @Override
   public Log open(
       EventLoop loop, Credentials credentials, Settings settings, ReplicatedLog.StateMachine state)
       throws IOException {

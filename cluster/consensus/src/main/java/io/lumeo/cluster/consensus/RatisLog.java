@@ -35,6 +35,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.SnapshotManagementRequest;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
+import org.apache.ratis.protocol.exceptions.ChecksumException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
 import org.apache.ratis.server.RaftServer;
@@ -108,10 +109,14 @@ final class RatisLog implements Consensus.Log {
   static RatisLog open(
       EventLoop loop, Credentials credentials, Consensus.Settings settings, StateMachine state)
       throws IOException {
+    var seal = new Seal(settings.folder());
+    seal.verify();
     Files.createDirectories(settings.folder());
+    seal.open(credentials.clusterUuid());
     var log = new RatisLog(loop, credentials, settings, state);
     try {
       log.server.start();
+      seal.open(credentials.clusterUuid()); // a first start has only now made the files
     } catch (IOException | RuntimeException e) {
       log.close();
       throw cannotStart(settings, e);
@@ -208,11 +213,15 @@ final class RatisLog implements Consensus.Log {
 
   @Override
   public void close() throws IOException {
+    boolean wasRunning = running;
     running = false;
     try (server) {
       handOver();
     } finally {
       courier.shutdown();
+    }
+    if (wasRunning) {
+      new Seal(settings.folder()).close();
     }
   }
 
@@ -339,6 +348,10 @@ final class RatisLog implements Consensus.Log {
     Throwable cause = failure;
     while (!(cause instanceof StorageException) && cause.getCause() != null) {
       cause = cause.getCause();
+    }
+    if (cause instanceof ChecksumException) {
+      return new StorageException.Damaged(
+          "the log in %s is damaged: %s".formatted(settings.folder(), cause.getMessage()));
     }
     return cause instanceof StorageException known
         ? known

@@ -42,13 +42,12 @@ final class Snapshots extends SimpleStateMachineStorage {
     var file = latest.getFile().getPath().toFile();
     if (!MD5FileUtil.computeMd5ForFile(file).equals(MD5FileUtil.readStoredMd5ForFile(file))) {
       throw new StorageException.Damaged(
-          "the snapshot %s does not match its checksum; remove this master from the cluster, empty its folder, and let it join again"
-              .formatted(file));
+          "the snapshot %s does not match its checksum".formatted(file));
     }
     return Optional.of(latest);
   }
 
-  private static void force(Path path) throws IOException {
+  static void force(Path path) throws IOException {
     try (var channel = FileChannel.open(path)) {
       channel.force(true);
     }

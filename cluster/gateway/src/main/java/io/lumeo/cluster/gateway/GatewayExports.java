@@ -24,8 +24,9 @@ public final class GatewayExports implements Exports {
   @Override
   public List<ExportInfo> list() throws IOException {
     return Blocking.await(gateway.list()).stream()
+        .filter(volume -> !volume.snapshot()) // served to those who name them, as by a pool
         .sorted(Comparator.comparing(VolumeInfo::name))
-        .map(volume -> new ExportInfo(volume.name(), describe(volume.snapshot())))
+        .map(volume -> new ExportInfo(volume.name(), describe(false)))
         .toList();
   }
 

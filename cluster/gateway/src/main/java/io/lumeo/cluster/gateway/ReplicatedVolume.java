@@ -94,13 +94,15 @@ public final class ReplicatedVolume implements BlockDevice {
     Blocking.await(volume.zero(offset, lengthBytes, mode == ZeroMode.MAY_PUNCH));
   }
 
-  /// Tells data from holes; whether data is shared is not known here.
+  /// Tells data from holes; whether data is shared is not known here, so all of it is told as
+  /// `SHARED`, which promises no space to a write.
   @Override
   public void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException {
     check(offset, lengthBytes);
     for (var piece : Piece.cut(geometry, offset, lengthBytes, geometry.extentBlocks())) {
       var mapped = Blocking.await(volume.mappedBlocks(piece.slot()));
-      if (!visit(piece, block -> state(mapped, block), visitor)) {
+      if (!visit(
+          piece, block -> mapped.get(block) ? ExtentState.SHARED : ExtentState.HOLE, visitor)) {
         return;
       }
     }

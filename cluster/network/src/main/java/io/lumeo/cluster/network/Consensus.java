@@ -19,10 +19,17 @@ public interface Consensus {
 
   /// Loads the last snapshot into `state`, and begins to take part. Must not be called on `loop`.
   ///
-  /// @throws IOException if the port is taken, or the folder is damaged
+  /// @throws io.lumeo.block.StorageException.Damaged if a file is damaged or missing
+  /// @throws IOException if the port is taken
   Log open(
       EventLoop loop, Credentials credentials, Settings settings, ReplicatedLog.StateMachine state)
       throws IOException;
+
+  /// Moves a damaged folder away, so that the next [#open] begins empty. Safe only once the others
+  /// have removed this master from their group.
+  ///
+  /// @return where the files are now
+  Path setAside(Path folder) throws IOException;
 
   /// The settings of one master.
   ///

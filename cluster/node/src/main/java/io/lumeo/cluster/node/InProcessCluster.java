@@ -23,10 +23,12 @@ public final class InProcessCluster implements Closeable {
   private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
 
   private final LocalCluster layout;
+  private final Interceptor interceptor;
   private final Map<String, Node> running = new ConcurrentHashMap<>();
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
 
-  private InProcessCluster(LocalCluster layout) {
+  private InProcessCluster(LocalCluster layout, Interceptor interceptor) {
+    this.interceptor = interceptor;
     this.layout = layout;
   }
 
@@ -39,7 +41,13 @@ public final class InProcessCluster implements Closeable {
 
   /// Starts one that was made before.
   public static InProcessCluster start(LocalCluster layout) throws IOException {
-    var cluster = new InProcessCluster(layout);
+    return start(layout, Interceptor.NONE);
+  }
+
+  /// The same, with something before each node.
+  public static InProcessCluster start(LocalCluster layout, Interceptor interceptor)
+      throws IOException {
+    var cluster = new InProcessCluster(layout, interceptor);
     try {
       for (var node : cluster.layout.nodes()) {
         cluster.start(node);
@@ -90,7 +98,8 @@ public final class InProcessCluster implements Closeable {
               LOG.log(Level.ERROR, "fatal failure of " + node.id(), failure);
               failures.add(failure);
               running.remove(node.id()); // with its loop dead it cannot stop cleanly
-            }));
+            },
+            interceptor));
   }
 
   /// Stops a node cleanly.

@@ -71,10 +71,15 @@ public final class LocalCluster {
     Files.createDirectories(folder.path().resolve("configs"));
     var taken = new HashSet<Integer>();
     var masters = new ArrayList<String>();
+    var ofMasters = new ArrayList<Map<String, Object>>();
     for (int number = 1; number <= shape.masters(); number++) {
       var keys = common(Peer.Role.MASTER, number, shape, 9000, taken);
       keys.put("raft_port", freePort(String.valueOf(keys.get("address")), 9100 + number, taken));
       masters.add(keys.get("address") + ":" + keys.get("port"));
+      ofMasters.add(keys);
+    }
+    for (var keys : ofMasters) {
+      keys.put("peers", String.join(",", masters));
       write(folder, keys);
     }
     for (int number = 1; number <= shape.datanodes(); number++) {

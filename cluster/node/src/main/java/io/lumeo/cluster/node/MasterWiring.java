@@ -2,7 +2,6 @@ package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.master.Master;
-import io.lumeo.cluster.master.MasterStateMachine;
 import io.lumeo.cluster.network.CertificateAuthority;
 import io.lumeo.cluster.network.CertificateRenewal;
 import io.lumeo.cluster.network.CertificateService;
@@ -11,7 +10,6 @@ import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.network.TlsNetwork;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.EventLoop;
-import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import java.io.IOException;
@@ -42,7 +40,6 @@ final class MasterWiring implements NodeReport {
     var authority = CertificateAuthority.load(configuration.certificates());
     var loop = node.openLoop();
     var network = node.own(new TlsNetwork(loop, credentials));
-    var state = new MasterStateMachine(Geometry.STANDARD);
     var settings =
         new Consensus.Settings(
             configuration.raftFolder(),
@@ -50,11 +47,12 @@ final class MasterWiring implements NodeReport {
             role.electionTimeout(),
             role.maxLogBytes(),
             node.onFatal());
-    var log = node.own(consensus().open(loop, credentials, settings, state));
+    var raft = new RaftStart(configuration, settings, credentials, loop, network).open(consensus());
+    var log = node.own(raft.log());
     var own = new Master.Settings(credentials.clusterUuid(), configuration.timings());
     // On the loop, where entries are being applied already.
     var master =
-        CompletableFuture.supplyAsync(() -> new Master(loop, network, log, state, own), loop)
+        CompletableFuture.supplyAsync(() -> new Master(loop, network, log, raft.state(), own), loop)
             .join();
     loop.execute(() -> {
       master.start();

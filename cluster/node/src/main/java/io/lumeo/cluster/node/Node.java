@@ -37,9 +37,12 @@ public final class Node implements Closeable {
 
   private final NodeConfiguration configuration;
   private final Consumer<Throwable> onFatal;
+  private final Interceptor interceptor;
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
 
-  private Node(NodeConfiguration configuration, Consumer<Throwable> onFatal) {
+  private Node(
+      NodeConfiguration configuration, Consumer<Throwable> onFatal, Interceptor interceptor) {
+    this.interceptor = interceptor;
     this.configuration = configuration;
     this.onFatal = onFatal;
   }
@@ -50,7 +53,13 @@ public final class Node implements Closeable {
   /// @throws StorageException.Busy if its folder or a port is in use
   public static Node start(NodeConfiguration configuration, Consumer<Throwable> onFatal)
       throws IOException {
-    var node = new Node(configuration, onFatal);
+    return start(configuration, onFatal, Interceptor.NONE);
+  }
+
+  static Node start(
+      NodeConfiguration configuration, Consumer<Throwable> onFatal, Interceptor interceptor)
+      throws IOException {
+    var node = new Node(configuration, onFatal, interceptor);
     try {
       node.start();
       return node;
@@ -176,7 +185,7 @@ public final class Node implements Closeable {
             new InetSocketAddress(configuration.listen(), configuration.port()),
             loop,
             credentials,
-            service,
+            interceptor.around(configuration.id(), loop, service),
             new StatusPages(configuration.peer(), credentials.clusterUuid(), loop, report)));
   }
 }

@@ -1,0 +1,157 @@
+package io.lumeo.cluster.consensus;
+
+import io.lumeo.block.StorageException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileVisitOption;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
+import org.apache.ratis.util.AtomicFileOutputStream;
+
+/// A file beside a master's Raft folder that says what must be in it.
+///
+/// Ratis keeps no checksum of its term and vote, and takes a missing file for one that was never
+/// written: a master would vote with a past that it has forgotten. After a clean stop the seal has
+/// the checksum of every file. While Ratis runs, and so after a crash, it can only name the files
+/// that never go away.
+final class Seal {
+  private static final String ANY_CONTENT = "-";
+  private static final String MEMBERS = "raft-meta.conf";
+  private static final List<String> PERMANENT = List.of("raft-meta", MEMBERS);
+  private static final Pattern LINE = Pattern.compile("(-|[0-9a-f]+) ([\\w./-]+)");
+
+  /// A finished segment of the log, or a snapshot: the name ends in the last index.
+  private static final Pattern FINISHED = Pattern.compile("(?:log_\\d+-|snapshot\\.\\d+_)(\\d+)");
+
+  private final Path folder;
+  private final Path file;
+
+  Seal(Path folder) {
+    this.folder = folder;
+    this.file = folder.resolveSibling(folder.getFileName() + ".seal");
+  }
+
+  /// Proves the folder, before Ratis looks at it.
+  ///
+  /// @throws StorageException.Damaged if a file is missing or has changed
+  void verify() throws IOException {
+    if (Files.exists(file)) {
+      for (var line : Files.readAllLines(file, StandardCharsets.ISO_8859_1)) {
+        verify(line);
+      }
+    }
+    var files = files();
+    for (var each : files) {
+      if (each.endsWith(MEMBERS) && files.stream().noneMatch(reaches(lastChange(each)))) {
+        throw new StorageException.Damaged("the end of the log in %s is missing".formatted(folder));
+      }
+    }
+  }
+
+  /// Lets Ratis change the files of a group. May be called while it does.
+  void open(String group) throws IOException {
+    var current = folder.resolve(group).resolve("current");
+    var text = new StringBuilder();
+    for (var name : PERMANENT) {
+      if (Files.exists(current.resolve(name))) {
+        text.append(line(ANY_CONTENT, current.resolve(name)));
+      }
+    }
+    write(text);
+  }
+
+  /// Records the files as Ratis has left them.
+  void close() throws IOException {
+    var text = new StringBuilder();
+    for (var each : files()) {
+      var line = line(checksum(each), each);
+      if (LINE.matcher(line.strip()).matches()) { // or it is not a file of Ratis
+        text.append(line);
+      }
+    }
+    write(text);
+  }
+
+  /// Moves the folder to a free name beside it, and returns that.
+  Path setAside() throws IOException {
+    Path aside;
+    int number = 0;
+    do {
+      aside = folder.resolveSibling(folder.getFileName() + ".damaged-" + ++number);
+    } while (Files.exists(aside));
+    Files.createDirectories(folder);
+    Files.move(folder, aside);
+    write("");
+    return aside;
+  }
+
+  private void verify(String line) throws IOException {
+    var words = LINE.matcher(line);
+    if (!words.matches()) {
+      throw new StorageException.Damaged("%s is no list of checksums".formatted(file));
+    }
+    var sealed = folder.resolve(words.group(2));
+    if (Files.notExists(sealed)) {
+      throw new StorageException.Damaged("%s is missing, says %s".formatted(sealed, file));
+    }
+    if (!words.group(1).equals(ANY_CONTENT) && !words.group(1).equals(checksum(sealed))) {
+      throw new StorageException.Damaged(
+          "%s does not match its checksum in %s".formatted(sealed, file));
+    }
+  }
+
+  /// The index of the last change of members. Each term begins with one, in a new segment.
+  private static long lastChange(Path members) throws IOException {
+    try {
+      return LogEntryProto.parseFrom(Files.readAllBytes(members)).getIndex();
+    } catch (InvalidProtocolBufferException e) {
+      throw new StorageException.Damaged(
+          "%s cannot be read: %s".formatted(members, e.getMessage()));
+    }
+  }
+
+  private static Predicate<Path> reaches(long index) {
+    return each -> {
+      var name = String.valueOf(each.getFileName());
+      var finished = FINISHED.matcher(name);
+      return finished.matches()
+          ? Long.parseLong(finished.group(1)) >= index
+          : name.startsWith("log_inprogress_");
+    };
+  }
+
+  private List<Path> files() throws IOException {
+    if (Files.notExists(folder)) {
+      return List.of();
+    }
+    try (var files = Files.walk(folder, FileVisitOption.FOLLOW_LINKS)) {
+      return files.filter(Files::isRegularFile).sorted().toList();
+    }
+  }
+
+  private String line(String checksum, Path each) {
+    return checksum + " " + folder.relativize(each) + "\n";
+  }
+
+  private static String checksum(Path each) throws IOException {
+    try (var in = new CheckedInputStream(Files.newInputStream(each), new CRC32C())) {
+      in.transferTo(OutputStream.nullOutputStream());
+      return Long.toHexString(in.getChecksum().getValue());
+    }
+  }
+
+  private void write(CharSequence text) throws IOException {
+    try (var out = new AtomicFileOutputStream(file.toFile())) {
+      out.write(text.toString().getBytes(StandardCharsets.ISO_8859_1));
+    }
+    Snapshots.force(file.toAbsolutePath().resolveSibling("."));
+  }
+}

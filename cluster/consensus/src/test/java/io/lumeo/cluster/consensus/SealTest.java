@@ -1,0 +1,71 @@
+package io.lumeo.cluster.consensus;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lumeo.block.StorageException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SealTest {
+  @TempDir Path folder;
+  private Path current;
+  private Seal seal;
+
+  @BeforeEach
+  void fill() throws IOException {
+    current = Files.createDirectories(folder.resolve("raft/group/current"));
+    Files.writeString(current.resolve("raft-meta"), "term=2\nvotedFor=a\n");
+    Files.writeString(current.resolve("log_0-6"), "old");
+    Files.writeString(current.resolve("log_inprogress_7"), "new");
+    Files.write(
+        current.resolve("raft-meta.conf"),
+        LogEntryProto.newBuilder().setTerm(2).setIndex(7).build().toByteArray());
+    seal = new Seal(folder.resolve("raft"));
+  }
+
+  @Test
+  void afterACleanStopEveryBitCounts() throws IOException {
+    seal.close();
+    for (var name : List.of("raft-meta", "raft-meta.conf", "log_0-6", "log_inprogress_7")) {
+      var file = current.resolve(name);
+      var whole = Files.readAllBytes(file);
+      for (int bit = 0; bit < whole.length * Byte.SIZE; bit++) {
+        var flipped = whole.clone();
+        flipped[bit / Byte.SIZE] ^= (byte) (1 << bit % Byte.SIZE);
+        Files.write(file, flipped);
+        assertThatThrownBy(seal::verify).isInstanceOf(StorageException.Damaged.class);
+      }
+      Files.write(file, whole);
+      seal.verify();
+    }
+  }
+
+  @Test
+  void afterACrashTheVoteAndTheLogOfTheLastTermAreMissed() throws IOException {
+    seal.open("group");
+    Files.writeString(current.resolve("raft-meta"), "term=3\nvotedFor=b\n");
+    for (var name : List.of("raft-meta", "raft-meta.conf", "log_inprogress_7")) {
+      seal.verify();
+      var away = Files.move(current.resolve(name), folder.resolve("away"));
+      assertThatThrownBy(seal::verify).hasMessageContaining("is missing");
+      Files.move(away, current.resolve(name));
+    }
+  }
+
+  @Test
+  void aFolderThatIsGoneIsDamagedUntilItIsSetAside() throws IOException {
+    seal.open("group");
+    Files.move(folder.resolve("raft"), folder.resolve("away"));
+    assertThatThrownBy(seal::verify).isInstanceOf(StorageException.Damaged.class);
+
+    seal.setAside();
+
+    seal.verify();
+  }
+}

@@ -1,0 +1,102 @@
+package io.lumeo.cluster.node;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.master.MasterStateMachine;
+import io.lumeo.cluster.network.Consensus;
+import io.lumeo.cluster.network.Credentials;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.MasterClient;
+import io.lumeo.cluster.protocol.Network;
+import io.lumeo.storage.RetryWindow;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+
+/// Opens the log of a master, and begins it anew if it is damaged or gone.
+///
+/// A member that has lost entries or a vote could elect a leader that lacks what was committed. So
+/// before it begins empty, the others must have removed it from their group, by a majority of their
+/// own. It is then admitted as any new master is, once it has caught up.
+record RaftStart(
+    NodeConfiguration configuration,
+    Consensus.Settings settings,
+    Credentials credentials,
+    EventLoop loop,
+    Network network) {
+  private static final System.Logger LOG = System.getLogger(RaftStart.class.getName());
+  private static final Duration ATTEMPT = Duration.ofSeconds(5);
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+  /// A log, and what it is applied to.
+  record Opened(Consensus.Log log, MasterStateMachine state) {}
+
+  /// Must not be called on the loop.
+  ///
+  /// @throws StorageException.Damaged if the log is damaged and no other master leads
+  Opened open(Consensus consensus) throws IOException {
+    if (Files.notExists(settings.folder()) && !others().isEmpty()) {
+      leaveGroup(); // a new master may have the name of one whose disk was lost
+    }
+    try {
+      return openAsItIs(consensus);
+    } catch (StorageException.Damaged damage) {
+      LOG.log(Level.ERROR, "the Raft state is damaged: {0}", damage.getMessage());
+      if (others().isEmpty()) {
+        throw cannotMend(damage, "its configuration names no other master in 'peers'");
+      }
+      try {
+        leaveGroup();
+      } catch (ClusterException e) {
+        throw cannotMend(damage, String.valueOf(e.getMessage()));
+      }
+      LOG.log(
+          Level.WARNING,
+          "{0} joins the masters again; delete {1} when it is a member",
+          configuration.id(),
+          consensus.setAside(settings.folder()));
+      return openAsItIs(consensus);
+    }
+  }
+
+  private Opened openAsItIs(Consensus consensus) throws IOException {
+    var state = new MasterStateMachine(Geometry.STANDARD);
+    return new Opened(consensus.open(loop, credentials, settings, state), state);
+  }
+
+  private List<String> others() {
+    return configuration.masters().stream()
+        .filter(address -> !address.equals(configuration.endpoint()))
+        .toList();
+  }
+
+  private void leaveGroup() throws IOException {
+    var masters = new MasterClient(loop, network, others());
+    var removal = new AdminRequest.RemoveMaster(configuration.id());
+    var retries = new RetryWindow(PATIENCE, Duration.ofMillis(500));
+    while (true) {
+      try {
+        CompletableFuture.completedFuture(removal)
+            .thenComposeAsync(request -> masters.call(request, ATTEMPT, ATTEMPT), loop)
+            .join();
+        return;
+      } catch (CompletionException e) {
+        if (!retries.goesOn()) {
+          throw ClusterException.of(e);
+        }
+      }
+    }
+  }
+
+  private StorageException cannotMend(StorageException damage, String why) {
+    return new StorageException.Damaged(
+        "%s, and %s cannot get its state from other masters: %s; start it again when most of them run"
+            .formatted(damage.getMessage(), configuration.id(), why));
+  }
+}
