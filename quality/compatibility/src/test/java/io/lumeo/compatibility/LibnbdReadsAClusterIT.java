@@ -21,4 +21,11 @@ class LibnbdReadsAClusterIT extends LibnbdReadsOurExportIT {
   void nbdcopyCopiesBothWaysOverSeveralConnections() throws IOException {
     super.nbdcopyCopiesBothWaysOverSeveralConnections();
   }
+
+  @Nightly
+  @Test
+  @Override
+  void connectionsSeeEachOthersWrites() throws IOException {
+    super.connectionsSeeEachOthersWrites();
+  }
 }

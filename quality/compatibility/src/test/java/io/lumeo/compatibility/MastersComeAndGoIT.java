@@ -9,6 +9,7 @@ import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.server.WholeCommand;
+import io.lumeo.testing.Nightly;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The masters are exchanged by commands, while a client writes.
+@Nightly
 @Tag("consensus")
 @Tag("master")
 @Tag("cli")
