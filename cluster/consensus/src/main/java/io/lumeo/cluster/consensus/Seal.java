@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -14,7 +15,6 @@ import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
-import org.apache.ratis.util.AtomicFileOutputStream;
 
 /// A file beside a master's Raft folder that says what must be in it.
 ///
@@ -148,10 +148,11 @@ final class Seal {
     }
   }
 
+  /// A full disk must leave the old seal: half of a new one would look like damage.
   private void write(CharSequence text) throws IOException {
-    try (var out = new AtomicFileOutputStream(file.toFile())) {
-      out.write(text.toString().getBytes(StandardCharsets.ISO_8859_1));
-    }
+    var draft = file.resolveSibling(file.getFileName() + ".next");
+    Snapshots.force(Files.writeString(draft, text, StandardCharsets.ISO_8859_1));
+    Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
     Snapshots.force(file.toAbsolutePath().resolveSibling("."));
   }
 }
