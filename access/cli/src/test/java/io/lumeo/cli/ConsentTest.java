@@ -75,6 +75,7 @@ class ConsentTest {
           "snapshot list",
           "snapshot show",
           "trash list",
+          "volume explain",
           "volume export",
           "volume list",
           "volume show");

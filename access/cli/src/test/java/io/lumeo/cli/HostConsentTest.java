@@ -85,6 +85,7 @@ class HostConsentTest {
     var commands = new CommandTree(folder);
     var known = new TreeSet<>(ASKING);
     known.addAll(commands.ofPools("--yes", "--dir"));
+    known.add("cluster remove"); // needs a cluster: ClusterCommandsTest sees it ask
 
     assertThat(commands.having("--yes")).isEqualTo(known);
   }

@@ -2,6 +2,7 @@ package io.lumeo.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.storage.DurableFiles;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -95,6 +96,7 @@ final class Machines implements AutoCloseable {
 
     void freeDisk() throws IOException {
       Files.delete(disk().resolve("filler"));
+      DurableFiles.forceName(disk().resolve("filler")); // or a power cut brings it back
     }
 
     /// Drops all that was not synced, as xfstests does: the file system is shut down without a

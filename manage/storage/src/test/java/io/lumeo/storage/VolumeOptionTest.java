@@ -1,0 +1,42 @@
+package io.lumeo.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class VolumeOptionTest {
+  private static final VolumeOption THICK = VolumeOption.flag("thick", "all is reserved");
+  private static final VolumeOption HOST = new VolumeOption("host", "where", List.of(), "");
+  private static final List<VolumeOption> KNOWN = List.of(THICK, HOST);
+
+  @Test
+  void anOptionThatIsNotGivenHasItsDefault() {
+    assertThat(THICK.in(Map.of())).isEqualTo("false");
+    assertThat(THICK.in(Map.of("thick", "true"))).isEqualTo("true");
+  }
+
+  @Test
+  void anOptionWithoutChoicesTakesAnyValue() {
+    assertThatCode(() -> VolumeOption.check(KNOWN, Map.of("host", "anywhere", "thick", "true")))
+        .doesNotThrowAnyException();
+  }
+
+  @Test
+  void aValueThatIsNoChoiceIsRefusedWithTheChoices() {
+    assertThatThrownBy(() -> VolumeOption.check(KNOWN, Map.of("thick", "yes")))
+        .isInstanceOf(StorageFailure.InvalidArgument.class)
+        .hasMessage("the option thick cannot be 'yes'; give one of: false, true");
+  }
+
+  @Test
+  void anUnknownOptionIsRefusedWithThoseThatThereAre() {
+    assertThatThrownBy(() -> VolumeOption.check(KNOWN, Map.of("thikc", "true")))
+        .hasMessage("there is no option 'thikc' here; give one of: thick, host");
+    assertThatThrownBy(() -> VolumeOption.check(List.of(), Map.of("thick", "true")))
+        .hasMessage("there is no option 'thick' here; leave it out");
+  }
+}
