@@ -154,7 +154,7 @@ class DamagedNodesIT {
       var token = cluster.lumeo("cluster token " + Records.word(node.peer().role())).strip();
       cluster.nodes().start(Records.with(node, "joinToken", token));
     }
-    if (file.startsWith(raft)) {
+    if (file.startsWith(raft) && !file.endsWith("in_use.lock")) {
       assertThat(setAside(node)).as("noticed in %s", file).isEqualTo(asideBefore + 1);
     }
   }

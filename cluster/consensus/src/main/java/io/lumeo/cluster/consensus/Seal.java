@@ -24,6 +24,10 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
 /// that never go away.
 final class Seal {
   private static final String ANY_CONTENT = "-";
+
+  /// Holds no state, and Ratis deletes it when the process ends, after the seal is written.
+  private static final String LOCK = "in_use.lock";
+
   private static final String MEMBERS = "raft-meta.conf";
   private static final List<String> PERMANENT = List.of("raft-meta", MEMBERS);
   private static final Pattern LINE = Pattern.compile("(-|[0-9a-f]+) ([\\w./-]+)");
@@ -133,7 +137,10 @@ final class Seal {
       return List.of();
     }
     try (var files = Files.walk(folder, FileVisitOption.FOLLOW_LINKS)) {
-      return files.filter(Files::isRegularFile).sorted().toList();
+      return files
+          .filter(each -> Files.isRegularFile(each) && !each.endsWith(LOCK))
+          .sorted()
+          .toList();
     }
   }
 

@@ -47,6 +47,16 @@ class SealTest {
   }
 
   @Test
+  void theLockFileMayGoWhenTheProcessEnds() throws IOException {
+    var lock = Files.writeString(current.resolveSibling("in_use.lock"), "7@host");
+    seal.close();
+
+    Files.delete(lock);
+
+    seal.verify();
+  }
+
+  @Test
   void afterACrashTheVoteAndTheLogOfTheLastTermAreMissed() throws IOException {
     seal.open("group");
     Files.writeString(current.resolve("raft-meta"), "term=3\nvotedFor=b\n");
