@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /// Chooses the replicas to take from a datanode: those that are surplus, and those to be moved.
@@ -15,6 +16,11 @@ final class Balance {
 
   /// The most extents of one datanode that are considered for a move.
   private static final int CANDIDATES = 4096;
+
+  /// Why a family would be moved.
+  private interface Purpose {
+    boolean isServed(List<ExtentRow> family, NodeRow from, NodeRow to);
+  }
 
   private final Tables tables;
 
@@ -54,16 +60,19 @@ final class Balance {
           emptiestFirst.stream()
               .filter(to -> from.space.fullness(0) - to.space.fullness(0) > TOLERANCE)
               .toList();
-      var move = targets.isEmpty() ? Optional.<Move>empty() : moveOff(from, targets);
+      var move =
+          targets.isEmpty() ? Optional.<Move>empty() : moveOff(from, targets, this::evensOut);
       if (move.isPresent()) {
         return move;
       }
     }
-    return Optional.empty();
+    return emptiestFirst.reversed().stream()
+        .flatMap(from -> moveOff(from, emptiestFirst, this::spreads).stream())
+        .findFirst();
   }
 
   /// The candidates begin at another pid with each decision, so that none is overlooked for good.
-  private Optional<Move> moveOff(NodeRow from, List<NodeRow> targets) {
+  private Optional<Move> moveOff(NodeRow from, List<NodeRow> targets, Purpose purpose) {
     long afterPid = Math.floorMod(tables.decision * CANDIDATES, tables.lastPid + 1);
     var candidates = new LinkedHashSet<>(tables.rows(from.located, afterPid, CANDIDATES));
     candidates.addAll(tables.rows(from.located, 0, CANDIDATES - candidates.size()));
@@ -71,7 +80,7 @@ final class Balance {
       if (!Placement.holdsParent(from, root)) {
         var family = family(root, from);
         for (var to : targets) {
-          if (helps(family, from, to)) {
+          if (purpose.isServed(family, from, to)) {
             var pids = family.stream().map(extent -> extent.pid).toList();
             return Optional.of(new Move(pids, from.id(), to.id()));
           }
@@ -95,21 +104,38 @@ final class Balance {
   }
 
   /// The target must not end up fuller than the source, or the move would be made back.
-  private boolean helps(List<ExtentRow> family, NodeRow from, NodeRow to) {
+  private boolean evensOut(List<ExtentRow> family, NodeRow from, NodeRow to) {
+    long bytes = movedBytes(family, from, to).orElse(0);
+    return bytes > 0 && to.space.fullness(bytes) <= from.space.fullness(-bytes);
+  }
+
+  /// Repair may have put two replicas into one zone while another zone was away. No move brings
+  /// replicas closer together, so this one is never made back.
+  private boolean spreads(List<ExtentRow> family, NodeRow from, NodeRow to) {
+    return family.stream()
+            .anyMatch(extent -> {
+              var others = tables.located(extent);
+              others.remove(from);
+              return Placement.crowding(to, others) < Placement.crowding(from, others);
+            })
+        && movedBytes(family, from, to).isPresent();
+  }
+
+  /// Empty if the family may not be moved there, or has no room.
+  private OptionalLong movedBytes(List<ExtentRow> family, NodeRow from, NodeRow to) {
     var placement = new Placement(tables);
     long bytes = 0;
     int pinned = 0;
     for (var extent : family) {
       if (!mayMove(extent, from, to)) {
-        return false;
+        return OptionalLong.empty();
       }
       bytes += placement.copyBytes(extent, Placement.holdsParent(from, extent));
       pinned += extent.admitted() == Provisioning.PINNED ? 1 : 0;
     }
-    return bytes > 0
-        && to.space.hasRoom(bytes, false)
-        && (pinned == 0 || to.space.hasRoomToPin(pinned))
-        && to.space.fullness(bytes) <= from.space.fullness(-bytes);
+    boolean hasRoom =
+        to.space.hasRoom(bytes, false) && (pinned == 0 || to.space.hasRoomToPin(pinned));
+    return hasRoom ? OptionalLong.of(bytes) : OptionalLong.empty();
   }
 
   private boolean mayMove(ExtentRow extent, NodeRow from, NodeRow to) {

@@ -113,6 +113,25 @@ class PlacementTest {
   }
 
   @Test
+  void aRebalanceSpreadsReplicasThatShareAZoneThoughAllAreEven() {
+    var cluster = new ModelCluster(TINY);
+    cluster.addNode("a", "a", "east", 1000);
+    cluster.addNode("b", "b", "east", 1000);
+    cluster.change(create("v", EXTENT, options(2, true)));
+    cluster.write("v", 0, 0);
+    cluster.addNode("c", "c", "west", 1000);
+    cluster.settle();
+
+    var move = cluster.state.nextMove().orElseThrow();
+    assertEquals("c", move.to());
+    cluster.copy(move.pids().getFirst(), move.to());
+    cluster.drop(move.pids().getFirst(), move.from());
+    cluster.settle();
+
+    assertEquals(Optional.empty(), cluster.state.nextMove());
+  }
+
+  @Test
   void aRebalanceMovesFamiliesWholeAndEndsEven() {
     var cluster = ModelCluster.of(TINY, 2, 100);
     var state = cluster.state;
