@@ -44,6 +44,7 @@
     <module>cluster/store</module>
     <module>cluster/datanode</module>
     <module>cluster/gateway</module>
+    <module>cluster/files</module>
     <module>cluster/network</module>
     <module>cluster/consensus</module>
     <module>cluster/node</module>
@@ -439,6 +440,11 @@
       <dependency>
         <groupId>io.lumeo</groupId>
         <artifactId>gateway</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>files</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -79,6 +79,14 @@ class LayersTest {
                   "cluster.datanode",
                   Set.of("cluster.store", "cluster.protocol", "storage", "block")),
               entry("cluster.gateway", Set.of("nbd", "cluster.protocol", "storage", "block")),
+              entry(
+                  "cluster.files",
+                  Set.of(
+                      "cluster.gateway",
+                      "cluster.network",
+                      "cluster.protocol",
+                      "storage",
+                      "block")),
               entry("cluster.network", Set.of("cluster.protocol", "storage", "block")),
               entry(
                   "cluster.consensus",

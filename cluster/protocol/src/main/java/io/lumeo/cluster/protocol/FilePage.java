@@ -1,0 +1,9 @@
+package io.lumeo.cluster.protocol;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The answer to a [FileQuery], at one moment.
+///
+/// @param next what asks for the rest, or null if there is none
+public record FilePage(List<FileVersion> files, List<String> folders, @Nullable FileQuery next) {}

@@ -1,0 +1,18 @@
+package io.lumeo.cluster.protocol;
+
+import java.time.Duration;
+
+/// How the files whose paths begin with `prefix` are kept. The longest prefix decides.
+///
+/// @param keepVersions how long a version is kept after another has replaced it
+/// @param keepTrash how long a deleted file can be restored, if that is longer
+/// @param redundancy of what is written from now on
+public record FolderRule(
+    String prefix, Duration keepVersions, Duration keepTrash, Redundancy redundancy) {
+  /// The longest time that a rule may name.
+  public static final Duration FOREVER = Duration.ofDays(365_000);
+
+  /// Holds where no other rule does.
+  public static final FolderRule DEFAULT =
+      new FolderRule("", Duration.ZERO, Duration.ofDays(1), Redundancy.DEFAULT);
+}
