@@ -39,6 +39,7 @@
     <module>manage/operations/agent</module>
     <module>manage/operations/tuning</module>
     <module>access/nbd</module>
+    <module>access/http</module>
     <module>cluster/metadata</module>
     <module>cluster/master</module>
     <module>cluster/store</module>
@@ -390,6 +391,11 @@
       <dependency>
         <groupId>io.lumeo</groupId>
         <artifactId>accounts</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>http</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

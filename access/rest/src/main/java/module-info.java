@@ -6,6 +6,7 @@ module io.lumeo.rest {
   requires transitive io.lumeo.accounts;
   requires transitive io.lumeo.agent;
   requires io.lumeo.cluster.driver;
+  requires io.lumeo.http;
   requires io.lumeo.nbd;
   requires transitive io.lumeo.oidc;
   requires transitive io.lumeo.pools;

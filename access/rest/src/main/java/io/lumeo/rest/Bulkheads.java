@@ -1,6 +1,7 @@
 package io.lumeo.rest;
 
 import io.lumeo.accounts.Caller;
+import io.lumeo.http.Exchange;
 import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.lang.System.Logger;

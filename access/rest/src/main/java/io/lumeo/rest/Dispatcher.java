@@ -54,7 +54,7 @@ record Dispatcher(
     if (isOpen) {
       request.body().isOfStranger();
     } else {
-      request.exchange().authenticated(caller);
+      request.exchange().authenticated(caller.via() + " " + caller.name());
     }
     if (match == null) {
       var allowed = router.methods(request.rawPath());

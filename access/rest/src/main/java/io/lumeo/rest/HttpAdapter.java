@@ -9,6 +9,8 @@ import io.helidon.http.Status;
 import io.helidon.webserver.CloseConnectionException;
 import io.helidon.webserver.http.ServerRequest;
 import io.helidon.webserver.http.ServerResponse;
+import io.lumeo.http.ConnectionLimits;
+import io.lumeo.http.Exchange;
 import io.lumeo.thin.Progress;
 import java.io.IOException;
 import java.io.OutputStream;

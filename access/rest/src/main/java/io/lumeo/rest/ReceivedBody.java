@@ -1,6 +1,7 @@
 package io.lumeo.rest;
 
 import io.helidon.http.RequestException;
+import io.lumeo.http.Exchange;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,5 +1,6 @@
 package io.lumeo.rest;
 
+import io.lumeo.http.Exchange;
 import java.util.Map;
 
 /// An incoming HTTP request.

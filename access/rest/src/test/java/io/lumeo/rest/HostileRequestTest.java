@@ -2,6 +2,7 @@ package io.lumeo.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lumeo.http.HttpLimits;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.http.Certificates;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -116,8 +116,10 @@ class LayersTest {
                       "block")),
               entry("accounts", Set.of("state", "block")),
               entry("oidc", Set.of()),
+              entry("http", Set.of("block")),
               entry(
-                  "rest", Set.of("accounts", "oidc", "state", "storage", "pools", "thin", "block")),
+                  "rest",
+                  Set.of("accounts", "http", "oidc", "state", "storage", "pools", "thin", "block")),
               entry(
                   "rest.client",
                   Set.of("rest", "accounts", "storage", "pools", "thin", "nbd", "block")),

@@ -28,7 +28,7 @@ final class Messages {
   private static final Pattern SPEAKS =
       Pattern.compile(
           "io/lumeo/(accounts|agent|alerts|audit|commands|configuration|copies|forecasts|lvm|oidc"
-              + "|policies|pools|reports|rest|state|storage|block/(FileDevice|Descriptor)"
+              + "|http|policies|pools|reports|rest|state|storage|block/(FileDevice|Descriptor)"
               + "|cluster/(driver|master|metadata)"
               + "|thin/(Volumes?|VolumeRules|Pool|PoolFiles|PoolState|Catalogue)\\b"
               + "|server/(ServedPool|PoolExports)).*");

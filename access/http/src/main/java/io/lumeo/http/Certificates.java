@@ -1,4 +1,4 @@
-package io.lumeo.rest;
+package io.lumeo.http;
 
 import io.helidon.common.tls.Tls;
 import io.lumeo.block.StorageException;
@@ -21,14 +21,14 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /// The server's TLS certificate chain and private key, from PEM files.
-record Certificates(Path chain, Path key) {
+public record Certificates(Path chain, Path key) {
   private static final Pattern KEY =
       Pattern.compile("-----BEGIN PRIVATE KEY-----([^-]+)-----END PRIVATE KEY-----");
 
   /// Reads both files.
   ///
   /// @throws StorageException.InvalidArgument if they do not hold that, or do not belong together
-  Tls read() throws IOException {
+  public Tls read() throws IOException {
     try {
       var certificates = certificates();
       var privateKey = privateKey(certificates.getFirst());

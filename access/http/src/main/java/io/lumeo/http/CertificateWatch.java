@@ -1,4 +1,4 @@
-package io.lumeo.rest;
+package io.lumeo.http;
 
 import io.helidon.common.tls.Tls;
 import java.io.IOException;
@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 
 /// Reloads certificates when their files change, without a restart. The old ones stay in use until
 /// chain and key match again.
-final class CertificateWatch implements AutoCloseable {
+public final class CertificateWatch implements AutoCloseable {
   private static final Logger LOG = System.getLogger(CertificateWatch.class.getName());
   private static final Duration EVERY = Duration.ofSeconds(2);
 
@@ -23,7 +23,7 @@ final class CertificateWatch implements AutoCloseable {
   private List<FileTime> used;
 
   /// @param use takes them from then on
-  CertificateWatch(Certificates certificates, Consumer<Tls> use) throws IOException {
+  public CertificateWatch(Certificates certificates, Consumer<Tls> use) throws IOException {
     this.certificates = certificates;
     this.use = use;
     this.used = certificates.changedAt();

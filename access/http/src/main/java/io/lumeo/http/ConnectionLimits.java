@@ -1,7 +1,6 @@
-package io.lumeo.rest;
+package io.lumeo.http;
 
 import io.helidon.common.socket.SocketOptions;
-import io.lumeo.accounts.Caller;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger;
@@ -32,7 +31,7 @@ import java.util.function.Predicate;
 ///
 /// The web server has no such thing, but asks for the options of each connection that it accepts.
 /// Safe for use by several threads.
-final class ConnectionLimits implements SocketOptions {
+public final class ConnectionLimits implements SocketOptions {
   /// Other socket options stay as they are.
   private static final SocketOptions USUAL = SocketOptions.create();
 
@@ -50,13 +49,13 @@ final class ConnectionLimits implements SocketOptions {
           1, Thread.ofPlatform().daemon().name("transfer-deadline").factory());
 
   /// The identity of a connection.
-  record Ends(SocketAddress local, SocketAddress remote) {}
+  public record Ends(SocketAddress local, SocketAddress remote) {}
 
   /// An open connection, and the address or account that it counts against.
   private record Connection(SocketChannel channel, String holder, boolean isAnonymous) {}
 
   /// @param proxies stand for many clients, so the limit per address is not theirs
-  ConnectionLimits(HttpLimits limits, Set<InetAddress> proxies) {
+  public ConnectionLimits(HttpLimits limits, Set<InetAddress> proxies) {
     this.limits = limits;
     this.proxies = proxies;
     timer.setRemoveOnCancelPolicy(true);
@@ -93,12 +92,11 @@ final class ConnectionLimits implements SocketOptions {
   }
 
   /// Counts a connection as the newest of an account.
-  synchronized void authenticated(Ends ends, Caller caller) {
+  synchronized void authenticated(Ends ends, String holder) {
     var before = connections.get(ends);
     if (before == null) {
       return; // closed meanwhile
     }
-    var holder = caller.via() + " " + caller.name();
     connections.putLast(ends, new Connection(before.channel(), holder, false));
     if (!before.holder().equals(holder)) {
       keep(limits.perAccount(), known -> known.holder().equals(holder));
@@ -135,7 +133,7 @@ final class ConnectionLimits implements SocketOptions {
   }
 
   /// Closes what is still open.
-  synchronized void closeAll() {
+  public synchronized void closeAll() {
     keep(0, _ -> true);
     timer.shutdownNow();
   }

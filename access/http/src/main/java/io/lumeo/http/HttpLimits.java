@@ -1,4 +1,4 @@
-package io.lumeo.rest;
+package io.lumeo.http;
 
 import java.time.Duration;
 
@@ -10,6 +10,6 @@ import java.time.Duration;
 /// @param perAccount connections of one user or token
 /// @param transferTimeout for which a client may read nothing of a response, and in which it must
 ///   send a body
-record HttpLimits(int anonymous, int perAddress, int perAccount, Duration transferTimeout) {
-  static final HttpLimits DEFAULT = new HttpLimits(1000, 250, 500, Duration.ofMinutes(1));
+public record HttpLimits(int anonymous, int perAddress, int perAccount, Duration transferTimeout) {
+  public static final HttpLimits DEFAULT = new HttpLimits(1000, 250, 500, Duration.ofMinutes(1));
 }

@@ -1,13 +1,12 @@
-package io.lumeo.rest;
+package io.lumeo.http;
 
-import io.lumeo.accounts.Caller;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
 
 /// One request and its response on a connection, with what they hold until the response is sent.
-final class Exchange implements AutoCloseable {
+public final class Exchange implements AutoCloseable {
   /// The web server copies what it is given, and keeps the copy until the client has read it.
   private static final int SLICE_BYTES = 16 << 10;
 
@@ -16,23 +15,25 @@ final class Exchange implements AutoCloseable {
 
   private final List<Runnable> releases = new ArrayList<>();
 
-  Exchange(ConnectionLimits connections, ConnectionLimits.Ends ends) {
+  public Exchange(ConnectionLimits connections, ConnectionLimits.Ends ends) {
     this.connections = connections;
     this.ends = ends;
   }
 
   /// The client has shown who it is.
-  void authenticated(Caller caller) {
-    connections.authenticated(ends, caller);
+  ///
+  /// @param account the same text for all connections that share a limit; never an address
+  public void authenticated(String account) {
+    connections.authenticated(ends, account);
   }
 
   /// Has `release` run when the response is sent, or the client is gone.
-  void onClose(Runnable release) {
+  public void onClose(Runnable release) {
     releases.add(release);
   }
 
   /// The body of the response, written in slices that each have a deadline.
-  OutputStream body(OutputStream out) {
+  public OutputStream body(OutputStream out) {
     return new OutputStream() {
       @Override
       public void write(int octet) throws IOException {
@@ -61,12 +62,12 @@ final class Exchange implements AutoCloseable {
   }
 
   /// A read or a write.
-  interface Transfer {
+  public interface Transfer {
     void run() throws IOException;
   }
 
   /// Closes the connection if `transfer` takes too long.
-  void inTime(Transfer transfer) throws IOException {
+  public void inTime(Transfer transfer) throws IOException {
     var timeout = connections.closeAfterTimeout(ends);
     try {
       transfer.run();
