@@ -42,6 +42,7 @@
     <module>access/http</module>
     <module>cluster/metadata</module>
     <module>cluster/master</module>
+    <module>cluster/erasure</module>
     <module>cluster/store</module>
     <module>cluster/datanode</module>
     <module>cluster/gateway</module>
@@ -431,6 +432,11 @@
       <dependency>
         <groupId>io.lumeo</groupId>
         <artifactId>master</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>erasure</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

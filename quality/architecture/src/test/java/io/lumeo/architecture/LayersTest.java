@@ -74,6 +74,7 @@ class LayersTest {
               entry(
                   "cluster.master",
                   Set.of("cluster.metadata", "cluster.protocol", "storage", "block")),
+              entry("cluster.erasure", Set.of("block.linux")),
               entry("cluster.store", Set.of("thin", "cluster.protocol", "storage", "block")),
               entry(
                   "cluster.datanode",
@@ -229,6 +230,7 @@ class LayersTest {
               entry(
                   "benchmarks",
                   Set.of(
+                      "cluster.erasure",
                       "cluster.network",
                       "cluster.store",
                       "cluster.protocol",

@@ -35,6 +35,7 @@ public final class Benchmarks {
           new Chapter("Flushed writes", List.of("flushes")),
           new Chapter("A datanode's store", List.of("store")),
           new Chapter("The cluster, beside Ceph and HDFS", List.of("cluster")),
+          new Chapter("Erasure coding", List.of("coding")),
           new Chapter("In process", List.of("reads", "trees", "snapshots", "open")),
           new Chapter("The process", List.of("process")),
           new Chapter("Check and dump", List.of("metadata")),
@@ -112,6 +113,7 @@ public final class Benchmarks {
       case "cluster" -> new ClusterBenchmark(root, scratch).run();
       case "cluster-lumeo", "cluster-ceph", "cluster-hdfs", "cluster-plain" ->
           new ClusterBenchmark(root, scratch).alone(name.substring("cluster-".length()));
+      case "coding" -> CodingBenchmark.run();
       case "reads" -> EngineBenchmark.reads();
       case "trees" -> EngineBenchmark.trees();
       case "snapshots" -> SnapshotBenchmark.run(scratch);
@@ -126,7 +128,7 @@ public final class Benchmarks {
       case "carry" -> CarryBenchmark.run(scratch);
       default ->
           throw new IllegalArgumentException(
-              ("no part '%s'; there are peers, flushes, store, reads, trees, snapshots, open, process, metadata, server,"
+              ("no part '%s'; there are peers, flushes, store, coding, reads, trees, snapshots, open, process, metadata, server,"
                       + " cluster (or alone: cluster-lumeo, -ceph, -hdfs, -plain), and"
                       + " hosts with its parts digest, doctor, agent, ssh, carry")
                   .formatted(name));

@@ -12,7 +12,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.StructLayout;
 import java.lang.invoke.MethodHandle;
 
-/// The Linux calls that a file device is made of; the only native code of the project.
+/// The Linux calls that a file device is made of.
 ///
 /// Every method answers as the kernel itself does: zero or more on success, `-errno` on failure
 /// (see [Errno]). Constants are those of `asm-generic`, which x86-64 and aarch64 share for all that
@@ -244,7 +244,7 @@ public final class Linux {
 
   /// The handles throw nothing of their own: what arrives is a caller's misuse of a segment or the
   /// machine's end.
-  private static RuntimeException impossible(Throwable failure) {
+  static RuntimeException impossible(Throwable failure) {
     return switch (failure) {
       case RuntimeException unchecked -> unchecked;
       case Error error -> throw error;

@@ -1,0 +1,23 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.lumeo</groupId>
+    <artifactId>lumeo</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../..</relativePath>
+  </parent>
+  <artifactId>erasure</artifactId>
+  <description>Reed-Solomon coding over GF(2^8), by ISA-L or in Java.</description>
+  <properties>
+    <coverage.minimum>0.85</coverage.minimum>
+  </properties>
+  <dependencies>
+    <dependency>
+      <groupId>io.lumeo</groupId>
+      <artifactId>block</artifactId>
+    </dependency>
+  </dependencies>
+</project>
