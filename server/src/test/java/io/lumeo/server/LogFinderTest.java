@@ -61,6 +61,23 @@ class LogFinderTest {
                     .contains("\"message\":\"slow\",\"error\":\"java.io.IOException: why\""));
   }
 
+  @Test
+  void aListTellsOnlyWarningsAndErrors() {
+    var log = new WarningsOnly().getLoggerFactory().getLogger("io.lumeo.thin.Catalogue");
+
+    log.info("opened");
+    log.warn("{} is damaged", "the catalogue", new IOException("why"));
+    log.atError().log("{} stays");
+
+    assertThat(written().lines())
+        .satisfiesExactly(
+            line ->
+                assertThat(line)
+                    .contains("\"level\":\"warning\",\"logger\":\"io.lumeo.thin.Catalogue\"")
+                    .contains("the catalogue is damaged", "java.io.IOException: why"),
+            line -> assertThat(line).contains("\"level\":\"error\"", "{} stays"));
+  }
+
   /// Each command starts processes and exits; none needs a log for that.
   @Test
   void whatTheJdkAsksAtEachCommandBringsNoLog() {

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -41,7 +42,7 @@ import picocli.CommandLine.Parameters;
           + " on what the agent has measured; without that, what is fullest comes first."
     })
 final class ForecastCommand implements Callable<Integer> {
-  private static final Duration MONTH = Duration.ofDays(365).dividedBy(12);
+  private static final Duration MONTH = Duration.ofHours(365 * 24 / 12);
 
   /// Nothing is dated beyond two years.
   private static final int MOST_MONTHS = 24;
@@ -230,10 +231,10 @@ final class ForecastCommand implements Callable<Integer> {
     if (object != null && fillings.isEmpty()) {
       throw unknown(address);
     }
-    var first = fillings.stream().filter(filling -> !filling.usage().averted()).findFirst();
+    long first = fillings.stream().takeWhile(filling -> filling.usage().averted()).count();
     var lines =
-        fillings.stream()
-            .map(filling -> line(filling, first.filter(filling::equals).isPresent()))
+        IntStream.range(0, fillings.size())
+            .mapToObj(i -> line(fillings.get(i), i == first))
             .toList();
     printer.document(
         lines,

@@ -29,7 +29,8 @@ import java.lang.invoke.MethodHandle;
 /// which positional I/O permits.
 ///
 /// **The start.** The JVM generates code for each signature, which costs every command tens of
-/// milliseconds. So all calls that move no data share one, and rare ones are linked on first use.
+/// milliseconds. So nearly all calls share one. The fast path and rare calls are linked on first
+/// use, and a command that reads only a few blocks never takes the fast path.
 @SuppressWarnings("restricted")
 public final class Linux {
   public static final int O_RDONLY = 0;
@@ -71,14 +72,12 @@ public final class Linux {
   private static final FunctionDescriptor VECTORED =
       FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT, JAVA_LONG, JAVA_INT);
 
-  private static final MethodHandle PREAD_FAST = bare("pread", POSITIONAL);
-  private static final MethodHandle PWRITE_FAST = bare("pwrite", POSITIONAL);
-
   /// Calls any function of up to four integers or pointers. On x86-64 and aarch64 Linux each has a
-  /// register of its own, whatever its width and variadic or not, and unused ones are ignored.
+  /// register of its own, whatever its width and variadic or not, and unused ones are ignored. The
+  /// second is a segment, so that a buffer's arena cannot be closed during the call.
   private static final MethodHandle CALL =
       LINKER.downcallHandle(
-          FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG),
+          FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, ADDRESS, JAVA_LONG, JAVA_LONG),
           Linker.Option.captureCallState("errno"),
           Linker.Option.firstVariadicArg(2)); // for open(2)
 
@@ -90,11 +89,22 @@ public final class Linux {
   private static final MemorySegment FALLOCATE = find("fallocate");
   private static final MemorySegment LSEEK = find("lseek");
   private static final MemorySegment FLOCK = find("flock");
+  private static final MemorySegment PREAD = find("pread");
+  private static final MemorySegment PWRITE = find("pwrite");
+
+  /// Reads until the fast path is taken. Threads may miscount, which does no harm.
+  private static int slowReadsLeft = 1000;
+
+  /// Linked on first use.
+  private static final class Fast {
+    static final MethodHandle PREAD = LINKER.downcallHandle(Linux.PREAD, POSITIONAL);
+    static final MethodHandle PWRITE = LINKER.downcallHandle(Linux.PWRITE, POSITIONAL);
+
+    private Fast() {}
+  }
 
   /// Linked on first use.
   private static final class Deferred {
-    static final MethodHandle PREAD = withErrno("pread", POSITIONAL);
-    static final MethodHandle PWRITE = withErrno("pwrite", POSITIONAL);
     static final MethodHandle PREADV2 = withErrno("preadv2", VECTORED);
     static final MethodHandle PWRITEV2 = withErrno("pwritev2", VECTORED);
 
@@ -121,41 +131,27 @@ public final class Linux {
 
   /// Reads at `offset`; answers the byte count, which may be less than asked.
   public static long pread(int descriptor, MemorySegment target, long offset) {
+    if (slowReadsLeft > 0) {
+      slowReadsLeft--;
+      return callForLong(PREAD, descriptor, target, target.byteSize(), offset);
+    }
     try {
-      long count = (long) PREAD_FAST.invokeExact(descriptor, target, target.byteSize(), offset);
-      return count >= 0 ? count : preadWithErrno(descriptor, target, offset);
+      long count = (long) Fast.PREAD.invokeExact(descriptor, target, target.byteSize(), offset);
+      return count >= 0 ? count : callForLong(PREAD, descriptor, target, target.byteSize(), offset);
     } catch (Throwable failure) {
       throw impossible(failure);
-    }
-  }
-
-  private static long preadWithErrno(int descriptor, MemorySegment target, long offset)
-      throws Throwable {
-    try (var arena = Arena.ofConfined()) {
-      var state = arena.allocate(CALL_STATE);
-      long count =
-          (long) Deferred.PREAD.invokeExact(state, descriptor, target, target.byteSize(), offset);
-      return orErrno(count, state);
     }
   }
 
   /// Writes at `offset`; answers the byte count, which may be less than asked.
   public static long pwrite(int descriptor, MemorySegment source, long offset) {
     try {
-      long count = (long) PWRITE_FAST.invokeExact(descriptor, source, source.byteSize(), offset);
-      return count >= 0 ? count : pwriteWithErrno(descriptor, source, offset);
+      long count = (long) Fast.PWRITE.invokeExact(descriptor, source, source.byteSize(), offset);
+      return count >= 0
+          ? count
+          : callForLong(PWRITE, descriptor, source, source.byteSize(), offset);
     } catch (Throwable failure) {
       throw impossible(failure);
-    }
-  }
-
-  private static long pwriteWithErrno(int descriptor, MemorySegment source, long offset)
-      throws Throwable {
-    try (var arena = Arena.ofConfined()) {
-      var state = arena.allocate(CALL_STATE);
-      long count =
-          (long) Deferred.PWRITE.invokeExact(state, descriptor, source, source.byteSize(), offset);
-      return orErrno(count, state);
     }
   }
 
@@ -200,14 +196,7 @@ public final class Linux {
   /// Answers the offset found: with [#SEEK_DATA] of the next data, with [#SEEK_HOLE] of the next
   /// hole, at or after `offset`; `-ENXIO` if there is none.
   public static long lseek(int descriptor, long offset, int whence) {
-    try (var arena = Arena.ofConfined()) {
-      var state = arena.allocate(CALL_STATE);
-      long result =
-          (long) CALL.invokeExact(LSEEK, state, (long) descriptor, offset, (long) whence, 0L);
-      return orErrno(result, state);
-    } catch (Throwable failure) {
-      throw impossible(failure);
-    }
+    return callForLong(LSEEK, descriptor, MemorySegment.ofAddress(offset), whence, 0);
   }
 
   public static int flock(int descriptor, int operation) {
@@ -219,8 +208,23 @@ public final class Linux {
       MemorySegment function, long first, long second, long third, long fourth) {
     try (var arena = Arena.ofConfined()) {
       var state = arena.allocate(CALL_STATE);
-      int result = (int) (long) CALL.invokeExact(function, state, first, second, third, fourth);
+      int result =
+          (int)
+              (long)
+                  CALL.invokeExact(
+                      function, state, first, MemorySegment.ofAddress(second), third, fourth);
       return (int) orErrno(result, state);
+    } catch (Throwable failure) {
+      throw impossible(failure);
+    }
+  }
+
+  /// Calls a function that returns a `long`.
+  private static long callForLong(
+      MemorySegment function, long first, MemorySegment second, long third, long fourth) {
+    try (var arena = Arena.ofConfined()) {
+      var state = arena.allocate(CALL_STATE);
+      return orErrno((long) CALL.invokeExact(function, state, first, second, third, fourth), state);
     } catch (Throwable failure) {
       throw impossible(failure);
     }
@@ -228,10 +232,6 @@ public final class Linux {
 
   private static MemorySegment find(String name) {
     return LINKER.defaultLookup().findOrThrow(name);
-  }
-
-  private static MethodHandle bare(String name, FunctionDescriptor descriptor) {
-    return LINKER.downcallHandle(find(name), descriptor);
   }
 
   private static MethodHandle withErrno(String name, FunctionDescriptor descriptor) {

@@ -27,7 +27,7 @@ final class EvenSeries {
     var span = Duration.between(samples.getFirst().at(), end);
     var step = stepFor(span);
     var longest = span.compareTo(LONGEST) > 0 ? LONGEST : span;
-    var values = new double[(int) longest.dividedBy(step) + 1];
+    var values = new double[(int) (longest.toSeconds() / step.toSeconds()) + 1];
     var next = samples.size() - 1;
     for (var i = values.length - 1; i >= 0; i--) {
       var at = end.minus(step.multipliedBy(values.length - 1L - i));
@@ -43,7 +43,7 @@ final class EvenSeries {
   /// enough steps to judge by.
   private static Duration stepFor(Duration span) {
     for (var step : List.of(Duration.ofDays(1), Duration.ofHours(6), Duration.ofHours(1))) {
-      if (span.dividedBy(step) >= (step.toDays() == 1 ? 21 : FEWEST_STEPS)) {
+      if (span.toSeconds() / step.toSeconds() >= (step.toDays() == 1 ? 21 : FEWEST_STEPS)) {
         return step;
       }
     }

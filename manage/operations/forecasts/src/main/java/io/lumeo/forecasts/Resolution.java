@@ -49,7 +49,7 @@ public enum Resolution {
   }
 
   int keptPeriods() {
-    return (int) kept.dividedBy(length());
+    return (int) (kept.toSeconds() / length().toSeconds());
   }
 
   /// The start of the period that holds `minute`, both in minutes since the epoch.

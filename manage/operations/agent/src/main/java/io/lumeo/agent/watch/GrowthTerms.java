@@ -59,7 +59,7 @@ record GrowthTerms(List<GrowthSettings> growth) {
             ? rule.flatMap(GrowthSettings::maximumBytes).orElse(null)
             : itself == null ? null : itself.maximumBytes();
     var group = inventory.outermost(pool);
-    if (group.equals(pool)) {
+    if (group.uuid().equals(pool.uuid())) {
       // The space under its files is unknown, so only a cap gives a limit.
       return cap == null ? size : Math.max(size, cap);
     }

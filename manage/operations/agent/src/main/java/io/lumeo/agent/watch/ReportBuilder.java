@@ -58,7 +58,7 @@ import org.jspecify.annotations.Nullable;
 /// file may be read-only.
 final class ReportBuilder {
   private static final List<Integer> PLANNED_MONTHS = List.of(3, 6, 12);
-  private static final Duration MONTH = Duration.ofDays(365).dividedBy(12);
+  private static final Duration MONTH = Duration.ofHours(365 * 24 / 12);
   private static final int MOST_DEEDS = 200;
   private static final Duration LATENCY_LASTING = LatencyOver.standard().lasting();
   private static final Duration IOPS_WINDOW = IopsFall.standard().window();
