@@ -184,7 +184,19 @@ public final class Printer {
   /// Without characters that a terminal would obey: names and messages come from hosts. Line feeds
   /// and tabs stay.
   public static String plain(String text) {
-    return CONTROL.matcher(text.replace("\r\n", "\n")).replaceAll("?");
+    return isPrintableAscii(text)
+        ? text
+        : CONTROL.matcher(text.replace("\r\n", "\n")).replaceAll("?");
+  }
+
+  /// Nearly every cell of a table is, and the pattern is slow.
+  private static boolean isPrintableAscii(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      if (text.charAt(i) < ' ' || text.charAt(i) > '~') {
+        return false;
+      }
+    }
+    return true;
   }
 
   /// The same on one line.

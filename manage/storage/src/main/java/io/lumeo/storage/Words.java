@@ -1,16 +1,14 @@
 package io.lumeo.storage;
 
-import java.math.BigDecimal;
-import java.math.RoundingMode;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.function.DoubleToIntFunction;
+import java.util.function.DoubleToLongFunction;
 import java.util.regex.Pattern;
 
 /// Formats sizes, percentages, durations and untrusted names for people.
 public final class Words {
   private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
-  private static final BigDecimal KIB = BigDecimal.valueOf(1024);
   private static final int LONGEST = 80;
   private static final Pattern PLAIN = Pattern.compile("[\\w@%+=:,./-]+");
 
@@ -18,7 +16,7 @@ public final class Words {
 
   /// A size with up to two decimals, for plans and refusals: `15.81 GiB`.
   public static String bytes(long bytes) {
-    return bytes(BigDecimal.valueOf(bytes), _ -> 2, RoundingMode.HALF_UP);
+    return bytes((double) bytes, _ -> 100, Math::round);
   }
 
   /// A size with up to one decimal, for measurements and estimates: `15.8 GiB`.
@@ -28,27 +26,36 @@ public final class Words {
 
   /// The same for a rate or an average.
   public static String roughBytes(double bytes) {
-    return Double.isFinite(bytes)
-        ? bytes(BigDecimal.valueOf(bytes), _ -> 1, RoundingMode.HALF_UP)
-        : bytes + " B";
+    return Double.isFinite(bytes) ? bytes(bytes, _ -> 10, Math::round) : bytes + " B";
   }
 
   /// A size rounded down, for tables, where free space must not look larger than it is: `9.99 GiB`.
   public static String flooredBytes(long bytes) {
-    return bytes(BigDecimal.valueOf(bytes), value -> value < 10 ? 2 : 1, RoundingMode.DOWN);
+    return bytes((double) bytes, value -> value < 10 ? 100 : 10, parts -> (long) parts);
   }
 
-  /// In the largest binary unit that leaves at least 1.
+  /// In the largest binary unit that leaves at least 1. Not by `BigDecimal`, which is slow to load.
+  ///
+  /// @param parts into how many parts a unit is divided, by the number of units: 10 or 100
   private static String bytes(
-      BigDecimal bytes, DoubleToIntFunction decimals, RoundingMode rounding) {
-    var value = bytes;
+      double bytes, DoubleToIntFunction parts, DoubleToLongFunction rounding) {
+    double value = Math.abs(bytes);
     int unit = 0;
-    while (value.abs().compareTo(KIB) >= 0 && unit < UNITS.length - 1) {
-      value = value.divide(KIB);
+    while (value >= 1024 && unit < UNITS.length - 1) {
+      value /= 1024;
       unit++;
     }
-    var rounded = value.setScale(decimals.applyAsInt(value.abs().doubleValue()), rounding);
-    return rounded.stripTrailingZeros().toPlainString() + " " + UNITS[unit];
+    int perUnit = parts.applyAsInt(value);
+    long count = rounding.applyAsLong(value * perUnit);
+    long hundredths = count % perUnit * (100 / perUnit);
+    var text = new StringBuilder(bytes < 0 && count > 0 ? "-" : "").append(count / perUnit);
+    if (hundredths > 0) {
+      text.append('.').append(hundredths / 10);
+    }
+    if (hundredths % 10 > 0) {
+      text.append(hundredths % 10);
+    }
+    return text.append(' ').append(UNITS[unit]).toString();
   }
 
   /// A ratio of 0 to 1 → `81.3 %`.

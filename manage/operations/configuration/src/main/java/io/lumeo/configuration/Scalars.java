@@ -7,7 +7,6 @@ import io.lumeo.policies.CronSchedule;
 import io.lumeo.policies.CronSyntaxException;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.Units;
-import java.math.BigDecimal;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -262,7 +261,7 @@ final class Scalars {
       throw new WrongValue("has no unit; write B, KiB, MiB, GiB, TiB, PiB or EiB after it");
     }
     try {
-      var bytes = Units.bytes(new BigDecimal(parts.group(1)), unit);
+      var bytes = Units.bytes(parts.group(1), unit);
       if (bytes.isEmpty()) {
         throw new WrongValue(
             "has the unknown unit '%s'; use B, KiB, MiB, GiB, TiB, PiB or EiB"
