@@ -43,7 +43,7 @@ final class Batch {
       to = Math.max(to, at + source.byteSize());
     }
 
-    synchronized void addTo(Records records) {
+    synchronized void addTo(RedoRecords records) {
       records.addWrite(part, offset + from, bytes.asSlice(from, to - from));
     }
   }
@@ -161,7 +161,7 @@ final class Batch {
     return blocks;
   }
 
-  void addWritesTo(Records records) {
+  void addWritesTo(RedoRecords records) {
     pages.values().stream().sorted(BY_PLACE).forEachOrdered(page -> page.addTo(records));
   }
 }

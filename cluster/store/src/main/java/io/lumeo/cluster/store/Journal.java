@@ -34,7 +34,7 @@ final class Journal {
   private final RecentBlocks recent;
   private final Checkpoints checkpoints;
   private final WriteBehind writeBehind;
-  private final Records records = new Records();
+  private final RedoRecords records = new RedoRecords();
   private final AtomicLong freedBytes = new AtomicLong();
   private volatile Batches batches = new Batches(new Batch(1), NONE);
   private long committedBatch;
@@ -148,7 +148,7 @@ final class Journal {
     var batch = batches.sealed();
     if (!batch.isEmpty()) {
       append(batch);
-      Records.writeBack(records.entry(), files);
+      RedoRecords.writeBack(records.entry(), files);
       // A witness in another file, which costs no flush: a log that loses its end is found out.
       file(Part.EXTENTS).writeLabel(label.at(log.end()));
     }

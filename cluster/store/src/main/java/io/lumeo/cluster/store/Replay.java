@@ -26,7 +26,7 @@ final class Replay {
     }
     logFile.flush(); // after a killed process the last entry may be in the page cache only
     for (var entry : entries) {
-      Records.replay(entry, files);
+      RedoRecords.replay(entry, files);
     }
     var next = label.at(log.end()).nextGeneration();
     Checkpoints.relabel(files, next);

@@ -11,7 +11,7 @@ import java.lang.foreign.StructLayout;
 
 /// The redo records of one log entry: "these bytes go there", and "that data block is a copy of
 /// this one". Applying them again does no harm. Not thread-safe.
-final class Records {
+final class RedoRecords {
   /// The head of a record. The kind is the code of the file to write, and the bytes follow; or it
   /// is [#COPY], the offset is in the data, and the offset of the origin follows, -1 for zeroes.
   private static final StructLayout HEAD =
