@@ -5,27 +5,54 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.testing.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
 /// The simulator's own exam: it must find each of the [PlantedFaults] within 10,000 seeds.
 ///
-/// The seed that found a fault last time is tried first. A change to the cluster changes what the
-/// seeds do, and then this searches; the seed that it names on its output saves that next time.
+/// The seed that the design page lists for a fault is tried first. A change to the cluster changes
+/// what the seeds do, and then this searches, which is slow. `./dev simulate exam` runs it with
+/// `-Drewrite=true`, which writes the seeds that it has found into the page.
 class ExamTest {
   private static final int SEEDS = 10_000;
+  private static final boolean REWRITE = Boolean.getBoolean("rewrite");
+  private static final Path PAGE = Repository.root().resolve("docs/design/cluster-simulation.md");
+  private static final String HEAD = "| rule | planted fault | seed |\n|---|---|---|\n";
+  private static final Pattern TABLE = Pattern.compile(Pattern.quote(HEAD) + "(\\|.*\n)*");
+
+  /// By the names of the faults.
+  private static final Map<String, Long> known = new HashMap<>();
+
+  @BeforeAll
+  static void readSeeds() throws IOException {
+    Pattern.compile("\\| ([^|]+) \\| (\\d+) \\|\n")
+        .matcher(Files.readString(PAGE))
+        .results()
+        .forEach(row -> known.put(row.group(1), Long.valueOf(row.group(2))));
+  }
 
   @ParameterizedTest(name = "{0}")
   @FieldSource("io.lumeo.simulation.PlantedFaults#ALL")
   void aPlantedFaultIsFound(PlantedFault fault) throws IOException, ReflectiveOperationException {
     var mutant = new Mutant(fault);
-    if (finds(mutant, fault.seed())) {
+    if (finds(mutant, known.getOrDefault(fault.name(), 1L))) {
       return;
     }
     for (long seed = 1; seed <= SEEDS; seed++) {
       if (finds(mutant, seed)) {
-        System.out.printf("\"%s\" is now found by seed %d, not %d%n", fault, seed, fault.seed());
+        System.out.printf("\"%s\" is now found by seed %d%n", fault, seed);
+        if (REWRITE) {
+          known.put(fault.name(), seed);
+          rewritePage();
+        }
         return;
       }
     }
@@ -33,18 +60,29 @@ class ExamTest {
   }
 
   @Test
-  void theDesignListsEachFaultWithItsSeed() throws IOException {
-    var page = Files.readString(Repository.root().resolve("docs/design/cluster-simulation.md"));
-
-    assertThat(PlantedFaults.ALL)
-        .hasSizeGreaterThanOrEqualTo(20)
-        .allSatisfy(fault ->
-            assertThat(page)
-                .contains("| %s | %s | %d |".formatted(fault.rule(), fault, fault.seed())));
+  void theDesignListsEachFault() throws IOException {
+    if (REWRITE) {
+      rewritePage();
+    }
+    assertThat(PlantedFaults.ALL).hasSizeGreaterThanOrEqualTo(20);
+    assertThat(Files.readString(PAGE)).as("./dev simulate exam writes it").contains(table() + "\n");
   }
 
   /// Only a seed that passes without the fault has found it.
   private static boolean finds(Mutant mutant, long seed) throws ReflectiveOperationException {
     return mutant.verdict(seed).isPresent() && History.verdict(seed).isEmpty();
+  }
+
+  private static void rewritePage() throws IOException {
+    var page = TABLE.matcher(Files.readString(PAGE));
+    Files.writeString(PAGE, page.replaceFirst(Matcher.quoteReplacement(table())));
+  }
+
+  private static String table() {
+    return PlantedFaults.ALL.stream()
+        .map(fault ->
+            "| %s | %s | %d |\n"
+                .formatted(fault.rule(), fault, known.getOrDefault(fault.name(), 1L)))
+        .collect(Collectors.joining("", HEAD, ""));
   }
 }

@@ -10,8 +10,7 @@ import java.util.stream.Collectors;
 /// A bug that the exam plants by changing the source of the cluster.
 ///
 /// @param rule what it breaks
-/// @param seed one that is known to find it
-record PlantedFault(String name, String rule, long seed, List<Edit> edits) {
+record PlantedFault(String name, String rule, List<Edit> edits) {
   /// A change to one class.
   ///
   /// @param type its module and name, as in `gateway/HeldLease`

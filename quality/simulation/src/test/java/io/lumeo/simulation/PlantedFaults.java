@@ -3,19 +3,18 @@ package io.lumeo.simulation;
 import io.lumeo.simulation.PlantedFault.Edit;
 import java.util.List;
 
-/// The bugs that the simulator must find. `docs/design/cluster-simulation.md` lists them too.
+/// The bugs that the simulator must find. `docs/design/cluster-simulation.md` lists them with their
+/// seeds.
 final class PlantedFaults {
   static final List<PlantedFault> ALL =
       List.of(
           fault(
               "durability",
               "a flush is answered before the disk has it",
-              1,
               new Edit("datanode/WriteSession", "return replica.flush();", "return Steps.done();")),
           fault(
               "durability",
               "a write-through is answered like a plain write",
-              1,
               new Edit(
                   "gateway/Change",
                   "answered = isThrough() ? durable : new CompletableFuture<>();",
@@ -24,7 +23,6 @@ final class PlantedFaults {
           fault(
               "incarnation",
               "a datanode that has restarted counts as having flushed",
-              4,
               new Edit(
                   "gateway/WriteSession",
                   "stop(List.of()); // it has restarted",
@@ -32,7 +30,6 @@ final class PlantedFaults {
           fault(
               "incarnation",
               "a failed flush is forgotten",
-              3,
               new Edit(
                   "datanode/ActiveDisk",
                   "flushFailed = true; throw new IOException(\"a flush failed: \" +"
@@ -41,7 +38,6 @@ final class PlantedFaults {
           fault(
               "epoch",
               "a new generation leaves the old session alive",
-              74,
               new Edit(
                   "datanode/Decisions",
                   "replica.fence(replica.superseded(wanted.generation()));",
@@ -49,7 +45,6 @@ final class PlantedFaults {
           fault(
               "epoch",
               "a lease is resumed after another gateway has had the volume",
-              8,
               new Edit(
                   "metadata/Leases",
                   "if (command.resumes() == 0) {",
@@ -57,12 +52,10 @@ final class PlantedFaults {
           fault(
               "leased reads",
               "a read is answered without a valid lease",
-              36,
               new Edit("gateway/VolumeReader", "lease.confirm()", "Surroundings.done()")),
           fault(
               "leased reads",
               "a deposed leader renews leases",
-              240,
               new Edit(
                   "master/Leases",
                   "leases.forEach(this::extend); return term.confirm()",
@@ -70,7 +63,6 @@ final class PlantedFaults {
           fault(
               "leased reads",
               "a new leader does not wait out the leases of the old one",
-              17,
               new Edit(
                   "master/Leases",
                   "seen.renewedNanos = term.nanos();",
@@ -78,7 +70,6 @@ final class PlantedFaults {
           fault(
               "leased reads",
               "a lease is counted from the reply to its renewal",
-              324,
               new Edit(
                   "gateway/HeldLease",
                   "long until = sentNanos +",
@@ -86,7 +77,6 @@ final class PlantedFaults {
           fault(
               "who is current",
               "a write is acknowledged without a replica that is not struck yet",
-              3,
               new Edit(
                   "gateway/WriteSession",
                   "for (var link : links) { appliedByAll =",
@@ -95,7 +85,6 @@ final class PlantedFaults {
           fault(
               "who is current",
               "a struck replica stays current",
-              1,
               new Edit(
                   "metadata/Generations",
                   "current.contains(node.id())",
@@ -103,7 +92,6 @@ final class PlantedFaults {
           fault(
               "overlapping writes",
               "a read does not wait for a write that overlaps it",
-              18,
               new Edit(
                   "gateway/ExtentWriter",
                   "change == null ? Surroundings.done() : change.settled",
@@ -111,17 +99,14 @@ final class PlantedFaults {
           fault(
               "overlapping writes",
               "a replica applies the changes of a batch in another order",
-              3,
               new Edit("datanode/WriteSession", "batch.add(change);", "batch.addFirst(change);")),
           fault(
               "overlapping writes",
               "a read is served in the middle of a replay",
-              3,
               new Edit("gateway/ExtentWriter", "readable = new CompletableFuture<>();", "")),
           fault(
               "overlapping writes",
               "a write that some replicas have refused fails, and none is struck",
-              148,
               new Edit(
                   "gateway/WriteSession",
                   "all(link -> link.refusedFrom <= applied + 1)",
@@ -129,7 +114,6 @@ final class PlantedFaults {
           fault(
               "coming back",
               "a copy misses what was written between its rounds",
-              15,
               new Edit(
                   "datanode/SyncRound",
                   "var changed = survey.changed().toBitSet();",
@@ -137,7 +121,6 @@ final class PlantedFaults {
           fault(
               "coming back",
               "a copy keeps blocks that were trimmed while it was away",
-              21,
               new Edit(
                   "datanode/SyncRound",
                   "return change(block, store -> store.zero(replica.pid, offset(block),"
@@ -146,12 +129,10 @@ final class PlantedFaults {
           fault(
               "after a crash",
               "replicas are not compared after a takeover",
-              6,
               new Edit("master/Recovery", "nodes.size() > 1 &&", "false &&")),
           fault(
               "after a crash",
               "an extent is closed without a flush",
-              3,
               new Edit(
                   "gateway/ExtentWriter",
                   "drained != null && session.isClean()",
@@ -159,7 +140,6 @@ final class PlantedFaults {
           fault(
               "copy-on-write",
               "a volume writes in place after a snapshot",
-              1,
               new Edit(
                   "metadata/Generations",
                   "if (row.cow.get(command.slot())) {",
@@ -167,12 +147,10 @@ final class PlantedFaults {
           fault(
               "copy-on-write",
               "a child is made without its parent",
-              1,
               new Edit("datanode/Decisions", "wanted.origin() == 0", "true")),
           fault(
               "copy-on-write",
               "a new replica is current before its making is durable",
-              20,
               new Edit(
                   "datanode/Mover",
                   "return disk.flush() .thenApply(done -> { table.put(replica, disk, header);",
@@ -180,7 +158,6 @@ final class PlantedFaults {
           fault(
               "snapshots",
               "a snapshot is taken while extents are open",
-              2,
               new Edit(
                   "metadata/VolumeChanges",
                   "scrutiny == Scrutiny.ALL && !row.active.isEmpty()",
@@ -188,7 +165,6 @@ final class PlantedFaults {
           fault(
               "trim",
               "a trim takes the edges of its range too",
-              1,
               new Edit(
                   "gateway/AttachedVolume",
                   "long begin = Math.ceilDiv(offset, block) * block;",
@@ -196,7 +172,6 @@ final class PlantedFaults {
           fault(
               "old commands",
               "a datanode obeys a sync that a later decision has overtaken",
-              320,
               new Edit(
                   "datanode/Syncs",
                   "order.decision() < replica.decision() || (sameDecision && order.round() <"
@@ -205,7 +180,6 @@ final class PlantedFaults {
           fault(
               "flush",
               "a flush covers only one extent",
-              4,
               new Edit(
                   "gateway/AttachedVolume",
                   "writers.values().stream().map(ExtentWriter::flush)",
@@ -213,7 +187,6 @@ final class PlantedFaults {
           fault(
               "checksums",
               "a block that fails its checksum is read as zeroes",
-              16,
               new Edit(
                   "datanode/Reads",
                   "throw damage;",
@@ -221,17 +194,14 @@ final class PlantedFaults {
           fault(
               "checksums",
               "damage is never mended",
-              33,
               new Edit("master/Mending", "if (!damaged.isEmpty()) {", "if (false) {")),
           fault(
               "space",
               "garbage is never deleted",
-              2,
               new Edit("master/Audit", "if (garbage.isEmpty()) {", "if (true) {")),
           fault(
               "space",
               "what thin extents hold is not counted as allocated",
-              1,
               new Edit(
                   "metadata/NodeSpace",
                   "Math.max(bookedBytes(), usedBytes)",
@@ -239,7 +209,7 @@ final class PlantedFaults {
 
   private PlantedFaults() {}
 
-  private static PlantedFault fault(String rule, String name, long seed, Edit... edits) {
-    return new PlantedFault(name, rule, seed, List.of(edits));
+  private static PlantedFault fault(String rule, String name, Edit... edits) {
+    return new PlantedFault(name, rule, List.of(edits));
   }
 }
