@@ -48,6 +48,7 @@
     <module>cluster/gateway</module>
     <module>cluster/files</module>
     <module>cluster/network</module>
+    <module>cluster/api</module>
     <module>cluster/consensus</module>
     <module>cluster/node</module>
     <module>cluster/driver</module>
@@ -457,6 +458,11 @@
       <dependency>
         <groupId>io.lumeo</groupId>
         <artifactId>files</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.lumeo</groupId>
+        <artifactId>api</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

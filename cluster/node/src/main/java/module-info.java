@@ -4,6 +4,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 module io.lumeo.cluster.node {
   requires transitive io.lumeo.cluster.network;
+  requires io.lumeo.cluster.api;
   requires io.lumeo.cluster.datanode;
   requires io.lumeo.cluster.gateway;
   requires io.lumeo.cluster.master;

@@ -90,11 +90,14 @@ class LayersTest {
                       "block")),
               entry("cluster.network", Set.of("cluster.protocol", "storage", "block")),
               entry(
+                  "cluster.api", Set.of("cluster.network", "cluster.protocol", "storage", "block")),
+              entry(
                   "cluster.consensus",
                   Set.of("cluster.network", "cluster.protocol", "storage", "block")),
               entry(
                   "cluster.node",
                   Set.of(
+                      "cluster.api",
                       "cluster.master",
                       "cluster.metadata",
                       "cluster.datanode",

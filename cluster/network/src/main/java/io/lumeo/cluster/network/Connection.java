@@ -11,6 +11,7 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Optional;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
@@ -27,6 +28,9 @@ final class Connection {
   /// The protocol and its version, agreed on by ALPN.
   private static final String PROTOCOL = "lumeofs/1";
 
+  /// What a server also offers, for its REST API.
+  private static final String HTTP = "http/1.1";
+
   /// The largest frame from a peer without a certificate.
   private static final int MAX_ANONYMOUS_BYTES = 4 << 10;
 
@@ -37,6 +41,7 @@ final class Connection {
   static final int HANDSHAKE_MILLIS = 10_000;
 
   private final BufferedSocket socket;
+  private final boolean http;
   private final List<Certificate> chain;
   private final Peer peer;
   private final DataInputStream input;
@@ -46,14 +51,16 @@ final class Connection {
     var parameters = tls.getSSLParameters();
     parameters.setProtocols(new String[] {"TLSv1.3"});
     parameters.setCipherSuites(new String[] {"TLS_AES_128_GCM_SHA256"});
-    parameters.setApplicationProtocols(new String[] {PROTOCOL});
+    parameters.setApplicationProtocols(
+        tls.getUseClientMode() ? new String[] {PROTOCOL} : new String[] {PROTOCOL, HTTP});
     // Not needed: a node that joins has no certificate yet.
     parameters.setWantClientAuth(true);
     tls.setSSLParameters(parameters);
     socket.setTcpNoDelay(true);
     socket.setSoTimeout(HANDSHAKE_MILLIS);
     tls.startHandshake();
-    if (!PROTOCOL.equals(tls.getApplicationProtocol())) {
+    this.http = !PROTOCOL.equals(tls.getApplicationProtocol());
+    if (http && tls.getUseClientMode()) {
       throw new ProtocolException("it does not speak " + PROTOCOL);
     }
     this.socket = socket;
@@ -96,6 +103,11 @@ final class Connection {
 
   Peer peer() {
     return peer;
+  }
+
+  /// Its streams, if the client has asked for HTTP or for no protocol at all.
+  Optional<HttpConnection> asHttp() {
+    return http ? Optional.of(new HttpConnection(peer, socket, input, output)) : Optional.empty();
   }
 
   /// The certificate of the authority that vouches for the peer.

@@ -6,7 +6,6 @@ import io.lumeo.cluster.protocol.Service;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.time.Duration;
 import java.util.Deque;
 import java.util.Optional;
@@ -14,7 +13,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Consumer;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLSocketFactory;
 
@@ -43,7 +41,7 @@ public final class TlsServer implements AutoCloseable {
   private final EventLoop loop;
   private final SSLSocketFactory tls;
   private final Service service;
-  private final Consumer<Socket> plainHttp;
+  private final HttpConnection.Server http;
   private final Set<BufferedSocket> sockets = ConcurrentHashMap.newKeySet();
   private final Deque<BufferedSocket> strangers = new ConcurrentLinkedDeque<>();
   private final Thread acceptor;
@@ -53,12 +51,12 @@ public final class TlsServer implements AutoCloseable {
       EventLoop loop,
       Credentials credentials,
       Service service,
-      Consumer<Socket> plainHttp) {
+      HttpConnection.Server http) {
     this.listener = listener;
     this.loop = loop;
     this.tls = Connection.tls(credentials.trustManager(), credentials.keyManager());
     this.service = service;
-    this.plainHttp = plainHttp;
+    this.http = http;
     this.acceptor =
         Thread.ofPlatform()
             .daemon()
@@ -68,15 +66,15 @@ public final class TlsServer implements AutoCloseable {
 
   /// Starts to listen.
   ///
-  /// @param plainHttp serves a connection that does not begin with TLS, on that connection's
-  ///   thread; nobody is authenticated there. What it has written is sent when it returns.
+  /// @param http serves the connections that do not speak the cluster's protocol, with or without
+  ///   TLS
   /// @throws BindException if the address is taken or not this machine's
   public static TlsServer listen(
       InetSocketAddress address,
       EventLoop loop,
       Credentials credentials,
       Service service,
-      Consumer<Socket> plainHttp)
+      HttpConnection.Server http)
       throws IOException {
     var listener = new BufferedSocket.Acceptor();
     try {
@@ -88,7 +86,7 @@ public final class TlsServer implements AutoCloseable {
           "cannot listen on %s:%d: %s; choose another address or port, or stop what uses it"
               .formatted(address.getHostString(), address.getPort(), e.getMessage()));
     }
-    var server = new TlsServer(listener, loop, credentials, service, plainHttp);
+    var server = new TlsServer(listener, loop, credentials, service, http);
     server.acceptor.start();
     return server;
   }
@@ -139,8 +137,7 @@ public final class TlsServer implements AutoCloseable {
       if (first == HANDSHAKE) {
         serveTls(socket);
       } else if (first >= 0) {
-        plainHttp.accept(socket);
-        socket.uncork();
+        http.serve(HttpConnection.plain(socket));
       }
     } catch (SSLHandshakeException e) {
       LOG.log(
@@ -162,6 +159,11 @@ public final class TlsServer implements AutoCloseable {
       strangers.remove(socket);
       socket.setSoTimeout(IDLE_MILLIS);
     }
-    new Responder(loop, service, socket, connection).run();
+    var asHttp = connection.asHttp();
+    if (asHttp.isPresent()) {
+      http.serve(asHttp.get());
+    } else {
+      new Responder(loop, service, socket, connection).run();
+    }
   }
 }

@@ -12,10 +12,8 @@ import io.lumeo.testing.Timeouts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -70,14 +68,10 @@ final class Nodes implements AutoCloseable {
     return ClusterException.of(catchThrowable(call::join));
   }
 
-  private static void echoLine(Socket socket) {
-    try {
-      var line =
-          new BufferedReader(new InputStreamReader(socket.getInputStream(), US_ASCII)).readLine();
-      socket.getOutputStream().write(line.getBytes(US_ASCII));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+  private static void echoLine(HttpConnection connection) throws IOException {
+    var line = new BufferedReader(new InputStreamReader(connection.input(), US_ASCII)).readLine();
+    connection.output().write(line.getBytes(US_ASCII));
+    connection.output().flush();
   }
 
   @Override

@@ -61,7 +61,8 @@ final class DatanodeWiring implements NodeReport {
       datanode.start();
       CertificateRenewal.start(loop, network, credentials, configuration.masters());
     });
-    node.listen(loop, credentials, datanode, new DatanodeWiring(loop, datanode, network));
+    node.listen(
+        loop, credentials, datanode, new DatanodeWiring(loop, datanode, network), List.of());
     node.atStop(datanode::stop);
   }
 

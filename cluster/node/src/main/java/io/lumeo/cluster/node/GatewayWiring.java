@@ -53,7 +53,7 @@ final class GatewayWiring implements NodeReport {
     });
     node.atStop(gateway::stop);
     var nbd = node.own(serve(gateway, role));
-    node.listen(loop, credentials, gateway, new GatewayWiring(network, nbd));
+    node.listen(loop, credentials, gateway, new GatewayWiring(network, nbd), List.of());
   }
 
   static String uri(Path socket, String volume) {

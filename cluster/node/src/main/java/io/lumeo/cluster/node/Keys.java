@@ -7,6 +7,7 @@ import io.lumeo.storage.Suggestions;
 import io.lumeo.storage.Units;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -120,17 +121,21 @@ final class Keys {
 
   /// A list of `host:port`, or one text with commas.
   List<String> addresses(String key) throws StorageException {
-    List<?> items =
-        switch (get(key)) {
-          case null -> List.of();
-          case List<?> list -> list;
-          case Object text -> List.of(text.toString().split(",", -1));
-        };
-    var addresses = items.stream().map(item -> String.valueOf(item).strip()).toList();
+    var addresses = texts(key);
     for (var address : addresses) {
       var _ = parse(key, address);
     }
     return addresses;
+  }
+
+  /// A list of IP addresses, or one text with commas; each as [InetAddress#getHostAddress] writes
+  /// it.
+  List<String> ipAddresses(String key) throws StorageException {
+    try {
+      return texts(key).stream().map(text -> InetAddress.ofLiteral(text).getHostAddress()).toList();
+    } catch (IllegalArgumentException _) {
+      throw wrong(key, "must be IP addresses such as 127.0.0.1, without ports");
+    }
   }
 
   Optional<InetSocketAddress> socketAddress(String key) throws StorageException {
@@ -186,6 +191,16 @@ final class Keys {
 
   StorageException wrong(String key, String why) {
     return new StorageException.InvalidArgument("%s: '%s' %s".formatted(file, key, why));
+  }
+
+  private List<String> texts(String key) {
+    List<?> items =
+        switch (get(key)) {
+          case null -> List.of();
+          case List<?> list -> list;
+          case Object text -> List.of(text.toString().split(",", -1));
+        };
+    return items.stream().map(item -> String.valueOf(item).strip()).toList();
   }
 
   private @Nullable Object get(String key) {

@@ -1,6 +1,9 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cluster.api.ClusterCalls;
+import io.lumeo.cluster.api.NodeRoutes;
+import io.lumeo.cluster.api.Route;
 import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.network.CertificateAuthority;
 import io.lumeo.cluster.network.CertificateRenewal;
@@ -16,6 +19,7 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
@@ -64,7 +68,14 @@ final class MasterWiring implements NodeReport {
       }
     });
     var service = new CertificateService(loop, authority, master::spendToken, master);
-    node.listen(loop, credentials, service, new MasterWiring(log, master));
+    var calls = new ClusterCalls(loop, network, configuration.endpoint());
+    node.listen(loop, credentials, service, new MasterWiring(log, master), routes(calls));
+  }
+
+  private static List<Route> routes(ClusterCalls calls) {
+    var routes = new ArrayList<Route>();
+    routes.addAll(new NodeRoutes(calls).routes());
+    return routes;
   }
 
   static Consensus consensus() throws StorageException {

@@ -1,6 +1,8 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cluster.api.ApiServer;
+import io.lumeo.cluster.api.Route;
 import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.network.Enrollment;
 import io.lumeo.cluster.network.JoinToken;
@@ -20,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -177,15 +180,28 @@ public final class Node implements Closeable {
     return own(new SerialLoop(configuration.id(), onFatal));
   }
 
-  /// Takes requests on the node's port, and serves `report` to whoever speaks plain HTTP there.
-  void listen(EventLoop loop, Credentials credentials, Service service, NodeReport report)
+  /// Takes requests on the node's port, and serves the REST API there.
+  ///
+  /// @param ofRole the routes beside those that every node has
+  void listen(
+      EventLoop loop,
+      Credentials credentials,
+      Service service,
+      NodeReport report,
+      List<Route> ofRole)
       throws IOException {
+    var routes =
+        new ArrayList<>(
+            new StatusPages(configuration.peer(), credentials.clusterUuid(), loop, report)
+                .routes());
+    routes.addAll(ofRole);
+    var api = new ApiServer(configuration.peer(), routes, configuration.apiTrustedAddresses());
     own(
         TlsServer.listen(
             new InetSocketAddress(configuration.listen(), configuration.port()),
             loop,
             credentials,
-            interceptor.around(configuration.id(), loop, service),
-            new StatusPages(configuration.peer(), credentials.clusterUuid(), loop, report)));
+            api.timed(interceptor.around(configuration.id(), loop, service)),
+            api));
   }
 }

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// @param masters where it asks first, each `host:port`; may be empty for a master
 /// @param joinToken needed until the node has its certificate
 /// @param logFolder null if it logs to standard error only
+/// @param apiTrustedAddresses IP addresses whose requests to the REST API need no certificate
 /// @param notes what the operator is to be told of it at each start
 public record NodeConfiguration(
     String id,
@@ -35,6 +36,7 @@ public record NodeConfiguration(
     @Nullable String joinToken,
     Timings timings,
     Role role,
+    List<String> apiTrustedAddresses,
     List<String> notes) {
   private static final int MAX_PORT = 65_535;
   private static final int MAX_THREADS = 10_000;
@@ -97,6 +99,7 @@ public record NodeConfiguration(
               case GATEWAY -> gateway(keys, data);
               case ADMIN, ANONYMOUS -> throw new IllegalArgumentException(role + " is no node");
             },
+            keys.ipAddresses("api_trusted_addresses"),
             role == Peer.Role.DATANODE ? ignored(keys) : List.of());
     keys.finish();
     return configuration;

@@ -1,0 +1,74 @@
+package io.lumeo.cluster.api;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.storage.InvalidJson;
+import java.io.IOException;
+
+/// The body of an error response, as RFC 9457 has it.
+///
+/// @param detail one line: what happened, to what, why, what to do
+record Problem(String title, int status, String detail) {
+  static final String MEDIA_TYPE = "application/problem+json";
+
+  static Reply reply(int status, String detail) {
+    return Reply.json(new Problem(reason(status), status, detail))
+        .withStatus(status)
+        .withHeader("Content-Type", MEDIA_TYPE);
+  }
+
+  static Reply reply(IOException failure) {
+    int status =
+        switch (failure) {
+          case ClusterException known -> status(known.code());
+          case StorageException known -> status(known);
+          case InvalidJson _ -> 400;
+          default -> 500;
+        };
+    return reply(status, String.valueOf(failure.getMessage()));
+  }
+
+  /// The reason phrase of a status, which HTTP allows to be empty.
+  static String reason(int status) {
+    return switch (status) {
+      case 200 -> "OK";
+      case 400 -> "Bad Request";
+      case 403 -> "Forbidden";
+      case 404 -> "Not Found";
+      case 405 -> "Method Not Allowed";
+      case 409 -> "Conflict";
+      case 422 -> "Unprocessable Content";
+      case 500 -> "Internal Server Error";
+      case 503 -> "Service Unavailable";
+      case 507 -> "Insufficient Storage";
+      default -> "";
+    };
+  }
+
+  private static int status(ClusterException.Code code) {
+    return switch (code) {
+      case INVALID -> 400;
+      case DENIED -> 403;
+      case NOT_FOUND -> 404;
+      case ALREADY_EXISTS, BUSY, LEASE_LOST, STALE, NO_SESSION, OUT_OF_ORDER -> 409;
+      case REFUSED -> 422;
+      case DAMAGED -> 500;
+      case UNREACHABLE, NOT_LEADER, FAILED -> 503;
+      case NO_SPACE -> 507;
+    };
+  }
+
+  private static int status(StorageException failure) {
+    return switch (failure) {
+      case StorageException.InvalidArgument _, StorageException.OutOfRange _ -> 400;
+      case StorageException.Denied _ -> 403;
+      case StorageException.NotFound _ -> 404;
+      case StorageException.AlreadyExists _, StorageException.Busy _, StorageException.ReadOnly _ ->
+          409;
+      case StorageException.Unsupported _ -> 422;
+      case StorageException.Damaged _ -> 500;
+      case StorageException.Failed _ -> 503;
+      case StorageException.OutOfSpace _ -> 507;
+    };
+  }
+}

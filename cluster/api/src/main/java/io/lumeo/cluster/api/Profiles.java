@@ -1,0 +1,105 @@
+package io.lumeo.cluster.api;
+
+import io.lumeo.cluster.protocol.ClusterException;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
+import jdk.jfr.consumer.RecordedEvent;
+import jdk.jfr.consumer.RecordedFrame;
+import jdk.jfr.consumer.RecordingStream;
+
+/// Profiles of this process for `pprof`, taken by the JDK's flight recorder. They hold the names of
+/// methods and classes, and no data.
+final class Profiles {
+  private static final String MEDIA_TYPE = "application/octet-stream";
+  private static final String SAMPLE = "jdk.ExecutionSample";
+  private static final String CENSUS = "jdk.ObjectCount";
+  private static final Duration PERIOD = Duration.ofMillis(10);
+  private static final int MAX_SECONDS = 300;
+
+  /// The recorder is one for the whole process.
+  private static final Semaphore TURN = new Semaphore(1);
+
+  private Profiles() {}
+
+  static List<Route> routes() {
+    return List.of(
+        Route.download(
+                "GET",
+                "/debug/pprof/profile",
+                "Where this process spends processor time in Java code, for pprof.",
+                MEDIA_TYPE,
+                request ->
+                    processor(Duration.ofSeconds(request.number("seconds", 1, MAX_SECONDS, 30))))
+            .withQuery("seconds", "How long to sample: 1 to 300, by default 30."),
+        Route.download(
+            "GET",
+            "/debug/pprof/heap",
+            "The live objects of this process by class, for pprof. It pauses for one full garbage collection.",
+            MEDIA_TYPE,
+            _ -> heap()));
+  }
+
+  private static Reply processor(Duration duration) throws IOException {
+    var profile = new Pprof("samples", "count", "cpu", "nanoseconds");
+    record(
+        SAMPLE,
+        PERIOD.toMillis() + " ms",
+        duration,
+        event -> {
+          var stack = event.getStackTrace();
+          if (stack != null) {
+            profile.add(
+                stack.getFrames().stream().map(Profiles::frame).toList(), 1, PERIOD.toNanos());
+          }
+        });
+    return Reply.bytes(MEDIA_TYPE, profile.gzipped(duration));
+  }
+
+  /// The recorder leaves out classes with less than half a percent of the heap.
+  private static Reply heap() throws IOException {
+    var profile = new Pprof("inuse_objects", "count", "inuse_space", "bytes");
+    record(
+        CENSUS,
+        "endChunk",
+        Duration.ZERO,
+        event ->
+            profile.add(
+                List.of(new Pprof.Frame(event.getClass("objectClass").getName(), 0)),
+                event.getLong("count"),
+                event.getLong("totalSize")));
+    return Reply.bytes(MEDIA_TYPE, profile.gzipped(Duration.ZERO));
+  }
+
+  private static Pprof.Frame frame(RecordedFrame frame) {
+    var method = frame.getMethod();
+    return new Pprof.Frame(
+        method.getType().getName() + "." + method.getName(), Math.max(0, frame.getLineNumber()));
+  }
+
+  private static void record(
+      String kind, String period, Duration duration, Consumer<RecordedEvent> reader)
+      throws IOException {
+    if (!TURN.tryAcquire()) {
+      throw new ClusterException(
+          ClusterException.Code.BUSY, "a profile is being taken; ask again when it is done");
+    }
+    try (var recording = new RecordingStream()) {
+      recording.enable(kind).with("period", period);
+      recording.onEvent(kind, reader);
+      recording.startAsync();
+      if (duration.isPositive()) {
+        recording.awaitTermination(duration);
+      }
+      recording.stop(); // returns when all events have been read
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("the profile was interrupted");
+    } finally {
+      TURN.release();
+    }
+  }
+}

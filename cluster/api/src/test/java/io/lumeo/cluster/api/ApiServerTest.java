@@ -1,0 +1,178 @@
+package io.lumeo.cluster.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import io.lumeo.cluster.network.HttpConnection;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.testing.Timeouts;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class ApiServerTest {
+  private static final Peer NODE = new Peer(Peer.Role.MASTER, "m");
+  private static final Peer ADMIN = new Peer(Peer.Role.ADMIN, "alice");
+  private static final Peer TRUSTED = new Peer(Peer.Role.ANONYMOUS, "10.0.0.1");
+  private static final Peer STRANGER = new Peer(Peer.Role.ANONYMOUS, "10.0.0.2");
+
+  private record Echo(String fileName, Map<String, String> userData) {}
+
+  private static final List<Route> ROUTES =
+      List.of(
+          Route.admin(
+                  "PUT",
+                  "/files/{name...}",
+                  "Echoes.",
+                  Echo.class,
+                  request ->
+                      new Echo(
+                          request.path("name"),
+                          Map.of("theBody", new String(request.body().readAllBytes(), UTF_8))))
+              .withQuery("mode", "Unused."),
+          Route.download(
+              "GET",
+              "/bytes/{count}",
+              "Fails after so many.",
+              "text/plain",
+              request ->
+                  Reply.stream(
+                      "text/plain",
+                      Reply.UNKNOWN_LENGTH,
+                      out -> {
+                        for (long i = 0; i < Long.parseLong(request.path("count")); i++) {
+                          out.write(new byte[1024]);
+                        }
+                        throw new ClusterException(ClusterException.Code.NOT_FOUND, "it is gone");
+                      })),
+          Route.download(
+                  "GET",
+                  "/bytes/open",
+                  "For all.",
+                  "text/plain",
+                  _ -> Reply.stream("text/plain", Reply.UNKNOWN_LENGTH, out -> out.write('x')))
+              .forAnybody());
+
+  private final ApiServer server =
+      new ApiServer(NODE, ROUTES, List.of(TRUSTED.id()), Timeouts.HANG);
+  private final ByteArrayOutputStream sent = new ByteArrayOutputStream();
+
+  @Test
+  void onlyAnAdministratorOrATrustedAddressGetsInAndNoBrowserPageRidesOnThem() throws IOException {
+    var put = "PUT /files/a HTTP/1.1\r\nHost: %s\r\n%s\r\n";
+    assertThat(ask(ADMIN, put.formatted("lumeo", ""))).startsWith("HTTP/1.1 200");
+    assertThat(ask(TRUSTED, put.formatted("localhost:9000", ""))).startsWith("HTTP/1.1 200");
+    assertThat(ask(STRANGER, "GET /bytes/open HTTP/1.1\r\n\r\n"))
+        .endsWith("\r\n\r\n1\r\nx\r\n0\r\n\r\n");
+
+    assertThat(
+            List.of(
+                ask(STRANGER, put.formatted("localhost", "")),
+                ask(new Peer(Peer.Role.GATEWAY, TRUSTED.id()), put.formatted("localhost", "")),
+                ask(TRUSTED, put.formatted("rebound.example", "")),
+                ask(TRUSTED, put.formatted("localhost", "Origin: http://page.example\r\n")),
+                ask(ADMIN, put.formatted("lumeo", "Origin: null\r\n")),
+                ask(STRANGER, "GET /debug/pprof/heap HTTP/1.1\r\n\r\n"),
+                ask(STRANGER, "GET /api/v1/stats/slow-requests HTTP/1.1\r\n\r\n")))
+        .allMatch(reply -> reply.startsWith("HTTP/1.1 403"));
+  }
+
+  @Test
+  void aBodyArrivesWholeInEitherFormAndOnlyWhenItIsWanted() throws IOException {
+    var echo = "{\"file_name\":\"a+b/中/\",\"user_data\":{\"theBody\":\"hello\"}}\n";
+    var put = "PUT /files/a+b/%E4%B8%AD/?mode=1 HTTP/1.1\r\n";
+    var waiting = put + "Expect: 100-continue\r\nContent-Length: 5\r\n\r\nhello, and more";
+
+    assertThat(ask(ADMIN, waiting))
+        .startsWith("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200")
+        .endsWith(echo);
+    assertThat(ask(STRANGER, waiting)).startsWith("HTTP/1.1 403");
+    assertThat(
+            ask(
+                ADMIN,
+                put + "Transfer-Encoding: chunked\r\n\r\n2;x\r\nhe\r\n3\r\nllo\r\n0\r\n\r\n"))
+        .endsWith(echo);
+  }
+
+  @Test
+  void whatIsMalformedOrCutShortIsRefused() throws IOException {
+    var put = "PUT /files/a HTTP/1.1\r\n";
+    for (var request :
+        List.of(
+            "hello\r\n\r\n",
+            "PUT /files/%ff HTTP/1.1\r\n\r\n",
+            "PUT /files/a?mood=1 HTTP/1.1\r\n\r\n",
+            "PUT /files/a?mode=1&mode=2 HTTP/1.1\r\n\r\n",
+            "GET /debug/pprof/profile?seconds=301 HTTP/1.1\r\n\r\n",
+            put + "a: b\r\n".repeat(10_000) + "\r\n",
+            put + "Content-Length: 1\r\nContent-Length: 2\r\n\r\nab",
+            put + "Content-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
+            put + "Content-Length: 5\r\n\r\nhell",
+            put + "Transfer-Encoding: chunked\r\n\r\n2\r\nhello\r\n0\r\n\r\n",
+            put + "Transfer-Encoding: chunked\r\n\r\n-2\r\n")) {
+      assertThat(ask(ADMIN, request)).as(request).startsWith("HTTP/1.1 400");
+    }
+    assertThat(ask(ADMIN, "GET /files/a HTTP/1.1\r\n\r\n")).contains(" 405 ", "Allow: PUT");
+    assertThat(ask(ADMIN, "GET /file HTTP/1.1\r\n\r\n")).contains(" 404 ", Problem.MEDIA_TYPE);
+  }
+
+  @Test
+  void aDownloadThatFailsNeverLooksWhole() throws IOException {
+    assertThat(ask(ADMIN, "GET /bytes/0 HTTP/1.1\r\n\r\n")).contains(" 404 ", "it is gone");
+
+    assertThatIOException().isThrownBy(() -> ask(ADMIN, "GET /bytes/1 HTTP/1.1\r\n\r\n"));
+    assertThat(sent.toString(UTF_8)).startsWith("HTTP/1.1 200").doesNotEndWith("0\r\n\r\n");
+  }
+
+  @Test
+  void aClientThatReadsNothingLosesItsConnection() throws IOException {
+    var impatient = new ApiServer(NODE, ROUTES, List.of(), Duration.ofMillis(100));
+    var request = new ByteArrayInputStream("GET /bytes/999999999 HTTP/1.1\r\n\r\n".getBytes(UTF_8));
+    try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        var _ = new Socket(listener.getInetAddress(), listener.getLocalPort());
+        var socket = listener.accept()) {
+      var connection = new HttpConnection(ADMIN, socket, request, socket.getOutputStream());
+
+      assertThatIOException().isThrownBy(() -> impatient.serve(connection));
+      assertThat(socket.isClosed()).isTrue();
+    }
+  }
+
+  @Test
+  void theLastHundredSlowRequestsAreKept() {
+    var slow = new SlowRequests();
+    for (int i = 0; i <= 100; i++) {
+      slow.note(
+          SlowRequests::newId,
+          "GET",
+          "/" + i,
+          System.nanoTime() - SlowRequests.THRESHOLD.toNanos());
+    }
+    slow.note(SlowRequests::newId, "GET", "/fast", System.nanoTime() + Timeouts.HANG.toNanos());
+
+    assertThat(slow.listing().slowRequests())
+        .extracting(SlowRequests.Entry::path)
+        .hasSize(100)
+        .startsWith("/100")
+        .endsWith("/1");
+  }
+
+  private String ask(Peer caller, String request) throws IOException {
+    sent.reset();
+    try (var socket = new Socket()) {
+      server.serve(
+          new HttpConnection(
+              caller, socket, new ByteArrayInputStream(request.getBytes(UTF_8)), sent));
+    }
+    return sent.toString(UTF_8);
+  }
+}

@@ -1,0 +1,26 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.Peer;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.Socket;
+
+/// A connection to a node's port that does not speak the cluster's protocol, and is taken for HTTP.
+///
+/// @param peer anonymous, unless the client has shown a certificate of the cluster
+/// @param socket what lies beneath TLS: for addresses and timeouts, and to end the connection
+public record HttpConnection(Peer peer, Socket socket, InputStream input, OutputStream output) {
+  /// Serves such connections.
+  @FunctionalInterface
+  public interface Server {
+    /// Called on the connection's own thread. The connection is closed when this returns.
+    void serve(HttpConnection connection) throws IOException;
+  }
+
+  /// One without TLS.
+  public static HttpConnection plain(Socket socket) throws IOException {
+    var stranger = new Peer(Peer.Role.ANONYMOUS, socket.getInetAddress().getHostAddress());
+    return new HttpConnection(stranger, socket, socket.getInputStream(), socket.getOutputStream());
+  }
+}
