@@ -86,6 +86,11 @@ public final class Gateway implements Service {
     around.loop().execute(this::beat);
   }
 
+  /// Its way to the masters, which follows changes of their members. For use on the loop.
+  public MasterClient masters() {
+    return around.masters();
+  }
+
   /// Attaches a volume or snapshot for blocking I/O. Must not be called on the loop.
   ///
   /// @param volume a name or uuid

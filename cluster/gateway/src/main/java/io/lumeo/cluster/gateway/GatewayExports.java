@@ -1,5 +1,6 @@
 package io.lumeo.cluster.gateway;
 
+import io.lumeo.cluster.protocol.Segment;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.VolumeInfo;
 import io.lumeo.nbd.Export;
@@ -34,6 +35,9 @@ public final class GatewayExports implements Exports {
   public Export open(String name) throws IOException {
     if (name.isEmpty()) {
       throw new StorageException.NotFound("a cluster has no default export; name a volume");
+    }
+    if (Segment.isHidden(name)) {
+      throw new StorageException.NotFound("there is no volume " + name);
     }
     return new VolumeExport(gateway.attach(name));
   }

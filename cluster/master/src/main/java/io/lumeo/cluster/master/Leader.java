@@ -1,5 +1,6 @@
 package io.lumeo.cluster.master;
 
+import io.lumeo.cluster.protocol.FileRequest;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.metadata.Node;
@@ -28,6 +29,7 @@ final class Leader {
   private final Leases leases;
   private final Openings openings;
   private final Administration administration;
+  private final FileService files;
 
   Leader(Term term, Master.Settings settings) {
     this.term = term;
@@ -45,6 +47,7 @@ final class Leader {
     var relocations = new Relocations(term, detector, drains, syncs, mending);
     var repair = new RepairScheduler(term, detector, relocations);
     var rebalancer = new Rebalancer(term, relocations, repair, inventories);
+    files = new FileService(term);
     var sources =
         new StatusReport.Sources(
             gateways, detector, recovery, mending, relocations, repair, rebalancer);
@@ -70,6 +73,7 @@ final class Leader {
     return switch (request) {
       case MasterRequest<?> ofNode -> handleNode(from, ofNode);
       case AdminRequest<?> ofAdmin -> administration.handle(ofAdmin);
+      case FileRequest<?> ofFiles -> files.handle(ofFiles);
       case DatanodeRequest<?> _, GatewayRequest<?> _, JoinRequest _ ->
           ClusterException.failure(
               Code.INVALID,

@@ -37,7 +37,7 @@ public final class Master implements Service {
 
   /// Figures to watch.
   ///
-  /// @param metadataCount volumes, snapshots and extents
+  /// @param metadataCount volumes, snapshots, extents and versions of files
   /// @param requests answered since the start
   /// @param apiLatencyMillis a moving average of the time to a successful answer
   /// @param heartbeatFailureRatio a moving average of the share of heartbeats that were due from
@@ -161,7 +161,7 @@ public final class Master implements Service {
         new Metrics(
             status.term(),
             term != 0,
-            (long) machine.state().volumeCount() + machine.state().extentCount(),
+            (long) machine.state().volumeCount() + machine.state().extentCount() + machine.state().files().versionCount(),
             requests,
             latencyMillis.value(),
             leader == null ? 0 : leader.heartbeatFailureRatio());

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.metadata;
 
+import io.lumeo.cluster.protocol.Segment;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterStatus;
@@ -65,6 +66,10 @@ public final class ClusterState {
     return tables.decision;
   }
 
+  public FileState files() {
+    return new FileState(tables);
+  }
+
   // Volumes and leases
 
   /// The volume or snapshot with this uuid, or else this name.
@@ -77,10 +82,10 @@ public final class ClusterState {
     return Optional.ofNullable(tables.find(uuidOrName)).map(views()::info);
   }
 
-  /// A page of volumes and snapshots.
+  /// A page of volumes and snapshots, without the hidden ones.
   public List<VolumeInfo> volumes(@Nullable String afterUuid, int limit) {
     var rest = afterUuid == null ? tables.volumes : tables.volumes.tailMap(afterUuid, false);
-    return rest.values().stream().limit(limit).map(views()::info).toList();
+    return rest.values().stream().filter(row -> !Segment.isHidden(row.uuid())).limit(limit).map(views()::info).toList();
   }
 
   public int volumeCount() {

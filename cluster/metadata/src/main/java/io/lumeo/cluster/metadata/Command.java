@@ -1,5 +1,6 @@
 package io.lumeo.cluster.metadata;
 
+import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeStatus;
 import io.lumeo.cluster.protocol.NodeMode;
@@ -26,6 +27,13 @@ public sealed interface Command {
   record Scan() implements Command {}
 
   record SetProfile(SpaceProfile profile) implements Command {}
+
+  // Files
+
+  /// Answers with one number in place of pids: see [FileChange].
+  ///
+  /// @param id unless 0, a repeat of a recent one changes nothing and gets the same answer
+  record ChangeFiles(long id, FileChange change, Instant at) implements Command {}
 
   // Nodes
 

@@ -1,5 +1,7 @@
 package io.lumeo.cluster.metadata;
 
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 
@@ -36,6 +38,7 @@ public final class CommandCodec {
     switch (command) {
       case Command.ChangeVolumes c ->
           ProtocolCodec.write(out.number(1).text(c.id()), c.change()).instant(c.at());
+      case Command.ChangeFiles c -> out.number(40).number(c.id()).json(c.change()).instant(c.at());
       case Command.Scan _ -> out.number(2);
       case Command.SetProfile c -> out.number(3).constant(c.profile());
       case Command.Report c ->
@@ -131,6 +134,7 @@ public final class CommandCodec {
       case 20 -> new Command.DropReplica(in.number(), in.number(), in.text(), in.flag());
       case 21 -> new Command.Batch(in.list(() -> read(in)));
       case 22 -> new Command.AbandonOpen(in.number(), in.number());
+      case 40 -> new Command.ChangeFiles(in.number(), in.json(FileChange.class), in.instant());
       default -> throw new IllegalArgumentException("it has the unknown command " + kind);
     };
   }

@@ -26,6 +26,7 @@ final class Decisions {
     return switch (command) {
       case Command.Batch c -> new Outcome.Batch(c.commands().stream().map(this::apply).toList());
       case Command.ChangeVolumes c -> changeVolumes(c);
+      case Command.ChangeFiles c -> applied(List.of(FileChanges.commit(tables, c)));
       case Command.Scan _ -> done(() -> new SpaceScan(tables).run());
       case Command.SetProfile c -> done(() -> tables.profile = c.profile());
       case Command.Report c -> done(() -> new Membership(tables).report(c));
@@ -54,6 +55,7 @@ final class Decisions {
     if (earlier != null) {
       return new Outcome.Applied(earlier, List.of());
     }
+    VolumeChanges.requireVisible(command.change());
     VolumeChanges.commit(tables, command.change(), command.at());
     tables.volumeChanges++;
     tables.recentChanges.put(command.id(), tables.nextDecision());

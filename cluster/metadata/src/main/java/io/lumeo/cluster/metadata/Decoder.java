@@ -1,5 +1,9 @@
 package io.lumeo.cluster.metadata;
 
+import io.lumeo.storage.InvalidJson;
+import io.lumeo.storage.Json;
+import io.lumeo.storage.Records;
+import java.util.Arrays;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -76,6 +80,21 @@ final class Decoder {
     at += length;
     texts.add(text);
     return text;
+  }
+
+  byte[] bytes() {
+    int length = count();
+    require(length <= bytes.length - at, "ends too early");
+    at += length;
+    return Arrays.copyOfRange(bytes, at - length, at);
+  }
+
+  <T> T json(Class<T> type) {
+    try {
+      return Records.fromTree(Json.read(bytes()), type);
+    } catch (InvalidJson e) {
+      throw new IllegalArgumentException("it has an unknown record: " + e.getMessage(), e);
+    }
   }
 
   @Nullable String optionalText() {

@@ -1,5 +1,7 @@
 package io.lumeo.cluster.metadata;
 
+import io.lumeo.storage.Json;
+import io.lumeo.storage.Records;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Arrays;
@@ -55,6 +57,19 @@ final class Encoder {
     System.arraycopy(utf8, 0, bytes, size, utf8.length);
     size += utf8.length;
     return this;
+  }
+
+  Encoder bytes(byte[] value) {
+    number(value.length);
+    makeRoom(value.length);
+    System.arraycopy(value, 0, bytes, size, value.length);
+    size += value.length;
+    return this;
+  }
+
+  /// A record, as [Records] binds it.
+  Encoder json(Object value) {
+    return bytes(Json.write(value));
   }
 
   Encoder optionalText(@Nullable String value) {

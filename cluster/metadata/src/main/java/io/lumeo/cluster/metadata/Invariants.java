@@ -29,6 +29,7 @@ final class Invariants {
     lineages.forEach(this::checkSizes);
     tables.nodes.values().forEach(this::checkSpace);
     checkDerived();
+    violations.addAll(FileInvariants.violations(tables));
     return List.copyOf(violations);
   }
 

@@ -23,13 +23,15 @@ import java.util.function.Consumer;
 /// Indexes and counts of referrers are not saved, but computed again.
 final class StateImage {
   private static final String MAGIC = "lumeofs-state";
-  private static final int FORMAT = 1;
+  private static final int FORMAT = 2;
+  private static final int FORMAT_WITHOUT_FILES = 1;
   private static final int FRAME_BYTES = 64 << 10;
 
   private StateImage() {}
 
   static void write(Tables tables, OutputStream stream) throws IOException {
     new Saving(tables, stream).run();
+    FileImage.write(tables.files, stream);
   }
 
   static Tables read(Geometry geometry, InputStream stream) throws IOException {
@@ -156,7 +158,7 @@ final class StateImage {
 
     Tables run() throws IOException {
       in.resume(frames.read(stream));
-      head();
+      int format = head();
       rows(this::node);
       rows(this::extent);
       rows(this::volume);
@@ -165,13 +167,17 @@ final class StateImage {
       rows(() -> tables.recentChanges.put(in.text(), in.number()));
       rows(() -> tables.staleLineages.add(lineage()));
       tables.extents.all().forEach(extent -> tables.ledger.count(extent, 1));
+      if (format != FORMAT_WITHOUT_FILES) {
+        FileImage.read(tables.files, stream);
+      }
       return tables;
     }
 
-    private void head() throws ClusterException {
+    /// Gives the format.
+    private int head() throws ClusterException {
       Decoder.require(in.text().equals(MAGIC), "is something else");
       int format = in.integer();
-      if (format != FORMAT) {
+      if (format != FORMAT && format != FORMAT_WITHOUT_FILES) {
         throw new ClusterException(
             Code.INVALID,
             "the saved state of a master has format %d, and this release reads %d; upgrade Lumeo"
@@ -191,6 +197,7 @@ final class StateImage {
       tables.volumeChanges = in.number();
       tables.scanCursor = in.number();
       tables.scanUnfinished = in.flag();
+      return format;
     }
 
     private void rows(Runnable read) throws IOException {

@@ -33,6 +33,7 @@ final class Tables {
   final Geometry geometry;
   final Limits limits;
   final Ledger ledger;
+  final FileTables files;
   final ExtentTable extents = new ExtentTable();
   final TreeMap<String, VolumeRow> volumes = new TreeMap<>();
   final TreeMap<String, Holder> leases = new TreeMap<>();
@@ -69,6 +70,7 @@ final class Tables {
     this.geometry = geometry;
     this.limits = limits;
     ledger = new Ledger(geometry);
+    files = new FileTables(geometry);
   }
 
   /// The number that the command gets which is being applied.

@@ -1,5 +1,7 @@
 package io.lumeo.cluster.metadata;
 
+import io.lumeo.cluster.protocol.Segment;
+import java.util.stream.Stream;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.VolumeChange;
@@ -48,6 +50,31 @@ final class VolumeChanges {
     } finally {
       transaction.rollBack();
     }
+  }
+
+  /// Keeps people's hands off the volumes that hold files.
+  static void requireVisible(VolumeChange change) throws ClusterException {
+    var hidden = names(change).filter(Objects::nonNull).filter(Segment::isHidden).findFirst();
+    if (hidden.isPresent()) {
+      throw invalid(
+          "names such as %s are the cluster's own; choose one that does not begin with ~"
+              .formatted(hidden.get()));
+    }
+  }
+
+  private static Stream<String> names(VolumeChange change) {
+    return switch (change) {
+      case VolumeChange.Create c -> Stream.of(c.uuid(), c.name());
+      case VolumeChange.Grow c -> Stream.of(c.volume());
+      case VolumeChange.Clone c -> Stream.of(c.source(), c.uuid(), c.name());
+      case VolumeChange.Rollback c -> Stream.of(c.volume(), c.snapshot());
+      case VolumeChange.Update c -> Stream.of(c.volume(), c.name());
+      case VolumeChange.RequireTags c -> Stream.of(c.volume());
+      case VolumeChange.Delete c -> Stream.of(c.volume());
+      case VolumeChange.Snapshot c ->
+          c.snapshots().stream().flatMap(it -> Stream.of(it.volume(), it.uuid(), it.name()));
+      case VolumeChange.Batch c -> c.changes().stream().flatMap(VolumeChanges::names);
+    };
   }
 
   /// The volumes whose content a change needs.

@@ -1,5 +1,6 @@
 package io.lumeo.cluster.network;
 
+import io.lumeo.cluster.protocol.FileRequest;
 import static io.lumeo.cluster.protocol.Peer.Role.ADMIN;
 import static io.lumeo.cluster.protocol.Peer.Role.ANONYMOUS;
 import static io.lumeo.cluster.protocol.Peer.Role.DATANODE;
@@ -36,6 +37,7 @@ final class Roles {
       case MasterRequest.Acquire acquire -> isGateway(from, acquire.gateway());
       case MasterRequest<?> _, AdminRequest.ListVolumes _ -> gateway;
       case AdminRequest<?> _ -> role == ADMIN || role == MASTER;
+      case FileRequest<?> _ -> gateway || role == MASTER;
       case JoinRequest.Join _ -> true;
     };
   }
@@ -44,7 +46,7 @@ final class Roles {
     return switch (request) {
       case DatanodeRequest<?> _ -> role == DATANODE;
       case GatewayRequest<?> _ -> role == GATEWAY || role == ADMIN;
-      case MasterRequest<?> _, AdminRequest<?> _, JoinRequest _ -> role == MASTER;
+      case MasterRequest<?> _, AdminRequest<?> _, FileRequest<?> _, JoinRequest _ -> role == MASTER;
     };
   }
 

@@ -23,4 +23,11 @@ public record FileVersion(
 
   /// The most that the keys and values of a file's metadata have together, in UTF-8.
   public static final int MAX_METADATA_BYTES = 8 << 10;
+
+  public static ClusterException notFound(long id) {
+    return new ClusterException(
+        ClusterException.Code.NOT_FOUND,
+        "there is no file with the id %d; it may have been replaced or deleted".formatted(id));
+  }
+
 }

@@ -12,6 +12,12 @@ public record Upload(long id, String path, Instant begunAt, SortedMap<String, St
   /// An upload that gets no part for so long is aborted.
   public static final Duration PATIENCE = Duration.ofDays(7);
 
+  public static ClusterException notFound(long id) {
+    return new ClusterException(
+        ClusterException.Code.NOT_FOUND,
+        "there is no upload %d; it may have been completed or aborted".formatted(id));
+  }
+
   /// A part that is stored.
   ///
   /// @param etag the MD5 of its bytes in hex

@@ -1,0 +1,59 @@
+package io.lumeo.cluster.files;
+
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.EventLoop;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Lets other threads start work on an event loop, and wait for it. Thread-safe.
+final class Calls {
+  private final EventLoop loop;
+  private final Set<CompletableFuture<?>> unfinished = ConcurrentHashMap.newKeySet();
+  private volatile @Nullable ClusterException ended;
+
+  Calls(EventLoop loop) {
+    this.loop = loop;
+  }
+
+  <T> T call(Supplier<CompletableFuture<T>> work) throws IOException {
+    return await(start(work));
+  }
+
+  <T> CompletableFuture<T> start(Supplier<CompletableFuture<T>> work) {
+    var result = new CompletableFuture<T>();
+    unfinished.add(result);
+    var _ = result.whenComplete((_, _) -> unfinished.remove(result));
+    var why = ended;
+    if (why == null) {
+      loop.execute(() -> loop.when(work.get(), result::complete, result::completeExceptionally));
+    } else {
+      result.completeExceptionally(why);
+    }
+    return result;
+  }
+
+  /// Fails all calls, now and later: the loop runs no more.
+  void end(String reason) {
+    var why = new ClusterException(Code.UNREACHABLE, reason);
+    ended = why;
+    unfinished.forEach(result -> result.completeExceptionally(why));
+  }
+
+  static <T> T await(CompletableFuture<T> result) throws IOException {
+    try {
+      return result.get();
+    } catch (ExecutionException e) {
+      throw ClusterException.of(e);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while waiting for the cluster");
+    }
+  }
+}

@@ -1,0 +1,48 @@
+package io.lumeo.cluster.files;
+
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.Segment;
+import io.lumeo.cluster.protocol.Span;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
+
+/// The bytes of a span that one checksum covers, and so the least that is read.
+///
+/// @param position of its first byte in the file
+/// @param offset of its first byte in the segment
+record Chunk(long position, Segment segment, int offset, int lengthBytes, int checksum) {
+  /// Those of all spans of a page, in their order.
+  static List<Chunk> of(FileRequest.Located page, Geometry geometry) {
+    var chunks = new ArrayList<Chunk>();
+    long position = page.position();
+    for (var span : page.spans()) {
+      chunks.addAll(of(page, span, position, geometry));
+      position += span.lengthBytes();
+    }
+    return chunks;
+  }
+
+  static List<Chunk> of(FileRequest.Located page, Span span, long position, Geometry geometry) {
+    var segment =
+        page.segments().stream().filter(it -> it.id() == span.segment()).findAny().orElseThrow();
+    int chunkBytes = Span.chunkBytes(geometry);
+    var chunks = new ArrayList<Chunk>();
+    for (int checksum : span.checksums()) {
+      int skipped = chunks.size() * chunkBytes;
+      int length = Math.min(chunkBytes, span.lengthBytes() - skipped);
+      chunks.add(new Chunk(position + skipped, segment, span.offset() + skipped, length, checksum));
+    }
+    return chunks;
+  }
+
+  /// The position after its last byte.
+  long end() {
+    return position + lengthBytes;
+  }
+
+  boolean matches(MemorySegment bytes) {
+    return bytes.byteSize() == lengthBytes && Checksums.ofChunk(bytes) == checksum;
+  }
+}

@@ -1,0 +1,402 @@
+package io.lumeo.cluster.files;
+
+import io.lumeo.cluster.gateway.Gateway;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.SerialLoop;
+import io.lumeo.cluster.network.TlsNetwork;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FilePage;
+import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.FileTotals;
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.FolderRule;
+import io.lumeo.cluster.protocol.Precondition;
+import io.lumeo.cluster.protocol.Span;
+import io.lumeo.cluster.protocol.Upload;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+/// The [FileStore] of a real cluster: a [FileClient] for threads that wait. An upload holds up to
+/// 24 MiB of memory, a download 12.
+public final class ClusterFiles implements FileStore, Closeable {
+  private static final System.Logger LOG = System.getLogger(ClusterFiles.class.getName());
+
+  /// How long tidying up may hold up a caller. What is left undone, the masters do later.
+  private static final Duration TIDYING = Duration.ofSeconds(5);
+
+  private final FileClient client;
+  private final Calls calls;
+  private final Runnable atClose;
+
+  /// On the loop of a gateway that runs. Closing this leaves the loop alone.
+  public ClusterFiles(FileClient client) {
+    this(client, () -> {});
+  }
+
+  private ClusterFiles(FileClient client, Runnable atClose) {
+    this.client = client;
+    this.calls = new Calls(client.loop());
+    this.atClose = atClose;
+  }
+
+  /// With a gateway of its own that does not listen, for commands and tests.
+  ///
+  /// @param admin whose credentials and masters are used; it stays the caller's
+  public static ClusterFiles open(AdminClient admin) throws IOException {
+    var status = admin.call(new AdminRequest.Status(false));
+    var node = "admin-" + UUID.randomUUID().toString().substring(0, 8);
+    var settings =
+        new Gateway.Settings(
+            node, "", "", "", admin.masters(), status.geometry(), status.timings());
+    var bug = new CompletableFuture<Throwable>();
+    var loop = new SerialLoop("files", bug::complete);
+    var network = new TlsNetwork(loop, admin.credentials());
+    var gateway = new Gateway(loop, network, settings);
+    gateway.start();
+    var files =
+        new ClusterFiles(
+            new FileClient(loop, network, gateway, settings),
+            () -> {
+              loop.close();
+              network.close();
+            });
+    var _ =
+        bug.thenAccept(
+            thrown -> {
+              LOG.log(System.Logger.Level.ERROR, "the client of the files has failed", thrown);
+              files.calls.end("the client of the files has failed: " + thrown);
+            });
+    return files;
+  }
+
+  // Files
+
+  @Override
+  public FileVersion put(
+      String path,
+      InputStream body,
+      long expectedBytes,
+      Map<String, String> metadata,
+      Precondition precondition)
+      throws IOException {
+    var sorted = new TreeMap<>(metadata);
+    var stored =
+        store(path, body, expectedBytes, it -> new FileChange.Put(path, it, sorted, precondition));
+    return made(stored.changed(), path, stored.sizeBytes(), stored.etag(), sorted);
+  }
+
+  @Override
+  public Optional<FileVersion> head(String path) throws IOException {
+    return Optional.ofNullable(ask(new FileRequest.Head(path)).version());
+  }
+
+  @Override
+  public Optional<FileVersion> version(long id) throws IOException {
+    return Optional.ofNullable(ask(new FileRequest.GetVersion(id)).version());
+  }
+
+  @Override
+  public InputStream read(FileVersion file, long offset, long lengthBytes) throws IOException {
+    if (offset < 0 || lengthBytes < 0 || offset > file.sizeBytes() - lengthBytes) {
+      throw new ClusterException(
+          Code.INVALID,
+          "range %d+%d is outside file %s of %d bytes; ask for a range inside it"
+              .formatted(offset, lengthBytes, file.path(), file.sizeBytes()));
+    }
+    return new Download(calls, reader(file), windowBytes(), offset, lengthBytes);
+  }
+
+  /// Reads every replica of all of a file. Flaws that continue one another are told as one.
+  ///
+  /// @param progress is told how many bytes of the file are done
+  public List<Flaw> verify(FileVersion file, LongConsumer progress) throws IOException {
+    var reader = reader(file);
+    var flaws = new ArrayList<Flaw>();
+    for (long done = 0; done < file.sizeBytes(); ) {
+      long position = done;
+      int length = (int) Math.min(windowBytes(), file.sizeBytes() - done);
+      calls.call(() -> reader.check(position, length)).stream()
+          .sorted(Comparator.comparing(Flaw::position).thenComparing(Flaw::node))
+          .forEach(flaw -> flaw.addTo(flaws));
+      done += length;
+      progress.accept(done);
+    }
+    return flaws;
+  }
+
+  @Override
+  public FilePage list(FileQuery query) throws IOException {
+    return ask(new FileRequest.ListFiles(query));
+  }
+
+  @Override
+  public FileVersion copy(
+      long sourceId, String path, @Nullable Map<String, String> metadata, Precondition precondition)
+      throws IOException {
+    var source = existing(sourceId);
+    var sorted = metadata == null ? null : new TreeMap<>(metadata);
+    return made(
+        change(new FileChange.Copy(sourceId, path, sorted, precondition)),
+        path,
+        source.sizeBytes(),
+        source.etag(),
+        sorted == null ? source.metadata() : sorted);
+  }
+
+  @Override
+  public Optional<FileVersion> delete(String path, Precondition precondition) throws IOException {
+    return Optional.ofNullable(change(new FileChange.Delete(path, precondition)).version());
+  }
+
+  @Override
+  public void purge(long id) throws IOException {
+    change(new FileChange.Purge(id));
+  }
+
+  @Override
+  public FileVersion restore(String path) throws IOException {
+    var changed = change(new FileChange.Restore(path));
+    var version = changed.version();
+    return version == null ? existing(changed.id()) : version;
+  }
+
+  // Uploads in parts
+
+  @Override
+  public Upload beginUpload(String path, Map<String, String> metadata) throws IOException {
+    var sorted = new TreeMap<>(metadata);
+    var changed = change(new FileChange.BeginUpload(path, sorted));
+    return new Upload(changed.id(), path, changed.at(), sorted);
+  }
+
+  @Override
+  public Upload.Part putPart(long upload, int number, InputStream body) throws IOException {
+    var path = existingUpload(upload).path();
+    var stored =
+        store(path, body, Long.MAX_VALUE, it -> new FileChange.PutPart(upload, number, it));
+    var changed = stored.changed();
+    return new Upload.Part(number, changed.id(), stored.sizeBytes(), stored.etag(), changed.at());
+  }
+
+  @Override
+  public Optional<Upload> upload(long id) throws IOException {
+    return Optional.ofNullable(ask(new FileRequest.GetUpload(id, Upload.MAX_PARTS)).upload());
+  }
+
+  @Override
+  public List<Upload.Part> parts(long upload) throws IOException {
+    var parts = new ArrayList<Upload.Part>();
+    while (true) {
+      var page =
+          ask(new FileRequest.GetUpload(upload, parts.isEmpty() ? 0 : parts.getLast().number()));
+      if (page.upload() == null) {
+        throw Upload.notFound(upload);
+      }
+      if (!parts.addAll(page.parts())) {
+        return parts;
+      }
+    }
+  }
+
+  @Override
+  public List<Upload> uploads(String prefix, String afterPath, long afterId, int limit)
+      throws IOException {
+    return ask(new FileRequest.ListUploads(prefix, afterPath, afterId, limit)).uploads();
+  }
+
+  @Override
+  public FileVersion completeUpload(long upload, List<Upload.Part> parts, Precondition precondition)
+      throws IOException {
+    var begun = existingUpload(upload);
+    var etag = Etags.ofParts(parts);
+    var complete =
+        new FileChange.CompleteUpload(
+            upload,
+            parts.stream().map(Upload.Part::number).toList(),
+            parts.stream().mapToLong(Upload.Part::id).sum(),
+            etag,
+            precondition);
+    long sizeBytes = parts.stream().mapToLong(Upload.Part::sizeBytes).sum();
+    return made(change(complete), begun.path(), sizeBytes, etag, begun.metadata());
+  }
+
+  @Override
+  public void abortUpload(long upload) throws IOException {
+    change(new FileChange.AbortUpload(upload, false));
+  }
+
+  // Rules and properties
+
+  @Override
+  public List<FolderRule> rules() throws IOException {
+    return ask(new FileRequest.ListRules()).rules();
+  }
+
+  @Override
+  public void setRule(FolderRule rule) throws IOException {
+    change(new FileChange.SetRule(rule));
+  }
+
+  @Override
+  public void removeRule(String prefix) throws IOException {
+    change(new FileChange.RemoveRule(prefix));
+  }
+
+  @Override
+  public Optional<String> property(String key) throws IOException {
+    return Optional.ofNullable(ask(new FileRequest.ListProperties(key, key, 1)).values().get(key));
+  }
+
+  @Override
+  public SortedMap<String, String> properties(String prefix) throws IOException {
+    var values = new TreeMap<String, String>();
+    for (var from = prefix; from != null; ) {
+      var page = ask(new FileRequest.ListProperties(prefix, from, Integer.MAX_VALUE));
+      values.putAll(page.values());
+      from = page.next();
+    }
+    return values;
+  }
+
+  @Override
+  public void setProperty(String key, @Nullable String expected, @Nullable String value)
+      throws IOException {
+    change(new FileChange.SetProperty(key, expected, value));
+  }
+
+  // Space
+
+  public FileTotals totals() throws IOException {
+    return ask(new FileRequest.GetTotals());
+  }
+
+  /// Collects garbage now, and compacts the segments that no gateway is compacting.
+  ///
+  /// @param progress is told how many segments are compacted
+  public FileTotals collect(LongConsumer progress) throws IOException {
+    calls.call(client::release);
+    ask(new FileRequest.Collect());
+    for (long done = 1; calls.call(client::compactOne); done++) {
+      progress.accept(done);
+    }
+    return ask(new FileRequest.Collect());
+  }
+
+  /// Gives its segments back. Calls that wait fail.
+  @Override
+  public void close() {
+    tidyUp(
+        () -> {
+          client.stop();
+          return client.release();
+        });
+    calls.end("the client of the files was closed");
+    atClose.run();
+  }
+
+  private record Stored(FileRequest.Changed changed, long sizeBytes, String etag) {}
+
+  /// Reads the next span while the last is being written.
+  private Stored store(
+      String path,
+      InputStream body,
+      long expectedBytes,
+      Function<FileChange.Content, FileChange> change)
+      throws IOException {
+    var redundancy = calls.call(() -> client.rule(path)).redundancy();
+    var draft = calls.call(() -> completedFuture(client.draft()));
+    var digest = Etags.digest();
+    int spanBytes = Span.maxBytes(client.geometry());
+    CompletableFuture<?> appended = completedFuture(Done.DONE);
+    long sizeBytes = 0;
+    try {
+      while (true) {
+        var span = body.readNBytes(spanBytes);
+        digest.update(span);
+        sizeBytes += span.length;
+        var bytes = MemorySegment.ofArray(span);
+        var kept = redundancy.of(Math.max(expectedBytes, sizeBytes));
+        var _ = Calls.await(appended);
+        if (span.length < spanBytes) {
+          var etag = Etags.of(digest);
+          return new Stored(
+              calls.call(() -> draft.finish(bytes, kept, etag, change)), sizeBytes, etag);
+        }
+        appended = calls.start(() -> draft.append(bytes, kept));
+      }
+    } catch (IOException | RuntimeException e) {
+      var last = appended.handle((_, _) -> Done.DONE);
+      tidyUp(() -> last.thenComposeAsync(_ -> draft.discard(), client.loop()));
+      throw e;
+    }
+  }
+
+  /// Waits also on a thread that was interrupted, as by Ctrl-C.
+  private void tidyUp(Supplier<CompletableFuture<Done>> work) {
+    calls
+        .start(work)
+        .exceptionally(_ -> Done.DONE)
+        .completeOnTimeout(Done.DONE, TIDYING.toNanos(), TimeUnit.NANOSECONDS)
+        .join();
+  }
+
+  /// A version that was replaced at once is known to the masters no more.
+  private static FileVersion made(
+      FileRequest.Changed changed,
+      String path,
+      long sizeBytes,
+      String etag,
+      SortedMap<String, String> metadata) {
+    return Objects.requireNonNullElse(
+        changed.version(),
+        new FileVersion(changed.id(), path, sizeBytes, changed.at(), etag, metadata, false, false));
+  }
+
+  private FileVersion existing(long id) throws IOException {
+    return version(id).orElseThrow(() -> FileVersion.notFound(id));
+  }
+
+  private Upload existingUpload(long id) throws IOException {
+    return upload(id).orElseThrow(() -> Upload.notFound(id));
+  }
+
+  private FileReader reader(FileVersion file) throws IOException {
+    return calls.call(() -> completedFuture(client.reader(file.id())));
+  }
+
+  private int windowBytes() {
+    return 4 * Span.chunkBytes(client.geometry());
+  }
+
+  private <R extends Record> R ask(FileRequest<R> question) throws IOException {
+    return calls.call(() -> client.ask(question));
+  }
+
+  private FileRequest.Changed change(FileChange change) throws IOException {
+    return calls.call(() -> client.change(change));
+  }
+}

@@ -1,0 +1,113 @@
+package io.lumeo.cluster.files;
+
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.Span;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+
+/// Copies what is still referred to out of sparse segments, so that the masters can delete them. It
+/// is a writer like any other: a span moves in one command, after its copy is flushed.
+final class Compactor {
+  private static final Logger LOG = System.getLogger(Compactor.class.getName());
+
+  private final Surroundings around;
+  private final SegmentReader reader;
+  private final Function<Redundancy, SegmentWriter> writers;
+
+  Compactor(
+      Surroundings around, SegmentReader reader, Function<Redundancy, SegmentWriter> writers) {
+    this.around = around;
+    this.reader = reader;
+    this.writers = writers;
+  }
+
+  /// Compacts one segment, and tells whether there was one.
+  CompletableFuture<Boolean> compactOne() {
+    return around
+        .ask(new FileRequest.TakeSparse())
+        .thenCompose(
+            taken -> {
+              var result = new CompletableFuture<Boolean>();
+              if (taken.segment() == 0) {
+                result.complete(false);
+              } else {
+                compact(taken.segment(), 0, result);
+              }
+              return result;
+            });
+  }
+
+  private void compact(long segment, int fromOffset, CompletableFuture<Boolean> result) {
+    var moved =
+        around.ask(new FileRequest.ListSpans(segment, fromOffset)).thenCompose(this::moveSome);
+    around
+        .loop()
+        .when(
+            moved,
+            next -> {
+              if (next == 0) {
+                result.complete(true);
+              } else {
+                compact(segment, next, result);
+              }
+            },
+            result::completeExceptionally);
+  }
+
+  /// As many at once as one large span has bytes. Gives the offset after them, or 0 for none.
+  private CompletableFuture<Integer> moveSome(FileRequest.Located page) {
+    var moves = new ArrayList<CompletableFuture<Done>>();
+    int bytes = 0;
+    int next = 0;
+    for (var span : page.spans()) {
+      if (bytes >= Span.maxBytes(around.geometry())) {
+        break;
+      }
+      bytes += span.lengthBytes();
+      next = span.offset() + span.lengthBytes();
+      moves.add(move(page, span));
+    }
+    int after = next;
+    return Surroundings.all(moves).thenApply(_ -> after);
+  }
+
+  private CompletableFuture<Done> move(FileRequest.Located page, Span span) {
+    var copy = MemorySegment.ofArray(new byte[span.lengthBytes()]);
+    var chunks = Chunk.of(page, span, 0, around.geometry());
+    var reads =
+        chunks.stream()
+            .map(chunk -> reader.read(chunk).thenApply(copy.asSlice(chunk.position())::copyFrom))
+            .toList();
+    var writer = writers.apply(chunks.getFirst().segment().redundancy());
+    var moved =
+        Surroundings.all(reads)
+            .thenCompose(
+                _ ->
+                    writer.store(
+                        copy,
+                        span.checksums(),
+                        to -> new FileChange.MoveSpan(span.segment(), span.offset(), to)));
+    return Surroundings.recover(moved.thenApply(_ -> Done.DONE), why -> skip(span, why));
+  }
+
+  /// A span that has been deleted needs no copy, and a damaged one must not hold up the others.
+  private static CompletableFuture<Done> skip(Span span, ClusterException failure) {
+    if (failure.code() == Code.DAMAGED) {
+      LOG.log(Level.WARNING, () -> "segment " + span.segment() + " stays: " + failure.getMessage());
+    } else if (failure.code() != Code.NOT_FOUND) {
+      return failedFuture(failure);
+    }
+    return completedFuture(Done.DONE);
+  }
+}

@@ -1,0 +1,87 @@
+package io.lumeo.cluster.files;
+
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.Span;
+import java.lang.foreign.MemorySegment;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+/// The bytes of a file or part that is being uploaded. Nobody sees them until [#finish]; if their
+/// writer dies first, the masters drop them.
+///
+/// One call at a time, on the loop of its [FileClient]. Bytes are on the heap, at most
+/// [Span#maxBytes] a call, and must never change.
+public final class Draft {
+  private final Surroundings around;
+  private final Function<Redundancy, SegmentWriter> writers;
+  private final long id;
+  private int spans;
+  private boolean begun;
+  private boolean ended;
+
+  Draft(Surroundings around, Function<Redundancy, SegmentWriter> writers) {
+    this.around = around;
+    this.writers = writers;
+    this.id = around.uniqueNumber();
+  }
+
+  /// Adds bytes, at least one. After a failure the draft must be discarded.
+  public CompletableFuture<FileRequest.Changed> append(MemorySegment bytes, Redundancy redundancy) {
+    if (!begun) {
+      begun = true;
+      keep();
+    }
+    int index = spans++;
+    return store(bytes, redundancy, written -> new FileChange.Append(id, index, written));
+  }
+
+  /// Adds the last bytes, if there are any, and makes the change that gives all of them a name.
+  /// After a failure the draft must be discarded.
+  public CompletableFuture<FileRequest.Changed> finish(
+      MemorySegment bytes,
+      Redundancy redundancy,
+      String etag,
+      Function<FileChange.Content, FileChange> change) {
+    var changed =
+        bytes.byteSize() == 0
+            ? around.change(change.apply(new FileChange.Content(id, spans, null, etag)))
+            : store(
+                bytes,
+                redundancy,
+                written -> change.apply(new FileChange.Content(id, spans, written, etag)));
+    return Surroundings.andFinally(changed, () -> ended = true);
+  }
+
+  /// May be called while another call is under way. If it fails, or is overtaken, the masters drop
+  /// the draft a minute later.
+  public CompletableFuture<Done> discard() {
+    ended = true;
+    return begun
+        ? around.change(new FileChange.Discard(id)).thenApply(_ -> Done.DONE)
+        : completedFuture(Done.DONE);
+  }
+
+  private CompletableFuture<FileRequest.Changed> store(
+      MemorySegment bytes, Redundancy redundancy, Function<FileChange.Written, FileChange> change) {
+    return writers.apply(redundancy).store(bytes, Checksums.of(bytes, around.geometry()), change);
+  }
+
+  /// One that is lost does no harm: many follow before the masters give up.
+  private void keep() {
+    around
+        .loop()
+        .schedule(
+            around.timings().lease(),
+            () -> {
+              if (!ended) {
+                around.background(around.ask(new FileRequest.KeepDrafts(List.of(id))));
+                keep();
+              }
+            });
+  }
+}

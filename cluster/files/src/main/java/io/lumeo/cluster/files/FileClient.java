@@ -1,0 +1,142 @@
+package io.lumeo.cluster.files;
+
+import io.lumeo.cluster.gateway.Gateway;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.FolderRule;
+import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.Network;
+import io.lumeo.cluster.protocol.Redundancy;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+
+/// Reads and writes the files of a cluster on an event loop; [ClusterFiles] is the blocking form.
+/// Results fail with a [ClusterException].
+///
+/// For use on the loop.
+public final class FileClient {
+  private static final Logger LOG = System.getLogger(FileClient.class.getName());
+
+  private final Surroundings around;
+  private final Gateway gateway;
+  private final SegmentReader reader;
+  private final Compactor compactor;
+  private final Map<Redundancy, SegmentWriter> writers = new LinkedHashMap<>();
+  private @Nullable CompletableFuture<FileRequest.Rules> rules;
+  private long rulesNanos;
+  private boolean stopped;
+
+  /// Creates one, on any thread.
+  ///
+  /// @param gateway on the same loop, with these settings, and of no other `FileClient`
+  public FileClient(EventLoop loop, Network network, Gateway gateway, Gateway.Settings settings) {
+    this.gateway = gateway;
+    around =
+        new Surroundings(
+            loop,
+            network,
+            gateway.masters(),
+            settings.host(),
+            settings.geometry(),
+            settings.timings());
+    reader = new SegmentReader(around);
+    compactor = new Compactor(around, reader, this::writer);
+  }
+
+  public <R extends Record> CompletableFuture<R> ask(FileRequest<R> question) {
+    return around.ask(question);
+  }
+
+  /// After `UNREACHABLE` or `NOT_LEADER` it may or may not have been made.
+  public CompletableFuture<FileRequest.Changed> change(FileChange change) {
+    var changed = around.change(change);
+    return change instanceof FileChange.SetRule || change instanceof FileChange.RemoveRule
+        ? Surroundings.andFinally(changed, () -> rules = null)
+        : changed;
+  }
+
+  /// The rule for a path, as it was at most two heartbeats ago.
+  public CompletableFuture<FolderRule> rule(String path) {
+    long now = around.loop().nanos();
+    if (rules == null
+        || rules.isCompletedExceptionally()
+        || now - rulesNanos > 2 * around.timings().heartbeat().toNanos()) {
+      rules = around.ask(new FileRequest.ListRules());
+      rulesNanos = now;
+    }
+    return rules.thenApply(
+        all ->
+            all.rules().reversed().stream()
+                .filter(rule -> path.startsWith(rule.prefix()))
+                .findFirst()
+                .orElseThrow());
+  }
+
+  public Draft draft() {
+    return new Draft(around, this::writer);
+  }
+
+  public FileReader reader(long version) {
+    return new FileReader(around, reader, version);
+  }
+
+  /// Compacts one sparse segment, and tells whether there was one.
+  public CompletableFuture<Boolean> compactOne() {
+    return compactor.compactOne();
+  }
+
+  /// Compacts whatever becomes sparse, until [#stop].
+  public void compactForever() {
+    around.loop().schedule(around.timings().scan(), this::compactNext);
+  }
+
+  /// Gives back the segments that it writes, once their spans are committed. It takes others when
+  /// it needs them.
+  public CompletableFuture<Done> release() {
+    return Surroundings.all(writers.values().stream().map(SegmentWriter::release).toList());
+  }
+
+  public void stop() {
+    stopped = true;
+  }
+
+  EventLoop loop() {
+    return around.loop();
+  }
+
+  Geometry geometry() {
+    return around.geometry();
+  }
+
+  private void compactNext() {
+    if (stopped) {
+      return;
+    }
+    around
+        .loop()
+        .when(
+            compactOne(),
+            found -> {
+              if (found) {
+                compactNext();
+              } else {
+                compactForever();
+              }
+            },
+            failure -> {
+              LOG.log(Level.DEBUG, "compaction is to be tried again", failure);
+              compactForever();
+            });
+  }
+
+  private SegmentWriter writer(Redundancy redundancy) {
+    return writers.computeIfAbsent(redundancy, _ -> new SegmentWriter(around, gateway, redundancy));
+  }
+}

@@ -1,0 +1,134 @@
+package io.lumeo.cluster.files;
+
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Replica;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+/// Reads committed bytes of segments from the datanodes, without a lease.
+///
+/// They were flushed on every replica of the generation that the masters named, and never change. A
+/// datanode refuses if its replica is older or incomplete, and the uploader's checksum has the last
+/// word.
+final class SegmentReader {
+  private final Surroundings around;
+
+  /// When each datanode last gave no answer. It is asked last for a while.
+  private final Map<String, Long> silentNanos = new HashMap<>();
+
+  SegmentReader(Surroundings around) {
+    this.around = around;
+  }
+
+  /// The proved bytes, from the first replica that has them. Fails with `DAMAGED` if every replica
+  /// has wrong ones, and otherwise with `FAILED`; then the segment may have moved.
+  CompletableFuture<MemorySegment> read(Chunk chunk) {
+    return read(chunk, inOrder(chunk), new ArrayList<>());
+  }
+
+  /// Reads every replica.
+  CompletableFuture<List<Flaw>> check(Chunk chunk) {
+    var flaws = new ArrayList<Flaw>();
+    var replicas = chunk.segment().slot().current();
+    int wanted = chunk.segment().redundancy().replicas();
+    if (replicas.size() < wanted) {
+      flaws.add(flaw(chunk, "", false, "only %d of %d replicas".formatted(replicas.size(), wanted)));
+    }
+    var reads = new ArrayList<CompletableFuture<Boolean>>();
+    for (var replica : replicas) {
+      reads.add(
+          Surroundings.recover(
+              read(chunk, replica).thenApply(_ -> false),
+              failure -> completedFuture(flaws.add(flaw(chunk, replica, failure)))));
+    }
+    return Surroundings.all(reads).thenApply(_ -> flaws);
+  }
+
+  private CompletableFuture<MemorySegment> read(Chunk chunk, List<Replica> rest, List<Flaw> flaws) {
+    if (rest.isEmpty()) {
+      return failedFuture(unreadable(chunk, flaws));
+    }
+    return Surroundings.recover(
+        read(chunk, rest.getFirst()),
+        failure -> {
+          flaws.add(flaw(chunk, rest.getFirst(), failure));
+          return read(chunk, rest.subList(1, rest.size()), flaws);
+        });
+  }
+
+  private CompletableFuture<MemorySegment> read(Chunk chunk, Replica replica) {
+    var slot = chunk.segment().slot();
+    var request =
+        new DatanodeRequest.Read(
+            slot.pid(),
+            slot.generation(),
+            DatanodeRequest.CLOSED,
+            chunk.offset(),
+            chunk.lengthBytes());
+    var patience = around.timings().replica().multipliedBy(replica.down() ? 1 : 3);
+    return Surroundings.recover(
+            around.network().call(replica.address(), request, patience),
+            failure -> {
+              if (failure.code() == Code.UNREACHABLE) {
+                silentNanos.put(replica.node(), around.loop().nanos());
+              }
+              return failedFuture(failure);
+            })
+        .thenCompose(
+            data ->
+                chunk.matches(data.bytes())
+                    ? completedFuture(data.bytes())
+                    : ClusterException.failure(Code.DAMAGED, "not the bytes that were uploaded"));
+  }
+
+  /// Those that answer first, then those on this machine; the rest share the load by extent.
+  private List<Replica> inOrder(Chunk chunk) {
+    long now = around.loop().nanos();
+    silentNanos.values().removeIf(since -> now - since > 2 * around.timings().down().toNanos());
+    var replicas = new ArrayList<>(chunk.segment().slot().current());
+    Collections.rotate(replicas, (int) chunk.segment().slot().pid());
+    replicas.sort(
+        Comparator.comparing(Replica::down)
+            .thenComparing(replica -> silentNanos.containsKey(replica.node()))
+            .thenComparing(replica -> !replica.host().equals(around.host())));
+    return replicas;
+  }
+
+  private static ClusterException unreadable(Chunk chunk, List<Flaw> flaws) {
+    boolean damaged = !flaws.isEmpty() && flaws.stream().allMatch(Flaw::damaged);
+    return new ClusterException(
+        damaged ? Code.DAMAGED : Code.FAILED,
+        "no replica of segment %d gives the bytes from %d on (%s); %s"
+            .formatted(
+                chunk.segment().id(),
+                chunk.position(),
+                flaws.stream()
+                    .map(flaw -> flaw.node() + ": " + flaw.problem())
+                    .collect(Collectors.joining("; ")),
+                damaged ? "upload the file again" : "start one of these datanodes"));
+  }
+
+  private static Flaw flaw(Chunk chunk, Replica replica, ClusterException failure) {
+    return flaw(
+        chunk,
+        replica.node(),
+        failure.code() == Code.DAMAGED,
+        failure.code() == Code.UNREACHABLE ? "no answer" : String.valueOf(failure.getMessage()));
+  }
+
+  private static Flaw flaw(Chunk chunk, String node, boolean damaged, String problem) {
+    return new Flaw(
+        chunk.position(), chunk.lengthBytes(), chunk.segment().id(), node, damaged, problem);
+  }
+}

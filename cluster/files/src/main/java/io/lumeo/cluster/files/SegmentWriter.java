@@ -1,0 +1,249 @@
+package io.lumeo.cluster.files;
+
+import io.lumeo.cluster.gateway.AttachedVolume;
+import io.lumeo.cluster.gateway.Gateway;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.Redundancy;
+import io.lumeo.cluster.protocol.Segment;
+import io.lumeo.cluster.protocol.Span;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+/// Appends spans to segments of one [Redundancy], for any number of uploads at once. It keeps one
+/// segment attached, takes the next when that is full or fails, and gives it back when idle.
+final class SegmentWriter {
+  /// How many segments a span is tried in.
+  private static final int ATTEMPTS = 4;
+
+  /// A segment whose volume is attached.
+  private static final class Held {
+    final long id;
+    final AttachedVolume volume;
+    long endBytes;
+
+    /// Spans that are not committed yet. The lease is kept for them: it keeps the segment unsealed.
+    int pending;
+
+    boolean retired;
+
+    /// Whether a span has been stored since the last look.
+    boolean used;
+
+    Held(long id, AttachedVolume volume, long endBytes) {
+      this.id = id;
+      this.volume = volume;
+      this.endBytes = endBytes;
+    }
+  }
+
+  private final Surroundings around;
+  private final Gateway gateway;
+  private final Redundancy redundancy;
+
+  /// Until they are detached. A second attachment would share the epoch of the first, and so could
+  /// write over spans that may yet be committed.
+  private final Map<Long, CompletableFuture<Done>> attached = new TreeMap<>();
+
+  private @Nullable Held current;
+  private CompletableFuture<Done> taking = completedFuture(Done.DONE);
+  private long failedSegment;
+
+  SegmentWriter(Surroundings around, Gateway gateway, Redundancy redundancy) {
+    this.around = around;
+    this.gateway = gateway;
+    this.redundancy = redundancy;
+  }
+
+  /// Writes and flushes a span, and then makes the change that refers to it.
+  ///
+  /// @param bytes on the heap, at most [Span#maxBytes]; they must never change
+  CompletableFuture<FileRequest.Changed> store(
+      MemorySegment bytes,
+      List<Integer> checksums,
+      Function<FileChange.Written, FileChange> change) {
+    return new Storing(bytes, checksums, change).begin();
+  }
+
+  /// Gives its segment back, for another writer to go on with.
+  CompletableFuture<Done> release() {
+    if (current != null) {
+      retire(current);
+    }
+    return Surroundings.all(List.copyOf(attached.values()));
+  }
+
+  /// One span on its way.
+  private final class Storing {
+    private final MemorySegment bytes;
+    private final List<Integer> checksums;
+    private final Function<FileChange.Written, FileChange> change;
+    private int failures;
+
+    Storing(
+        MemorySegment bytes,
+        List<Integer> checksums,
+        Function<FileChange.Written, FileChange> change) {
+      this.bytes = bytes;
+      this.checksums = checksums;
+      this.change = change;
+    }
+
+    CompletableFuture<FileRequest.Changed> begin() {
+      var held = current;
+      if (held == null) {
+        if (taking.isDone()) {
+          taking = take();
+        }
+        return taking
+            .handle((_, thrown) -> thrown == null ? begin() : again(ClusterException.of(thrown)))
+            .thenCompose(Function.identity());
+      }
+      int offset = offsetIn(held);
+      if (offset + bytes.byteSize() > around.geometry().extentBytes()) {
+        retire(held);
+        return begin();
+      }
+      held.endBytes = offset + bytes.byteSize();
+      held.pending++;
+      return Surroundings.andFinally(
+              write(held, offset)
+                  .handle(
+                      (_, thrown) ->
+                          thrown == null
+                              ? commit(held, offset)
+                              : elsewhere(held, ClusterException.of(thrown)))
+                  .thenCompose(Function.identity()),
+              () -> finished(held));
+    }
+
+    /// The spans of large files begin at a block, so that datanodes write whole ones.
+    private int offsetIn(Held held) {
+      long unit =
+          bytes.byteSize() == Span.maxBytes(around.geometry()) ? around.geometry().blockBytes() : 1;
+      return Math.toIntExact(Math.ceilDiv(held.endBytes, unit) * unit);
+    }
+
+    private CompletableFuture<Done> write(Held held, int offset) {
+      boolean small = checksums.size() == 1;
+      var written = held.volume.write(offset, bytes, small);
+      return around.within(
+          around.timings().lease().multipliedBy(20),
+          "the datanodes do not take the bytes; lumeo cluster status tells why",
+          small ? written : written.thenCompose(_ -> held.volume.flush()));
+    }
+
+    private CompletableFuture<FileRequest.Changed> commit(Held held, int offset) {
+      var span = new Span(held.id, offset, (int) bytes.byteSize(), checksums);
+      var written = new FileChange.Written(span, held.volume.lease().epoch());
+      return Surroundings.recover(
+          around.change(change.apply(written)),
+          failure ->
+              failure.code() == Code.LEASE_LOST ? elsewhere(held, failure) : failedFuture(failure));
+    }
+
+    private CompletableFuture<FileRequest.Changed> elsewhere(Held held, ClusterException failure) {
+      failedSegment = held.id;
+      retire(held);
+      return again(failure);
+    }
+
+    /// Masters that do not answer have been waited for already.
+    private CompletableFuture<FileRequest.Changed> again(ClusterException failure) {
+      failures += failure.code() == Code.UNREACHABLE || failure.code() == Code.NOT_LEADER ? 2 : 1;
+      if (failures < ATTEMPTS) {
+        return begin();
+      }
+      // To a caller NOT_FOUND would mean the file or the upload, and STALE its precondition.
+      return ClusterException.failure(
+          failure.code() == Code.NO_SPACE ? Code.NO_SPACE : Code.FAILED,
+          "the bytes of a file cannot be written: " + failure.getMessage());
+    }
+  }
+
+  private CompletableFuture<Done> take() {
+    var avoid = new ArrayList<>(attached.keySet());
+    avoid.add(failedSegment);
+    return around
+        .ask(new FileRequest.TakeSegment(redundancy, avoid))
+        .thenCompose(
+            taken ->
+                gateway
+                    .attachAsync(Segment.volume(taken.segment()))
+                    .thenCompose(volume -> hold(taken.segment(), volume)));
+  }
+
+  /// The end is asked for under the lease: no earlier writer can move it any more.
+  private CompletableFuture<Done> hold(long id, AttachedVolume volume) {
+    attached.put(id, new CompletableFuture<>());
+    var asked =
+        volume.isReadOnly()
+            ? ClusterException.<Segment>failure(Code.LEASE_LOST, "segment " + id + " is sealed")
+            : around.ask(new FileRequest.BeginAppending(id));
+    return Surroundings.recover(
+        asked.thenApply(
+            segment -> {
+              current = new Held(id, volume, segment.endBytes());
+              retireWhenIdle(current);
+              return Done.DONE;
+            }),
+        failure -> {
+          detach(id, volume);
+          return failedFuture(failure);
+        });
+  }
+
+  private void retireWhenIdle(Held held) {
+    held.used = false;
+    around
+        .loop()
+        .schedule(
+            around.timings().scan(),
+            () -> {
+              if (held.pending == 0 && !held.used) {
+                retire(held);
+              } else if (!held.retired) {
+                retireWhenIdle(held);
+              }
+            });
+  }
+
+  private void retire(Held held) {
+    if (!held.retired) {
+      held.retired = true;
+      current = null;
+      detachIfDone(held);
+    }
+  }
+
+  private void finished(Held held) {
+    held.pending--;
+    held.used = true;
+    detachIfDone(held);
+  }
+
+  private void detachIfDone(Held held) {
+    if (held.retired && held.pending == 0) {
+      detach(held.id, held.volume);
+    }
+  }
+
+  /// If it fails the lease has ended, which is all that was wanted.
+  private void detach(long id, AttachedVolume volume) {
+    around.background(
+        Surroundings.andFinally(
+            volume.detach(), () -> requireNonNull(attached.remove(id)).complete(Done.DONE)));
+  }
+}

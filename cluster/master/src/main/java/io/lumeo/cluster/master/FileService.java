@@ -1,0 +1,96 @@
+package io.lumeo.cluster.master;
+
+import io.lumeo.cluster.metadata.Command;
+import io.lumeo.cluster.metadata.FileState;
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.Segment;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+/// Answers the requests about files. Questions are answered from the state once it is known to be
+/// the newest.
+final class FileService {
+  private interface Question<R> {
+    R answer(FileState files) throws ClusterException;
+  }
+
+  private final Term term;
+  private final SegmentOffers offers;
+  private final FileCollector collector;
+
+  FileService(Term term) {
+    this.term = term;
+    offers = new SegmentOffers(term);
+    collector = new FileCollector(term, offers);
+    if (!term.state().files().isEmpty()) {
+      collector.start();
+    }
+  }
+
+  CompletableFuture<? extends Record> handle(FileRequest<?> request) {
+    collector.start();
+    return switch (request) {
+      case FileRequest.Change(var id, var change) -> change(id, change);
+      case FileRequest.Head(var path) -> read(files -> found(files.head(path)));
+      case FileRequest.GetVersion(var id) -> read(files -> found(files.version(id)));
+      case FileRequest.ListFiles(var query) -> read(files -> files.list(query));
+      case FileRequest.Locate(var id, var position) -> read(files -> files.locate(id, position));
+      case FileRequest.GetUpload(var id, var after) -> read(files -> files.parts(id, after));
+      case FileRequest.ListUploads page ->
+          read(files -> new FileRequest.Uploads(files.uploads(page)));
+      case FileRequest.ListRules _ -> read(files -> new FileRequest.Rules(files.rules()));
+      case FileRequest.ListProperties page -> read(files -> files.properties(page));
+      case FileRequest.GetTotals _ -> read(FileState::totals);
+      case FileRequest.TakeSegment take -> offers.toWrite(take).thenApply(FileRequest.Taken::new);
+      case FileRequest.BeginAppending(var id) -> read(files -> beginAppending(files, id));
+      case FileRequest.KeepDrafts(var drafts) -> collector.keep(drafts);
+      case FileRequest.Collect _ -> collector.now().thenCompose(_ -> read(FileState::totals));
+      case FileRequest.TakeSparse _ -> completedFuture(new FileRequest.Taken(offers.toCompact()));
+      case FileRequest.ListSpans(var id, var from) -> {
+        offers.stillCompacted(id);
+        yield read(files -> files.spans(id, from));
+      }
+    };
+  }
+
+  private CompletableFuture<FileRequest.Changed> change(long id, FileChange change) {
+    var at = term.loop().now();
+    return term.propose(new Command.ChangeFiles(id, change, at))
+        .thenApply(
+            applied -> {
+              long made = applied.pids().getFirst();
+              return new FileRequest.Changed(
+                  made, at, term.state().files().version(made).orElse(null));
+            });
+  }
+
+  private Segment beginAppending(FileState files, long id) throws ClusterException {
+    offers.taken(id);
+    return files
+        .segment(id)
+        .orElseThrow(
+            () -> new ClusterException(Code.LEASE_LOST, "segment " + id + " has been deleted"));
+  }
+
+  private static FileRequest.Found found(Optional<FileVersion> version) {
+    return new FileRequest.Found(version.orElse(null));
+  }
+
+  private <R> CompletableFuture<R> read(Question<R> question) {
+    return term.confirm()
+        .thenCompose(
+            _ -> {
+              try {
+                return completedFuture(question.answer(term.state().files()));
+              } catch (ClusterException refusal) {
+                return failedFuture(refusal);
+              }
+            });
+  }
+}

@@ -1,0 +1,134 @@
+package io.lumeo.cluster.metadata;
+
+import io.lumeo.cluster.protocol.FilePage;
+import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.cluster.protocol.FileVersion;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Answers one [FileQuery]. A folder costs one step, however much is in it.
+final class FileListing {
+  /// Paths that show nothing are passed over only so long: a page may be empty and not the last.
+  private static final int MAX_STEPS = 20_000;
+
+  /// Keeps a page of files with much metadata within a message.
+  private static final int MAX_PAGE_BYTES = 1 << 20;
+
+  private final FileTables tables;
+  private final FileQuery query;
+  private final int limit;
+  private final List<FileVersion> files = new ArrayList<>();
+  private final List<String> folders = new ArrayList<>();
+  private String after;
+  private long afterVersion;
+  private long pageBytes;
+
+  FileListing(FileTables tables, FileQuery query) {
+    this.tables = tables;
+    this.query = query;
+    this.limit = Math.clamp(query.limit(), 0, FileQuery.MAX_LIMIT);
+    this.after = query.after();
+    this.afterVersion = query.afterVersion();
+  }
+
+  FilePage page() {
+    var path = first();
+    for (int steps = 0; path != null && path.startsWith(query.prefix()); steps++) {
+      var folder = folderOf(path);
+      var rows = rowsOf(path);
+      if (rows.isEmpty()) {
+        if (steps >= MAX_STEPS && !path.equals(folder)) {
+          after = path;
+          afterVersion = 0;
+          return unfinished();
+        }
+        path = next(path, false);
+      } else if (folder != null) {
+        if (isFull()) {
+          return unfinished();
+        }
+        folders.add(folder);
+        passed(folder, 0, folder.length());
+        path = next(FilePaths.beyond(folder), false);
+      } else if (addAll(rows)) {
+        path = next(path, false);
+      } else {
+        return unfinished();
+      }
+    }
+    return new FilePage(files, folders, null);
+  }
+
+  private @Nullable String first() {
+    if (FilePaths.ORDER.compare(after, query.prefix()) < 0) {
+      return next(query.prefix(), true);
+    }
+    return after.startsWith(query.prefix()) && after.equals(folderOf(after))
+        ? next(FilePaths.beyond(after), false)
+        : next(after, afterVersion != 0);
+  }
+
+  private @Nullable String next(String from, boolean inclusive) {
+    var current = inclusive ? tables.current.ceilingKey(from) : tables.current.higherKey(from);
+    if (query.scope() == FileQuery.Scope.CURRENT) {
+      return current;
+    }
+    var old = inclusive ? tables.history.ceilingKey(from) : tables.history.higherKey(from);
+    if (query.scope() == FileQuery.Scope.TRASH || current == null) {
+      return old;
+    }
+    return old != null && FilePaths.ORDER.compare(old, current) < 0 ? old : current;
+  }
+
+  private @Nullable String folderOf(String path) {
+    var delimiter = query.delimiter();
+    int at = delimiter.isEmpty() ? -1 : path.indexOf(delimiter, query.prefix().length());
+    return at < 0 ? null : path.substring(0, at + delimiter.length());
+  }
+
+  /// One more than fit a page.
+  private List<VersionRow> rowsOf(String path) {
+    var current = Stream.ofNullable(tables.current.get(path));
+    var rows =
+        switch (query.scope()) {
+          case CURRENT -> current;
+          case TRASH -> Stream.ofNullable(tables.trashed(path));
+          case VERSIONS ->
+              Stream.concat(
+                  current, tables.history.getOrDefault(path, List.of()).reversed().stream());
+        };
+    long below = path.equals(query.after()) ? query.afterVersion() : Long.MAX_VALUE;
+    return rows.filter(row -> row.id < below).limit(limit + 1L).toList();
+  }
+
+  private boolean addAll(List<VersionRow> rows) {
+    for (var row : rows) {
+      if (isFull()) {
+        return false;
+      }
+      files.add(row.view(row.equals(tables.latest(row.path))));
+      long version = query.scope() == FileQuery.Scope.VERSIONS ? row.id : 0;
+      passed(row.path, version, row.path.length() + row.packed.length);
+    }
+    return true;
+  }
+
+  private void passed(String path, long version, int bytes) {
+    after = path;
+    afterVersion = version;
+    pageBytes += bytes;
+  }
+
+  private boolean isFull() {
+    return files.size() + folders.size() >= limit || pageBytes >= MAX_PAGE_BYTES;
+  }
+
+  private FilePage unfinished() {
+    var next =
+        new FileQuery(
+            query.scope(), query.prefix(), query.delimiter(), after, afterVersion, query.limit());
+    return new FilePage(files, folders, next);
+  }
+}

@@ -1,0 +1,229 @@
+package io.lumeo.cluster.metadata;
+
+import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FilePage;
+import io.lumeo.cluster.protocol.FileQuery;
+import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.FileTotals;
+import io.lumeo.cluster.protocol.FileVersion;
+import io.lumeo.cluster.protocol.FolderRule;
+import io.lumeo.cluster.protocol.Segment;
+import io.lumeo.cluster.protocol.Upload;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import static java.util.Objects.requireNonNull;
+
+/// The questions that [ClusterState] answers about files. For use at once: a later snapshot
+/// replaces what it looks at.
+public final class FileState {
+  private static final int PAGE_SPANS = 128;
+  private static final int PAGE_ROWS = 1000;
+  private static final int PAGE_PROPERTIES = 50;
+
+  /// A segment that may get more spans.
+  ///
+  /// @param busy whether it has a lease, or is being recovered after one
+  /// @param sparse whether it is empty or mostly garbage
+  /// @param writtenAt when it last got a span
+  public record Unsealed(
+      Segment segment, boolean busy, boolean empty, boolean sparse, boolean full, Instant writtenAt) {}
+
+  /// What one [FileChange.Expire] would look at.
+  ///
+  /// @param due whether it would purge anything
+  /// @param last the path after which the next page begins
+  public record Expiry(boolean due, String last) {}
+
+  private final Tables tables;
+  private final FileTables files;
+
+  FileState(Tables tables) {
+    this.tables = tables;
+    this.files = tables.files;
+  }
+
+  // Files
+
+  public Optional<FileVersion> head(String path) {
+    return Optional.ofNullable(files.latest(path)).map(row -> row.view(true));
+  }
+
+  public Optional<FileVersion> version(long id) {
+    return Optional.ofNullable(files.versions.get(id))
+        .map(row -> row.view(row.equals(files.latest(row.path))));
+  }
+
+  public FilePage list(FileQuery query) {
+    return new FileListing(files, query).page();
+  }
+
+  /// Answers a [FileRequest.Locate].
+  ///
+  /// @throws ClusterException `NOT_FOUND`
+  public FileRequest.Located locate(long version, long position) throws ClusterException {
+    var row = files.versions.get(version);
+    if (row == null) {
+      throw FileVersion.notFound(version);
+    }
+    long start = 0;
+    int first = 0;
+    while (first < row.spans.size() && start + row.spans.get(first).lengthBytes <= position) {
+      start += row.spans.get(first++).lengthBytes;
+    }
+    return located(start, row.spans, first);
+  }
+
+  /// How many versions and delete markers there are.
+  public int versionCount() {
+    return files.versions.size();
+  }
+
+  /// Visits all segments.
+  public FileTotals totals() {
+    long liveBytes = 0;
+    long endBytes = 0;
+    for (var segment : files.segments.values()) {
+      liveBytes += segment.liveBytes;
+      endBytes += segment.endBytes;
+    }
+    return new FileTotals(
+        files.current.size(),
+        files.fileBytes,
+        files.versions.size() - files.current.size(),
+        files.uploads.size() + files.drafts.size(),
+        files.segments.size(),
+        liveBytes,
+        endBytes - liveBytes,
+        files.sparse.size(),
+        files.memoryBytes);
+  }
+
+  // Uploads, rules and properties
+
+  public FileRequest.Parts parts(long upload, int afterPart) {
+    var row = files.uploads.get(upload);
+    if (row == null) {
+      return new FileRequest.Parts(null, List.of());
+    }
+    var parts = row.parts.tailMap(afterPart, false).values().stream().limit(PAGE_ROWS);
+    return new FileRequest.Parts(row.upload, parts.map(UploadRow.PartRow::part).toList());
+  }
+
+  public List<Upload> uploads(FileRequest.ListUploads page) {
+    var after =
+        Collections.max(
+            List.of(
+                new UploadRow.Key(page.afterPath(), page.afterId()),
+                new UploadRow.Key(page.prefix(), 0)),
+            UploadRow.Key.ORDER);
+    return files.uploadsByPath.tailMap(after, false).values().stream()
+        .map(row -> row.upload)
+        .takeWhile(upload -> upload.path().startsWith(page.prefix()))
+        .limit(Math.clamp(page.limit(), 0, PAGE_ROWS))
+        .toList();
+  }
+
+  public List<FolderRule> rules() {
+    return List.copyOf(files.rules.values());
+  }
+
+  public FileRequest.Properties properties(FileRequest.ListProperties page) {
+    var values = new TreeMap<String, String>();
+    var from = FilePaths.later(page.from(), page.prefix());
+    for (var each : files.properties.tailMap(from, true).entrySet()) {
+      if (!each.getKey().startsWith(page.prefix())) {
+        break;
+      }
+      if (values.size() >= Math.min(page.limit(), PAGE_PROPERTIES)) {
+        return new FileRequest.Properties(values, each.getKey());
+      }
+      values.put(each.getKey(), each.getValue());
+    }
+    return new FileRequest.Properties(values, null);
+  }
+
+  // Segments
+
+  public Optional<Segment> segment(long id) {
+    return Optional.ofNullable(files.segments.get(id)).map(this::view);
+  }
+
+  /// Answers a [FileRequest.ListSpans].
+  public FileRequest.Located spans(long segment, int fromOffset) {
+    var row = files.segments.get(segment);
+    return row == null ? located(0, List.of(), 0) : located(0, row.spans, row.indexAt(fromOffset));
+  }
+
+  /// The segments that are not sealed: about as many as there were ever writers at once.
+  public List<Unsealed> unsealed() {
+    return files.unsealed.values().stream().map(this::describe).toList();
+  }
+
+  /// The sealed segments that are sparse: those without a span, or those with.
+  public List<Long> sparse(boolean empty) {
+    return files.sparse.values().stream()
+        .filter(row -> row.spans.isEmpty() == empty)
+        .map(row -> row.id)
+        .toList();
+  }
+
+  // Garbage
+
+  /// Whether there is nothing that could ever become garbage.
+  public boolean isEmpty() {
+    return files.segments.isEmpty() && files.versions.isEmpty() && files.uploads.isEmpty();
+  }
+
+  public Set<Long> drafts() {
+    return new TreeSet<>(files.drafts.keySet());
+  }
+
+  public List<Long> idleUploads(Instant now) {
+    return files.uploads.values().stream()
+        .filter(row -> row.isIdle(now))
+        .map(row -> row.upload.id())
+        .limit(PAGE_ROWS)
+        .toList();
+  }
+
+  /// Empty if no path with a history follows `after`.
+  public Optional<Expiry> expiry(String after, Instant now) {
+    var paths = Retention.page(files, after);
+    boolean due = paths.stream().anyMatch(path -> !Retention.expired(files, path, now).isEmpty());
+    return paths.isEmpty() ? Optional.empty() : Optional.of(new Expiry(due, paths.getLast()));
+  }
+
+  private FileRequest.Located located(long position, List<SpanRow> spans, int first) {
+    var page = spans.subList(first, Math.min(spans.size(), first + PAGE_SPANS));
+    return new FileRequest.Located(
+        position,
+        page.stream().map(SpanRow::view).toList(),
+        page.stream().map(span -> span.segment).distinct().map(this::view).toList());
+  }
+
+  private Segment view(SegmentRow row) {
+    var slot = new Views(tables).slot(volume(row), 0);
+    return new Segment(row.id, row.endBytes, row.redundancy, slot);
+  }
+
+  private Unsealed describe(SegmentRow row) {
+    return new Unsealed(
+        view(row),
+        tables.leases.containsKey(row.volume()) || !volume(row).active.isEmpty(),
+        row.spans.isEmpty(),
+        row.isSparse(tables.geometry),
+        row.isFull(tables.geometry),
+        row.writtenAt);
+  }
+
+  private VolumeRow volume(SegmentRow row) {
+    return requireNonNull(tables.volumes.get(row.volume()));
+  }
+}

@@ -1,0 +1,19 @@
+package io.lumeo.cluster.protocol;
+
+/// A hidden volume of one extent, to which the bytes of files are appended.
+///
+/// @param endBytes where the last span ends that was ever committed
+/// @param slot its extent
+public record Segment(long id, int endBytes, Redundancy redundancy, Slot slot) {
+  private static final String HIDDEN = "~";
+
+  /// The uuid and the name of a segment's volume.
+  public static String volume(long id) {
+    return HIDDEN + "segment-" + id;
+  }
+
+  /// Whether a volume of this name or uuid is the cluster's own: not listed, served or changed.
+  public static boolean isHidden(String volume) {
+    return volume.startsWith(HIDDEN);
+  }
+}
