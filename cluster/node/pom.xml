@@ -38,6 +38,10 @@
     </dependency>
     <dependency>
       <groupId>io.lumeo</groupId>
+      <artifactId>files</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.lumeo</groupId>
       <artifactId>consensus</artifactId>
       <scope>runtime</scope>
     </dependency>

@@ -6,6 +6,7 @@ module io.lumeo.cluster.node {
   requires transitive io.lumeo.cluster.network;
   requires io.lumeo.cluster.api;
   requires io.lumeo.cluster.datanode;
+  requires io.lumeo.cluster.files;
   requires io.lumeo.cluster.gateway;
   requires io.lumeo.cluster.master;
   requires org.snakeyaml.engine;

@@ -102,6 +102,7 @@ class LayersTest {
                       "cluster.metadata",
                       "cluster.datanode",
                       "cluster.store",
+                      "cluster.files",
                       "cluster.gateway",
                       "cluster.network",
                       "cluster.protocol",

@@ -1,11 +1,11 @@
 package io.lumeo.cluster.files;
 
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.EventLoop;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// Lets other threads start work on an event loop, and wait for it. Thread-safe.
 final class Calls {
   private final EventLoop loop;
-  private final Set<CompletableFuture<?>> unfinished = ConcurrentHashMap.newKeySet();
+  private final Map<Object, CompletableFuture<?>> unfinished = new ConcurrentHashMap<>();
   private volatile @Nullable ClusterException ended;
 
   Calls(EventLoop loop) {
@@ -28,8 +28,9 @@ final class Calls {
 
   <T> CompletableFuture<T> start(Supplier<CompletableFuture<T>> work) {
     var result = new CompletableFuture<T>();
-    unfinished.add(result);
-    var _ = result.whenComplete((_, _) -> unfinished.remove(result));
+    var key = new Object();
+    unfinished.put(key, result);
+    var _ = result.whenComplete((_, _) -> unfinished.remove(key));
     var why = ended;
     if (why == null) {
       loop.execute(() -> loop.when(work.get(), result::complete, result::completeExceptionally));
@@ -43,7 +44,7 @@ final class Calls {
   void end(String reason) {
     var why = new ClusterException(Code.UNREACHABLE, reason);
     ended = why;
-    unfinished.forEach(result -> result.completeExceptionally(why));
+    unfinished.values().forEach(result -> result.completeExceptionally(why));
   }
 
   static <T> T await(CompletableFuture<T> result) throws IOException {

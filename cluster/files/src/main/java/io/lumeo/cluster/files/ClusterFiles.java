@@ -1,12 +1,14 @@
 package io.lumeo.cluster.files;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.network.SerialLoop;
 import io.lumeo.cluster.network.TlsNetwork;
 import io.lumeo.cluster.protocol.AdminRequest;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FilePage;
@@ -38,7 +40,6 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import static java.util.concurrent.CompletableFuture.completedFuture;
 
 /// The [FileStore] of a real cluster: a [FileClient] for threads that wait. An upload holds up to
 /// 24 MiB of memory, a download 12.
@@ -85,11 +86,10 @@ public final class ClusterFiles implements FileStore, Closeable {
               network.close();
             });
     var _ =
-        bug.thenAccept(
-            thrown -> {
-              LOG.log(System.Logger.Level.ERROR, "the client of the files has failed", thrown);
-              files.calls.end("the client of the files has failed: " + thrown);
-            });
+        bug.thenAccept(thrown -> {
+          LOG.log(System.Logger.Level.ERROR, "the client of the files has failed", thrown);
+          files.calls.end("the client of the files has failed: " + thrown);
+        });
     return files;
   }
 
@@ -103,9 +103,16 @@ public final class ClusterFiles implements FileStore, Closeable {
       Map<String, String> metadata,
       Precondition precondition)
       throws IOException {
-    var sorted = new TreeMap<>(metadata);
+    var sorted = new TreeMap<String, String>();
     var stored =
-        store(path, body, expectedBytes, it -> new FileChange.Put(path, it, sorted, precondition));
+        store(
+            path,
+            body,
+            expectedBytes,
+            () -> {
+              sorted.putAll(metadata);
+              return content -> new FileChange.Put(path, content, sorted, precondition);
+            });
     return made(stored.changed(), path, stored.sizeBytes(), stored.etag(), sorted);
   }
 
@@ -140,7 +147,7 @@ public final class ClusterFiles implements FileStore, Closeable {
       long position = done;
       int length = (int) Math.min(windowBytes(), file.sizeBytes() - done);
       calls.call(() -> reader.check(position, length)).stream()
-          .sorted(Comparator.comparing(Flaw::position).thenComparing(Flaw::node))
+          .sorted(Comparator.comparingLong(Flaw::position).thenComparing(Flaw::node))
           .forEach(flaw -> flaw.addTo(flaws));
       done += length;
       progress.accept(done);
@@ -194,12 +201,21 @@ public final class ClusterFiles implements FileStore, Closeable {
   }
 
   @Override
-  public Upload.Part putPart(long upload, int number, InputStream body) throws IOException {
+  public Upload.Part putPart(long upload, int number, InputStream body, Supplier<String> checksum)
+      throws IOException {
     var path = existingUpload(upload).path();
     var stored =
-        store(path, body, Long.MAX_VALUE, it -> new FileChange.PutPart(upload, number, it));
+        store(
+            path,
+            body,
+            Long.MAX_VALUE,
+            () -> {
+              var noted = checksum.get();
+              return content -> new FileChange.PutPart(upload, number, content, noted);
+            });
     var changed = stored.changed();
-    return new Upload.Part(number, changed.id(), stored.sizeBytes(), stored.etag(), changed.at());
+    return new Upload.Part(
+        number, changed.id(), stored.sizeBytes(), stored.etag(), checksum.get(), changed.at());
   }
 
   @Override
@@ -229,7 +245,11 @@ public final class ClusterFiles implements FileStore, Closeable {
   }
 
   @Override
-  public FileVersion completeUpload(long upload, List<Upload.Part> parts, Precondition precondition)
+  public FileVersion completeUpload(
+      long upload,
+      List<Upload.Part> parts,
+      Map<String, String> moreMetadata,
+      Precondition precondition)
       throws IOException {
     var begun = existingUpload(upload);
     var etag = Etags.ofParts(parts);
@@ -239,9 +259,12 @@ public final class ClusterFiles implements FileStore, Closeable {
             parts.stream().map(Upload.Part::number).toList(),
             parts.stream().mapToLong(Upload.Part::id).sum(),
             etag,
+            new TreeMap<>(moreMetadata),
             precondition);
     long sizeBytes = parts.stream().mapToLong(Upload.Part::sizeBytes).sum();
-    return made(change(complete), begun.path(), sizeBytes, etag, begun.metadata());
+    var metadata = new TreeMap<>(begun.metadata());
+    metadata.putAll(moreMetadata);
+    return made(change(complete), begun.path(), sizeBytes, etag, metadata);
   }
 
   @Override
@@ -309,11 +332,10 @@ public final class ClusterFiles implements FileStore, Closeable {
   /// Gives its segments back. Calls that wait fail.
   @Override
   public void close() {
-    tidyUp(
-        () -> {
-          client.stop();
-          return client.release();
-        });
+    tidyUp(() -> {
+      client.stop();
+      return client.release();
+    });
     calls.end("the client of the files was closed");
     atClose.run();
   }
@@ -325,7 +347,7 @@ public final class ClusterFiles implements FileStore, Closeable {
       String path,
       InputStream body,
       long expectedBytes,
-      Function<FileChange.Content, FileChange> change)
+      Supplier<Function<FileChange.Content, FileChange>> atEnd)
       throws IOException {
     var redundancy = calls.call(() -> client.rule(path)).redundancy();
     var draft = calls.call(() -> completedFuture(client.draft()));
@@ -343,6 +365,7 @@ public final class ClusterFiles implements FileStore, Closeable {
         var _ = Calls.await(appended);
         if (span.length < spanBytes) {
           var etag = Etags.of(digest);
+          var change = atEnd.get();
           return new Stored(
               calls.call(() -> draft.finish(bytes, kept, etag, change)), sizeBytes, etag);
         }

@@ -1,20 +1,21 @@
 package io.lumeo.cluster.files;
 
-import io.lumeo.cluster.protocol.ClusterException.Code;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Redundancy;
 import io.lumeo.cluster.protocol.Span;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import static java.util.concurrent.CompletableFuture.completedFuture;
-import static java.util.concurrent.CompletableFuture.failedFuture;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 
 /// Copies what is still referred to out of sparse segments, so that the masters can delete them. It
 /// is a writer like any other: a span moves in one command, after its copy is flushed.
@@ -36,16 +37,15 @@ final class Compactor {
   CompletableFuture<Boolean> compactOne() {
     return around
         .ask(new FileRequest.TakeSparse())
-        .thenCompose(
-            taken -> {
-              var result = new CompletableFuture<Boolean>();
-              if (taken.segment() == 0) {
-                result.complete(false);
-              } else {
-                compact(taken.segment(), 0, result);
-              }
-              return result;
-            });
+        .thenCompose(taken -> {
+          var result = new CompletableFuture<Boolean>();
+          if (taken.segment() == 0) {
+            result.complete(false);
+          } else {
+            compact(taken.segment(), 0, result);
+          }
+          return result;
+        });
   }
 
   private void compact(long segment, int fromOffset, CompletableFuture<Boolean> result) {
@@ -92,12 +92,11 @@ final class Compactor {
     var writer = writers.apply(chunks.getFirst().segment().redundancy());
     var moved =
         Surroundings.all(reads)
-            .thenCompose(
-                _ ->
-                    writer.store(
-                        copy,
-                        span.checksums(),
-                        to -> new FileChange.MoveSpan(span.segment(), span.offset(), to)));
+            .thenCompose(_ ->
+                writer.store(
+                    copy,
+                    span.checksums(),
+                    to -> new FileChange.MoveSpan(span.segment(), span.offset(), to)));
     return Surroundings.recover(moved.thenApply(_ -> Done.DONE), why -> skip(span, why));
   }
 

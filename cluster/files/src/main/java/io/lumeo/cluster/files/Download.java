@@ -2,11 +2,11 @@ package io.lumeo.cluster.files;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.nio.ByteBuffer;
 
 /// A range of a file as a stream. It reads in windows, the next while this one is consumed.
 final class Download extends InputStream {

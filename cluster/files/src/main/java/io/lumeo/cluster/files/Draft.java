@@ -1,5 +1,7 @@
 package io.lumeo.cluster.files;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
@@ -9,7 +11,6 @@ import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import static java.util.concurrent.CompletableFuture.completedFuture;
 
 /// The bytes of a file or part that is being uploaded. Nobody sees them until [#finish]; if their
 /// writer dies first, the masters drop them.

@@ -10,12 +10,12 @@ import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.Network;
 import io.lumeo.cluster.protocol.Redundancy;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 
 /// Reads and writes the files of a cluster on an event loop; [ClusterFiles] is the blocking form.
 /// Results fail with a [ClusterException].
@@ -71,12 +71,11 @@ public final class FileClient {
       rules = around.ask(new FileRequest.ListRules());
       rulesNanos = now;
     }
-    return rules.thenApply(
-        all ->
-            all.rules().reversed().stream()
-                .filter(rule -> path.startsWith(rule.prefix()))
-                .findFirst()
-                .orElseThrow());
+    return rules.thenApply(all ->
+        all.rules().reversed().stream()
+            .filter(rule -> path.startsWith(rule.prefix()))
+            .findFirst()
+            .orElseThrow());
   }
 
   public Draft draft() {

@@ -1,7 +1,10 @@
 package io.lumeo.cluster.files;
 
-import io.lumeo.cluster.protocol.ClusterException.Code;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.FileRequest;
 import java.lang.foreign.MemorySegment;
@@ -11,8 +14,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import static java.util.concurrent.CompletableFuture.completedFuture;
-import static java.util.concurrent.CompletableFuture.failedFuture;
 
 /// Reads one version of a file. It asks the masters where its spans are, and asks again when they
 /// cannot be read there: repair, a rebalance or compaction may have moved them.
@@ -46,16 +47,15 @@ public final class FileReader {
             end,
             chunk ->
                 read(chunk, 0)
-                    .thenAccept(
-                        bytes -> {
-                          long from = Math.max(position, chunk.position());
-                          MemorySegment.copy(
-                              bytes,
-                              from - chunk.position(),
-                              MemorySegment.ofArray(target),
-                              from - position,
-                              Math.min(end, chunk.end()) - from);
-                        }))
+                    .thenAccept(bytes -> {
+                      long from = Math.max(position, chunk.position());
+                      MemorySegment.copy(
+                          bytes,
+                          from - chunk.position(),
+                          MemorySegment.ofArray(target),
+                          from - position,
+                          Math.min(end, chunk.end()) - from);
+                    }))
         .thenApply(_ -> target);
   }
 
@@ -92,43 +92,39 @@ public final class FileReader {
         segments.read(chunk),
         failure ->
             locate(chunk.position())
-                .thenCompose(
-                    now -> {
-                      return failures >= (failure.code() == Code.DAMAGED ? 1 : RETRIES)
-                          ? failedFuture(failure)
-                          : around
-                              .sleep(around.timings().heartbeat().multipliedBy(failures))
-                              .thenCompose(_ -> read(now, failures + 1));
-                    }));
+                .thenCompose(now -> {
+                  return failures >= (failure.code() == Code.DAMAGED ? 1 : RETRIES)
+                      ? failedFuture(failure)
+                      : around
+                          .sleep(around.timings().heartbeat().multipliedBy(failures))
+                          .thenCompose(_ -> read(now, failures + 1));
+                }));
   }
 
   /// A replica that was moved away meanwhile is no flaw.
   private CompletableFuture<List<Flaw>> check(Chunk chunk) {
     return segments
         .check(chunk)
-        .thenCompose(
-            flaws ->
-                flaws.isEmpty()
-                    ? completedFuture(flaws)
-                    : locate(chunk.position())
-                        .thenCompose(
-                            now ->
-                                now.equals(chunk) ? completedFuture(flaws) : segments.check(now)));
+        .thenCompose(flaws ->
+            flaws.isEmpty()
+                ? completedFuture(flaws)
+                : locate(chunk.position())
+                    .thenCompose(
+                        now -> now.equals(chunk) ? completedFuture(flaws) : segments.check(now)));
   }
 
   private CompletableFuture<Chunk> locate(long position) {
     return around
         .ask(new FileRequest.Locate(version, position))
-        .thenCompose(
-            page -> {
-              known.clear();
-              Chunk.of(page, around.geometry()).forEach(it -> known.put(it.position(), it));
-              var chunk = knownAt(position);
-              return chunk != null
-                  ? completedFuture(chunk)
-                  : ClusterException.failure(
-                      Code.INVALID, "file %d has no byte at %d".formatted(version, position));
-            });
+        .thenCompose(page -> {
+          known.clear();
+          Chunk.of(page, around.geometry()).forEach(it -> known.put(it.position(), it));
+          var chunk = knownAt(position);
+          return chunk != null
+              ? completedFuture(chunk)
+              : ClusterException.failure(
+                  Code.INVALID, "file %d has no byte at %d".formatted(version, position));
+        });
   }
 
   private @Nullable Chunk knownAt(long position) {

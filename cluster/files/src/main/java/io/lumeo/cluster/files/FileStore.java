@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The files of a cluster. Every change is atomic, durable when its call returns, and seen by all
@@ -31,6 +32,7 @@ public interface FileStore {
   /// even at its end, this throws the same and nothing is stored.
   ///
   /// @param expectedBytes the size if it is known, else 0; it only chooses the redundancy
+  /// @param metadata is read only when `body` has ended
   FileVersion put(
       String path,
       InputStream body,
@@ -80,7 +82,10 @@ public interface FileStore {
   Upload beginUpload(String path, Map<String, String> metadata) throws IOException;
 
   /// Stores a part as [#put] does a file, in place of an earlier one of that number.
-  Upload.Part putPart(long upload, int number, InputStream body) throws IOException;
+  ///
+  /// @param checksum is asked when `body` has ended, for [Upload.Part#checksum]
+  Upload.Part putPart(long upload, int number, InputStream body, Supplier<String> checksum)
+      throws IOException;
 
   Optional<Upload> upload(long id) throws IOException;
 
@@ -96,7 +101,12 @@ public interface FileStore {
   /// Makes these parts the latest version of the upload's path, and drops the others.
   ///
   /// @param parts ascending by number, as they were given; `STALE` if one has been replaced since
-  FileVersion completeUpload(long upload, List<Upload.Part> parts, Precondition precondition)
+  /// @param moreMetadata is added to that of the upload
+  FileVersion completeUpload(
+      long upload,
+      List<Upload.Part> parts,
+      Map<String, String> moreMetadata,
+      Precondition precondition)
       throws IOException;
 
   void abortUpload(long upload) throws IOException;

@@ -1,7 +1,10 @@
 package io.lumeo.cluster.files;
 
-import io.lumeo.cluster.protocol.ClusterException.Code;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Replica;
 import java.lang.foreign.MemorySegment;
@@ -13,8 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
-import static java.util.concurrent.CompletableFuture.completedFuture;
-import static java.util.concurrent.CompletableFuture.failedFuture;
 
 /// Reads committed bytes of segments from the datanodes, without a lease.
 ///
@@ -43,7 +44,8 @@ final class SegmentReader {
     var replicas = chunk.segment().slot().current();
     int wanted = chunk.segment().redundancy().replicas();
     if (replicas.size() < wanted) {
-      flaws.add(flaw(chunk, "", false, "only %d of %d replicas".formatted(replicas.size(), wanted)));
+      flaws.add(
+          flaw(chunk, "", false, "only %d of %d replicas".formatted(replicas.size(), wanted)));
     }
     var reads = new ArrayList<CompletableFuture<Boolean>>();
     for (var replica : replicas) {
@@ -85,11 +87,10 @@ final class SegmentReader {
               }
               return failedFuture(failure);
             })
-        .thenCompose(
-            data ->
-                chunk.matches(data.bytes())
-                    ? completedFuture(data.bytes())
-                    : ClusterException.failure(Code.DAMAGED, "not the bytes that were uploaded"));
+        .thenCompose(data ->
+            chunk.matches(data.bytes())
+                ? completedFuture(data.bytes())
+                : ClusterException.failure(Code.DAMAGED, "not the bytes that were uploaded"));
   }
 
   /// Those that answer first, then those on this machine; the rest share the load by extent.

@@ -1,9 +1,13 @@
 package io.lumeo.cluster.files;
 
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.lumeo.cluster.gateway.AttachedVolume;
 import io.lumeo.cluster.gateway.Gateway;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
@@ -18,9 +22,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import static java.util.Objects.requireNonNull;
-import static java.util.concurrent.CompletableFuture.completedFuture;
-import static java.util.concurrent.CompletableFuture.failedFuture;
 
 /// Appends spans to segments of one [Redundancy], for any number of uploads at once. It keeps one
 /// segment attached, takes the next when that is full or fails, and gives it back when idle.
@@ -107,9 +108,7 @@ final class SegmentWriter {
         if (taking.isDone()) {
           taking = take();
         }
-        return taking
-            .handle((_, thrown) -> thrown == null ? begin() : again(ClusterException.of(thrown)))
-            .thenCompose(Function.identity());
+        return around.either(taking, this::begin, this::again);
       }
       int offset = offsetIn(held);
       if (offset + bytes.byteSize() > around.geometry().extentBytes()) {
@@ -119,14 +118,9 @@ final class SegmentWriter {
       held.endBytes = offset + bytes.byteSize();
       held.pending++;
       return Surroundings.andFinally(
-              write(held, offset)
-                  .handle(
-                      (_, thrown) ->
-                          thrown == null
-                              ? commit(held, offset)
-                              : elsewhere(held, ClusterException.of(thrown)))
-                  .thenCompose(Function.identity()),
-              () -> finished(held));
+          around.either(
+              write(held, offset), () -> commit(held, offset), failure -> elsewhere(held, failure)),
+          () -> finished(held));
     }
 
     /// The spans of large files begin at a block, so that datanodes write whole ones.
@@ -178,11 +172,10 @@ final class SegmentWriter {
     avoid.add(failedSegment);
     return around
         .ask(new FileRequest.TakeSegment(redundancy, avoid))
-        .thenCompose(
-            taken ->
-                gateway
-                    .attachAsync(Segment.volume(taken.segment()))
-                    .thenCompose(volume -> hold(taken.segment(), volume)));
+        .thenCompose(taken ->
+            gateway
+                .attachAsync(Segment.volume(taken.segment()))
+                .thenCompose(volume -> hold(taken.segment(), volume)));
   }
 
   /// The end is asked for under the lease: no earlier writer can move it any more.
@@ -193,12 +186,11 @@ final class SegmentWriter {
             ? ClusterException.<Segment>failure(Code.LEASE_LOST, "segment " + id + " is sealed")
             : around.ask(new FileRequest.BeginAppending(id));
     return Surroundings.recover(
-        asked.thenApply(
-            segment -> {
-              current = new Held(id, volume, segment.endBytes());
-              retireWhenIdle(current);
-              return Done.DONE;
-            }),
+        asked.thenApply(segment -> {
+          current = new Held(id, volume, segment.endBytes());
+          retireWhenIdle(current);
+          return Done.DONE;
+        }),
         failure -> {
           detach(id, volume);
           return failedFuture(failure);

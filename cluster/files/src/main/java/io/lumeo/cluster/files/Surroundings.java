@@ -1,7 +1,7 @@
 package io.lumeo.cluster.files;
 
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.FileChange;
@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /// What all parts of one [FileClient] share. For use on its loop.
 ///
@@ -55,7 +56,21 @@ record Surroundings(
     return result;
   }
 
-  /// Ends a chain that nobody waits for, and whose failure the caller knows to be of no consequence.
+  /// Goes on in one of two ways, by how `first` ends.
+  <T> CompletableFuture<T> either(
+      CompletableFuture<?> first,
+      Supplier<CompletableFuture<T>> success,
+      Function<ClusterException, CompletableFuture<T>> failure) {
+    var result = new CompletableFuture<T>();
+    loop.when(
+        first,
+        _ -> loop.when(success.get(), result::complete, result::completeExceptionally),
+        why -> loop.when(failure.apply(why), result::complete, result::completeExceptionally));
+    return result;
+  }
+
+  /// Ends a chain that nobody waits for, and whose failure the caller knows to be of no
+  /// consequence.
   void background(CompletableFuture<?> work) {
     loop.when(work, _ -> {}, _ -> {});
   }

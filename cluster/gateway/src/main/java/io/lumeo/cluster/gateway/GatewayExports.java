@@ -1,7 +1,7 @@
 package io.lumeo.cluster.gateway;
 
-import io.lumeo.cluster.protocol.Segment;
 import io.lumeo.block.StorageException;
+import io.lumeo.cluster.protocol.Segment;
 import io.lumeo.cluster.protocol.VolumeInfo;
 import io.lumeo.nbd.Export;
 import io.lumeo.nbd.ExportInfo;

@@ -1,19 +1,20 @@
 package io.lumeo.cluster.master;
 
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.FileState;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.FileChange;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import static java.util.concurrent.CompletableFuture.failedFuture;
-import java.lang.System.Logger;
-import java.lang.System.Logger.Level;
 
 /// Collects the garbage of files: purges what has expired, drops what dead writers left, seals
 /// segments and deletes empty ones. It only proposes; the state machine decides again.

@@ -1,17 +1,18 @@
 package io.lumeo.cluster.master;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.FileState;
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.FileVersion;
 import io.lumeo.cluster.protocol.Segment;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import static java.util.concurrent.CompletableFuture.completedFuture;
-import static java.util.concurrent.CompletableFuture.failedFuture;
 
 /// Answers the requests about files. Questions are answered from the state once it is known to be
 /// the newest.
@@ -62,12 +63,10 @@ final class FileService {
   private CompletableFuture<FileRequest.Changed> change(long id, FileChange change) {
     var at = term.loop().now();
     return term.propose(new Command.ChangeFiles(id, change, at))
-        .thenApply(
-            applied -> {
-              long made = applied.pids().getFirst();
-              return new FileRequest.Changed(
-                  made, at, term.state().files().version(made).orElse(null));
-            });
+        .thenApply(applied -> {
+          long made = applied.pids().getFirst();
+          return new FileRequest.Changed(made, at, term.state().files().version(made).orElse(null));
+        });
   }
 
   private Segment beginAppending(FileState files, long id) throws ClusterException {
@@ -84,13 +83,12 @@ final class FileService {
 
   private <R> CompletableFuture<R> read(Question<R> question) {
     return term.confirm()
-        .thenCompose(
-            _ -> {
-              try {
-                return completedFuture(question.answer(term.state().files()));
-              } catch (ClusterException refusal) {
-                return failedFuture(refusal);
-              }
-            });
+        .thenCompose(_ -> {
+          try {
+            return completedFuture(question.answer(term.state().files()));
+          } catch (ClusterException refusal) {
+            return failedFuture(refusal);
+          }
+        });
   }
 }

@@ -1,6 +1,5 @@
 package io.lumeo.cluster.master;
 
-import io.lumeo.cluster.protocol.FileRequest;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.lumeo.cluster.metadata.Node;
@@ -9,6 +8,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeStatus;
+import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.MasterRequest;

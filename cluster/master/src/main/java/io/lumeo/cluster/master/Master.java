@@ -161,7 +161,9 @@ public final class Master implements Service {
         new Metrics(
             status.term(),
             term != 0,
-            (long) machine.state().volumeCount() + machine.state().extentCount() + machine.state().files().versionCount(),
+            (long) machine.state().volumeCount()
+                + machine.state().extentCount()
+                + machine.state().files().versionCount(),
             requests,
             latencyMillis.value(),
             leader == null ? 0 : leader.heartbeatFailureRatio());

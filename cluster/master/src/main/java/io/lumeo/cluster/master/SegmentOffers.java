@@ -1,5 +1,7 @@
 package io.lumeo.cluster.master;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FileRequest;
@@ -7,7 +9,6 @@ import io.lumeo.cluster.protocol.Replica;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import static java.util.concurrent.CompletableFuture.completedFuture;
 
 /// Hands segments to writers and to compactors, each to one at a time. That only saves waiting and
 /// double work: safety rests on leases and on the state machine.

@@ -1,11 +1,11 @@
 package io.lumeo.cluster.metadata;
 
-import io.lumeo.cluster.protocol.Segment;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.Explanation;
 import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.Segment;
 import io.lumeo.cluster.protocol.Slot;
 import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.cluster.protocol.VolumeInfo;
@@ -85,7 +85,11 @@ public final class ClusterState {
   /// A page of volumes and snapshots, without the hidden ones.
   public List<VolumeInfo> volumes(@Nullable String afterUuid, int limit) {
     var rest = afterUuid == null ? tables.volumes : tables.volumes.tailMap(afterUuid, false);
-    return rest.values().stream().filter(row -> !Segment.isHidden(row.uuid())).limit(limit).map(views()::info).toList();
+    return rest.values().stream()
+        .filter(row -> !Segment.isHidden(row.uuid()))
+        .limit(limit)
+        .map(views()::info)
+        .toList();
   }
 
   public int volumeCount() {

@@ -1,8 +1,8 @@
 package io.lumeo.cluster.metadata;
 
-import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.DatanodeStatus;
+import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.VolumeChange;

@@ -1,9 +1,11 @@
 package io.lumeo.cluster.metadata;
 
-import io.lumeo.cluster.protocol.FileVersion;
-import io.lumeo.cluster.protocol.ClusterException.Code;
+import static java.util.Objects.requireNonNull;
+
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileChange;
+import io.lumeo.cluster.protocol.FileVersion;
 import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.cluster.protocol.Precondition;
 import io.lumeo.cluster.protocol.Upload;
@@ -13,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import static java.util.Objects.requireNonNull;
+import java.util.TreeMap;
 
 /// The rules of each [FileChange]. Each refuses before it has changed anything.
 final class FileChanges {
@@ -22,6 +24,7 @@ final class FileChanges {
 
   private static final int MAX_RULES = 10_000;
   private static final int MAX_PROPERTY_BYTES = 20 << 10;
+  private static final int MAX_CHECKSUM_LENGTH = 100;
 
   private final FileTables files;
   private final SegmentChanges segments;
@@ -248,9 +251,18 @@ final class FileChanges {
           "there is no part %d; number them from 1 to %d"
               .formatted(change.number(), Upload.MAX_PARTS));
     }
+    if (change.checksum().length() > MAX_CHECKSUM_LENGTH) {
+      throw invalid("the checksum of a part has at most " + MAX_CHECKSUM_LENGTH + " characters");
+    }
     var spans = spans(change.content());
     var part =
-        new Upload.Part(change.number(), id, SpanRow.bytesOf(spans), change.content().etag(), at);
+        new Upload.Part(
+            change.number(),
+            id,
+            SpanRow.bytesOf(spans),
+            change.content().etag(),
+            change.checksum(),
+            at);
     files.add(row, new UploadRow.PartRow(part, List.copyOf(spans)));
     consumed(change.content(), spans);
   }
@@ -274,7 +286,9 @@ final class FileChanges {
     if (idSum != change.idSum()) {
       throw new ClusterException(Code.STALE, "a part has been replaced; list the parts again");
     }
-    var packed = VersionRow.pack(change.etag(), row.upload.metadata());
+    var metadata = new TreeMap<>(row.upload.metadata());
+    metadata.putAll(change.moreMetadata());
+    var packed = VersionRow.pack(change.etag(), FilePaths.checked(metadata));
     publish(row.upload.path(), change.precondition(), packed, spans);
     files.remove(row);
   }

@@ -1,5 +1,8 @@
 package io.lumeo.cluster.metadata;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
 import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.cluster.protocol.Redundancy;
 import io.lumeo.cluster.protocol.Upload;
@@ -11,13 +14,10 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNull;
 
 /// The saved form of [FileTables], which follows the [StateImage]: segments, spans, versions,
-/// drafts, uploads, rules, properties and recent changes, each as a count and its rows, in [Frames].
-/// Counts of referrers are not saved, but computed again.
+/// drafts, uploads, rules, properties and recent changes, each as a count and its rows, in
+/// [Frames]. Counts of referrers are not saved, but computed again.
 final class FileImage {
   private static final int FRAME_BYTES = 64 << 10;
 
@@ -53,7 +53,9 @@ final class FileImage {
       rows(files.uploads.values(), this::upload);
       rows(files.rules.values(), out::json);
       rows(files.properties.entrySet(), each -> out.text(each.getKey()).text(each.getValue()));
-      rows(files.recentChanges.entrySet(), each -> out.number(each.getKey()).number(each.getValue()));
+      rows(
+          files.recentChanges.entrySet(),
+          each -> out.number(each.getKey()).number(each.getValue()));
       frames.write(stream, out.take());
     }
 
@@ -69,7 +71,10 @@ final class FileImage {
 
     private void segment(SegmentRow row) {
       out.number(row.id).json(row.redundancy).instant(row.writtenAt).number(row.endBytes);
-      out.list(Stream.ofNullable(row.sealedAt).toList(), out::instant);
+      out.flag(row.sealedAt != null);
+      if (row.sealedAt != null) {
+        out.instant(row.sealedAt);
+      }
     }
 
     private void span(SpanRow row) {
@@ -137,7 +142,7 @@ final class FileImage {
     private void segment() {
       var row = new SegmentRow(in.number(), in.json(Redundancy.class), in.instant());
       row.endBytes = in.integer();
-      in.list(in::instant).forEach(sealedAt -> row.sealedAt = sealedAt);
+      row.sealedAt = in.flag() ? in.instant() : null;
       files.index(row);
     }
 
@@ -176,13 +181,12 @@ final class FileImage {
     }
 
     private List<SpanRow> references() {
-      return in.list(
-          () -> {
-            var segment = files.segments.get(in.number());
-            var span = segment == null ? null : segment.spanAt(in.integer());
-            Decoder.require(span != null, "refers to a span that it does not have");
-            return requireNonNull(span);
-          });
+      return in.list(() -> {
+        var segment = files.segments.get(in.number());
+        var span = segment == null ? null : segment.spanAt(in.integer());
+        Decoder.require(span != null, "refers to a span that it does not have");
+        return requireNonNull(span);
+      });
     }
   }
 }

@@ -32,12 +32,11 @@ final class FileInvariants {
       }
     }
     referrers.keySet().forEach(span -> found.add(span.view() + " is referred to and collected"));
-    files.history.forEach(
-        (path, rows) -> {
-          if (!files.current.containsKey(path) && !rows.getLast().marker) {
-            found.add("file " + path + " is neither current nor deleted");
-          }
-        });
+    files.history.forEach((path, rows) -> {
+      if (!files.current.containsKey(path) && !rows.getLast().marker) {
+        found.add("file " + path + " is neither current nor deleted");
+      }
+    });
     return found;
   }
 

@@ -5,6 +5,7 @@ import io.lumeo.cluster.protocol.FileQuery;
 import io.lumeo.cluster.protocol.FileVersion;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -90,11 +91,11 @@ final class FileListing {
 
   /// One more than fit a page.
   private List<VersionRow> rowsOf(String path) {
-    var current = Stream.ofNullable(tables.current.get(path));
+    var current = Optional.ofNullable(tables.current.get(path)).stream();
     var rows =
         switch (query.scope()) {
           case CURRENT -> current;
-          case TRASH -> Stream.ofNullable(tables.trashed(path));
+          case TRASH -> Optional.ofNullable(tables.trashed(path)).stream();
           case VERSIONS ->
               Stream.concat(
                   current, tables.history.getOrDefault(path, List.of()).reversed().stream());

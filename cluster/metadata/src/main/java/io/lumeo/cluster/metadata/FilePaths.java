@@ -1,13 +1,14 @@
 package io.lumeo.cluster.metadata;
 
-import io.lumeo.cluster.protocol.ClusterException.Code;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileVersion;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 /// What the paths and the metadata of files may be, and how paths are ordered.
 final class FilePaths {

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.metadata;
 
-import io.lumeo.cluster.protocol.ClusterException.Code;
+import static java.util.Objects.requireNonNull;
+
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.FilePage;
@@ -18,7 +19,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import static java.util.Objects.requireNonNull;
 
 /// The questions that [ClusterState] answers about files. For use at once: a later snapshot
 /// replaces what it looks at.
@@ -33,7 +33,12 @@ public final class FileState {
   /// @param sparse whether it is empty or mostly garbage
   /// @param writtenAt when it last got a span
   public record Unsealed(
-      Segment segment, boolean busy, boolean empty, boolean sparse, boolean full, Instant writtenAt) {}
+      Segment segment,
+      boolean busy,
+      boolean empty,
+      boolean sparse,
+      boolean full,
+      Instant writtenAt) {}
 
   /// What one [FileChange.Expire] would look at.
   ///

@@ -1,5 +1,7 @@
 package io.lumeo.cluster.metadata;
 
+import static java.util.Objects.requireNonNull;
+
 import io.lumeo.cluster.protocol.FolderRule;
 import io.lumeo.cluster.protocol.Geometry;
 import java.util.ArrayList;
@@ -10,13 +12,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import static java.util.Objects.requireNonNull;
 
 /// The state of files, and the few ways to change it that keep its counts and indexes right.
 final class FileTables {
-  /// How far files may make a master's heap grow, as the rows estimate it. It fits
-  /// 2 GiB twice, as it must while a master loads the leader's snapshot. Like every rule, it must
-  /// be the same on all masters.
+  /// How far files may make a master's heap grow, as the rows estimate it. It fits 2 GiB twice, as
+  /// it must while a master loads the leader's snapshot. Like every rule, it must be the same on
+  /// all masters.
   static final long MAX_MEMORY_BYTES = 768L << 20;
 
   final Geometry geometry;

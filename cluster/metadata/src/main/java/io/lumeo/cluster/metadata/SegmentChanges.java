@@ -1,7 +1,7 @@
 package io.lumeo.cluster.metadata;
 
-import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileChange;
 import io.lumeo.cluster.protocol.Redundancy;
 import io.lumeo.cluster.protocol.Span;

@@ -16,7 +16,7 @@ final class UploadRow {
 
   record PartRow(Upload.Part part, List<SpanRow> spans) {
     long memoryBytes() {
-      return 250L + 4L * spans.size();
+      return 300L + part.checksum().length() + 4L * spans.size();
     }
   }
 

@@ -25,7 +25,12 @@ final class VersionRow {
   boolean deleted;
 
   VersionRow(
-      long id, String path, long modifiedMillis, byte[] packed, List<SpanRow> spans, boolean marker) {
+      long id,
+      String path,
+      long modifiedMillis,
+      byte[] packed,
+      List<SpanRow> spans,
+      boolean marker) {
     this.id = id;
     this.path = path;
     this.modifiedMillis = modifiedMillis;

@@ -1,9 +1,8 @@
 package io.lumeo.cluster.metadata;
 
-import io.lumeo.cluster.protocol.Segment;
-import java.util.stream.Stream;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.Segment;
 import io.lumeo.cluster.protocol.VolumeChange;
 import java.time.Instant;
 import java.util.Collection;
@@ -12,6 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /// The rules of each [VolumeChange], carried out in a [Transaction].
 final class VolumeChanges {
@@ -54,7 +54,7 @@ final class VolumeChanges {
 
   /// Keeps people's hands off the volumes that hold files.
   static void requireVisible(VolumeChange change) throws ClusterException {
-    var hidden = names(change).filter(Objects::nonNull).filter(Segment::isHidden).findFirst();
+    var hidden = names(change).filter(Segment::isHidden).findFirst();
     if (hidden.isPresent()) {
       throw invalid(
           "names such as %s are the cluster's own; choose one that does not begin with ~"
@@ -68,7 +68,7 @@ final class VolumeChanges {
       case VolumeChange.Grow c -> Stream.of(c.volume());
       case VolumeChange.Clone c -> Stream.of(c.source(), c.uuid(), c.name());
       case VolumeChange.Rollback c -> Stream.of(c.volume(), c.snapshot());
-      case VolumeChange.Update c -> Stream.of(c.volume(), c.name());
+      case VolumeChange.Update c -> Stream.of(c.volume(), Objects.requireNonNullElse(c.name(), ""));
       case VolumeChange.RequireTags c -> Stream.of(c.volume());
       case VolumeChange.Delete c -> Stream.of(c.volume());
       case VolumeChange.Snapshot c ->

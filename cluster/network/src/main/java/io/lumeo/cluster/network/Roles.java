@@ -1,6 +1,5 @@
 package io.lumeo.cluster.network;
 
-import io.lumeo.cluster.protocol.FileRequest;
 import static io.lumeo.cluster.protocol.Peer.Role.ADMIN;
 import static io.lumeo.cluster.protocol.Peer.Role.ANONYMOUS;
 import static io.lumeo.cluster.protocol.Peer.Role.DATANODE;
@@ -9,6 +8,7 @@ import static io.lumeo.cluster.protocol.Peer.Role.MASTER;
 
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.MasterRequest;

@@ -1,6 +1,8 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
+import io.lumeo.cluster.files.ClusterFiles;
+import io.lumeo.cluster.files.FileClient;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.gateway.GatewayExports;
 import io.lumeo.cluster.network.CertificateRenewal;
@@ -35,23 +37,24 @@ final class GatewayWiring implements NodeReport {
     var network =
         new HeartbeatWatch(
             loop, node.own(new TlsNetwork(loop, credentials)), configuration.timings());
-    var gateway =
-        new Gateway(
-            loop,
-            network,
-            new Gateway.Settings(
-                configuration.id(),
-                configuration.endpoint(),
-                configuration.host(),
-                uri(role.nbdSocket(), "{name}"),
-                configuration.masters(),
-                Geometry.STANDARD,
-                configuration.timings()));
+    var settings =
+        new Gateway.Settings(
+            configuration.id(),
+            configuration.endpoint(),
+            configuration.host(),
+            uri(role.nbdSocket(), "{name}"),
+            configuration.masters(),
+            Geometry.STANDARD,
+            configuration.timings());
+    var gateway = new Gateway(loop, network, settings);
+    var fileClient = new FileClient(loop, network, gateway, settings);
     loop.execute(() -> {
       gateway.start();
+      fileClient.compactForever();
       CertificateRenewal.start(loop, network, credentials, configuration.masters());
     });
     node.atStop(gateway::stop);
+    node.own(new ClusterFiles(fileClient));
     var nbd = node.own(serve(gateway, role));
     node.listen(loop, credentials, gateway, new GatewayWiring(network, nbd), List.of());
   }

@@ -57,13 +57,18 @@ public sealed interface FileChange {
 
   record BeginUpload(String path, SortedMap<String, String> metadata) implements FileChange {}
 
-  record PutPart(long upload, int number, Content content) implements FileChange {}
+  record PutPart(long upload, int number, Content content, String checksum) implements FileChange {}
 
   /// Makes a version of some parts.
   ///
   /// @param idSum of the parts' ids. They only rise, so it differs if one was replaced: `STALE`
   record CompleteUpload(
-      long upload, List<Integer> numbers, long idSum, String etag, Precondition precondition)
+      long upload,
+      List<Integer> numbers,
+      long idSum,
+      String etag,
+      SortedMap<String, String> moreMetadata,
+      Precondition precondition)
       implements FileChange {}
 
   /// Drops an upload.

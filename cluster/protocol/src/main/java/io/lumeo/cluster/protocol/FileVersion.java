@@ -29,5 +29,4 @@ public record FileVersion(
         ClusterException.Code.NOT_FOUND,
         "there is no file with the id %d; it may have been replaced or deleted".formatted(id));
   }
-
 }

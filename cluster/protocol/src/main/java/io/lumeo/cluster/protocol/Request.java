@@ -7,4 +7,9 @@ package io.lumeo.cluster.protocol;
 /// A request may be lost, arrive late, twice or out of order, and so may its reply. It does not
 /// outlive a restart of its receiver.
 public sealed interface Request<R extends Record>
-    permits DatanodeRequest, GatewayRequest, MasterRequest, AdminRequest, FileRequest, JoinRequest {}
+    permits DatanodeRequest,
+        GatewayRequest,
+        MasterRequest,
+        AdminRequest,
+        FileRequest,
+        JoinRequest {}

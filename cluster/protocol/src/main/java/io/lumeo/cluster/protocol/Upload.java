@@ -21,6 +21,8 @@ public record Upload(long id, String path, Instant begunAt, SortedMap<String, St
   /// A part that is stored.
   ///
   /// @param etag the MD5 of its bytes in hex
+  /// @param checksum a note of its uploader, at most 100 characters; may be empty
   /// @param id rises with every part that is stored
-  public record Part(int number, long id, long sizeBytes, String etag, Instant modifiedAt) {}
+  public record Part(
+      int number, long id, long sizeBytes, String etag, String checksum, Instant modifiedAt) {}
 }
