@@ -24,6 +24,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -118,7 +119,7 @@ public final class StorageSession {
   }
 
   /// The rows of a list: of the system that is named, else of all. Of all, one that cannot be read
-  /// is a warning.
+  /// is a warning, unless the others have no row: an empty list must mean that there is nothing.
   <T> List<T> list(SystemOptions options, @Nullable Address address, Reading<List<T>> reading)
       throws StorageFailure, IOException {
     if (address != null) {
@@ -126,16 +127,22 @@ public final class StorageSession {
     }
     var targets = systems.all(options, console::warn);
     var rows = new ArrayList<T>();
+    var leftOut = new LinkedHashMap<String, Exception>();
     for (var target : targets) {
       try {
         rows.addAll(read(target, reading));
       } catch (StorageFailure | IOException failure) {
-        if (options.choosesSystem()) {
-          throw failure;
-        }
-        var name = target.prefix().isEmpty() ? "the default system" : target.prefix();
-        console.warn("%s is left out: %s".formatted(name, failure.getMessage()));
+        leftOut.put(target.prefix().isEmpty() ? "the default system" : target.prefix(), failure);
       }
+    }
+    var first = rows.isEmpty() ? leftOut.pollFirstEntry() : null;
+    leftOut.forEach((name, failure) ->
+        console.warn("%s is left out: %s".formatted(name, failure.getMessage())));
+    if (first != null) {
+      if (first.getValue() instanceof StorageFailure failure) {
+        throw failure;
+      }
+      throw (IOException) first.getValue();
     }
     return rows;
   }

@@ -81,6 +81,7 @@ class EverydayListsTest {
     assertThat(partly.out()).isEqualTo(list);
     assertThat(partly.err()).startsWith("lumeo: silent is left out: ").hasLineCount(1);
     lumeo.fails(9, "does not answer", "volume list silent:");
+    lumeo.fails(9, "does not answer", "trash list"); // or it would say that all trash is empty
   }
 
   @Test
