@@ -1,5 +1,8 @@
 package io.lumeo.server;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import java.io.RandomAccessFile;
+import java.io.IOException;
 import static io.lumeo.server.ClusterFixture.EXTENT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -160,14 +163,47 @@ class ClusterApiTest {
     cluster.write("web", 0, 1);
 
     cluster.nodes().stop("datanode-2");
-    eventually(() -> firing().contains("NodeDown"));
+    eventually(() -> firing().containsAll(List.of("NodeDown", "ReplicasMissing")));
 
     assertThat(firing()).doesNotContain("VolumeDegraded", "PoolNeedsCheck");
     assertThat(api.list("/alerts?state=firing").toString()).contains("Start datanode-2 again");
     assertThat(cluster.volume("web").health().reason()).contains("2 of its 3 replicas");
     cluster.nodes().start("datanode-2");
     cluster.awaitHealthy();
-    eventually(() -> !firing().contains("NodeDown"));
+    eventually(() -> !firing().contains("NodeDown") && !firing().contains("ReplicasMissing"));
+  }
+
+  @Test
+  void theOnlyReplicaThatRotsAndThenLosesItsDiskIsTold() throws Exception {
+    cluster.lumeo("volume create single 1M -O replicas=1,prefer-local=datanode-3");
+    cluster.write("single", 0, 0x5a);
+    restart("datanode-3"); // moves the data from the log to its place
+    var data = cluster.nodes().layout().node("datanode-3").dataFolder().resolve("disk-1/store.data");
+
+    try (var file = new RandomAccessFile(data.toFile(), "rw")) {
+      var page = new byte[4096];
+      do {
+        file.readFully(page);
+      } while (page[0] != 0x5a || page[page.length - 1] != 0x5a);
+      file.seek(file.getFilePointer() - 1);
+      file.write(0);
+      assertThatThrownBy(() -> cluster.read("single", 0)).isInstanceOf(IOException.class);
+      eventually(() -> firing().contains("ReplicaDamaged"));
+
+      file.setLength(0);
+      cluster.lumeo("cluster scrub datanode-3 --no-wait");
+      eventually(() -> firing().containsAll(List.of("DiskFailed", "DataUnavailable")));
+    }
+    restart("datanode-3");
+
+    cluster.awaitUnused("single");
+    cluster.lumeo("volume delete single --now --yes");
+    cluster.awaitHealthy();
+  }
+
+  private void restart(String node) throws IOException {
+    cluster.nodes().stop(node);
+    cluster.nodes().start(node);
   }
 
   private List<Object> firing() throws Exception {

@@ -74,6 +74,7 @@ class ClusterVolumesTest {
     assertThat(cluster.lumeo("cluster extents db").lines().skip(1))
         .hasSize(2)
         .allSatisfy(line -> assertThat(line).contains("thick", "512 MiB", "datanode-3"));
+    assertThat(cluster.lumeo("cluster extents db")).containsPattern("^ *SLOT +EXTENT ");
     assertThat(cluster.lumeo("volume export db")).startsWith("nbd+unix:///db?socket=");
     assertThat(cluster.lumeo("pool show")).contains("replicas=1|2|3", "prefer-local=NAME");
   }

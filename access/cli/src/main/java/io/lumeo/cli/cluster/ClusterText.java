@@ -35,7 +35,7 @@ final class ClusterText {
   static final List<Column<ExtentView>> EXTENTS =
       List.of(
           Column.number("SLOT", ExtentView::slot),
-          Column.number("PID", ExtentView::pid),
+          Column.number("EXTENT", ExtentView::pid),
           Column.number("ORIGIN", ExtentView::origin),
           Column.number("GENERATION", ExtentView::generation),
           Column.text("PROVISION", extent -> extent.thin() ? "thin" : "thick"),

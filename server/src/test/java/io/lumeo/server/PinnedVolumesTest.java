@@ -1,0 +1,60 @@
+package io.lumeo.server;
+
+import org.jspecify.annotations.Nullable;
+import static io.lumeo.server.ClusterFixture.BLOCK;
+import static io.lumeo.server.ClusterFixture.EXTENT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.DatanodeStatus;
+import io.lumeo.storage.Records;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Pinned volumes by the shared commands, on a real datanode that gets a performance tier.
+class PinnedVolumesTest {
+  private static final String CREATE = "volume create %s %s -O replicas=1,pinned";
+
+  @Test
+  void aPinnedVolumeNeedsTheTierReservesItsRoomThereAndGivesItBack(@TempDir Path folder)
+      throws Exception {
+    try (var cluster = ClusterFixture.start(folder, 1, 1);
+        var admin = AdminClient.open(cluster.nodes().credentials())) {
+      cluster.refused(ExitCode.OUT_OF_SPACE, CREATE.formatted("hot", "256M"));
+      addFastDisk(cluster, folder.resolve("fast"), 2 * EXTENT);
+      await().until(() -> tier(admin) != null);
+
+      cluster.lumeo(CREATE.formatted("hot", "256M"));
+      cluster.write("hot", 0, 1);
+
+      assertThat(cluster.lumeo("volume show hot")).containsPattern("pinned: +yes");
+      await().until(() -> new DatanodeStatus.Tier(2 * EXTENT, 0, BLOCK, EXTENT).equals(tier(admin)));
+      cluster.refused(ExitCode.OUT_OF_SPACE, CREATE.formatted("next", "256M"));
+      assertThat(cluster.read("hot", 0)).isEqualTo(1);
+
+      cluster.lumeo("volume delete hot --now --yes");
+      await().untilAsserted(() -> cluster.lumeo(CREATE.formatted("next", "256M")));
+    }
+  }
+
+  private static void addFastDisk(ClusterFixture cluster, Path folder, long bytes)
+      throws IOException {
+    var node = cluster.nodes().layout().node("datanode-1");
+    var role = (NodeConfiguration.DatanodeRole) node.role();
+    var disks =
+        List.of(role.disks().getFirst(), new NodeConfiguration.Disk("fast", folder, bytes, true));
+    cluster.nodes().stop(node.id());
+    cluster.nodes().start(Records.with(node, "role", Records.with(role, "disks", disks)));
+  }
+
+  private static DatanodeStatus.@Nullable Tier tier(AdminClient admin) throws IOException {
+    return admin.call(new AdminRequest.Status(false)).datanodes().getFirst().status().performance();
+  }
+}
