@@ -1,15 +1,15 @@
 package io.lumeo.server;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import java.io.RandomAccessFile;
-import java.io.IOException;
 import static io.lumeo.server.ClusterFixture.EXTENT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.operations.ConfigurationFile;
 import io.lumeo.cli.operations.ProcessEnvironment;
 import io.lumeo.storage.Json;
+import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -178,7 +178,8 @@ class ClusterApiTest {
     cluster.lumeo("volume create single 1M -O replicas=1,prefer-local=datanode-3");
     cluster.write("single", 0, 0x5a);
     restart("datanode-3"); // moves the data from the log to its place
-    var data = cluster.nodes().layout().node("datanode-3").dataFolder().resolve("disk-1/store.data");
+    var data =
+        cluster.nodes().layout().node("datanode-3").dataFolder().resolve("disk-1/store.data");
 
     try (var file = new RandomAccessFile(data.toFile(), "rw")) {
       var page = new byte[4096];

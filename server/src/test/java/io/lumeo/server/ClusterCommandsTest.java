@@ -1,15 +1,36 @@
 package io.lumeo.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
+import io.lumeo.cluster.network.AdminClient;
+import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.network.JoinToken;
+import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.NodeConfiguration;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.GatewayRequest;
+import io.lumeo.cluster.protocol.Request;
 import io.lumeo.storage.Json;
+import io.lumeo.storage.Records;
+import io.lumeo.testing.RecordSamples;
+import io.lumeo.testing.Timeouts;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -117,8 +138,72 @@ class ClusterCommandsTest {
     assertThat(cluster.lumeo("cluster nodes")).doesNotContain("datanode-4");
     assertThat(cluster.read("db", 0)).isEqualTo(1);
 
-    cluster.nodes().start("datanode-4");
-    cluster.nodes().awaitReady();
+    var removed = cluster.nodes().layout().node("datanode-4");
+    awaitRefusedByAll(removed.certificates(), "datanode-4");
+    Files.move(removed.certificates(), removed.dataFolder().resolve("old"));
+    var token = cluster.lumeo("cluster token datanode").strip();
+    cluster.nodes().start(Records.with(removed, "joinToken", token));
+    await().until(() -> cluster.lumeo("cluster nodes").contains("datanode-4"));
+  }
+
+  @Test
+  void aRevokedAdministratorIsRefusedByEveryNode(@TempDir Path laptop) throws Exception {
+    var master = cluster.nodes().layout().node("master-1").endpoint();
+    var folder = new ClusterFolder(laptop);
+    folder.join(JoinToken.parse(cluster.lumeo("cluster token admin")), "alice", List.of(master));
+    assertThat(LumeoInProcess.run("cluster nodes --dir DIR", laptop).exitCode()).isZero();
+    assertThat(statusOverHttps(folder.credentials(), master)).isEqualTo(200);
+
+    assertThat(cluster.refused(ExitCode.USAGE, "cluster revoke admin alice")).contains("--yes");
+    assertThat(cluster.refused(ExitCode.NOT_FOUND, "cluster revoke admin alcie --yes"))
+        .contains("admin, alice");
+    assertThat(cluster.run("cluster revoke admin admin --yes").output()).contains("its own");
+    assertThat(cluster.run("cluster revoke master master-1 --yes").output())
+        .contains("is a member");
+    cluster.lumeo("cluster revoke admin alice --yes");
+
+    awaitRefusedByAll(folder.credentials(), "");
+    assertThat(LumeoInProcess.run("cluster nodes --dir DIR", laptop).output())
+        .contains("is revoked");
+    assertThat(statusOverHttps(folder.credentials(), master)).isEqualTo(403);
+    assertThat(cluster.lumeo("audit list")).contains("cluster.revoke");
+  }
+
+  private static int statusOverHttps(Path folder, String node) throws Exception {
+    var credentials = Credentials.load(folder);
+    var tls = SSLContext.getInstance("TLSv1.3");
+    tls.init(
+        new KeyManager[] {credentials.keyManager()},
+        new TrustManager[] {credentials.trustManager()},
+        null);
+    var request =
+        HttpRequest.newBuilder(URI.create("https://" + node + "/api/v1/stats/slow-requests"));
+    try (var client = HttpClient.newBuilder().sslContext(tls).build()) {
+      return client.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode();
+    }
+  }
+
+  /// Each node is sent a request that its role answers.
+  private void awaitRefusedByAll(Path credentials, String stopped) throws IOException {
+    AdminClient.setMasters(
+        credentials, List.of(cluster.nodes().layout().node("master-1").endpoint()));
+    try (var client = AdminClient.open(credentials)) {
+      for (var node : cluster.nodes().layout().nodes()) {
+        Request<?> request =
+            switch (node.role()) {
+              case NodeConfiguration.MasterRole _ -> new AdminRequest.ListEnrolled(0);
+              case NodeConfiguration.DatanodeRole _ -> new DatanodeRequest.Ping(null);
+              case NodeConfiguration.GatewayRole _ ->
+                  RecordSamples.of(GatewayRequest.class).getFirst();
+            };
+        if (!node.id().equals(stopped)) {
+          await()
+              .untilAsserted(() ->
+                  assertThatThrownBy(() -> client.call(node.endpoint(), request, Timeouts.HANG))
+                      .hasMessageContaining("is revoked"));
+        }
+      }
+    }
   }
 
   @Test

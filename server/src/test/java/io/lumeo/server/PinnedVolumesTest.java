@@ -1,6 +1,5 @@
 package io.lumeo.server;
 
-import org.jspecify.annotations.Nullable;
 import static io.lumeo.server.ClusterFixture.BLOCK;
 import static io.lumeo.server.ClusterFixture.EXTENT;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -15,6 +14,7 @@ import io.lumeo.storage.Records;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,7 +35,8 @@ class PinnedVolumesTest {
       cluster.write("hot", 0, 1);
 
       assertThat(cluster.lumeo("volume show hot")).containsPattern("pinned: +yes");
-      await().until(() -> new DatanodeStatus.Tier(2 * EXTENT, 0, BLOCK, EXTENT).equals(tier(admin)));
+      await()
+          .until(() -> new DatanodeStatus.Tier(2 * EXTENT, 0, BLOCK, EXTENT).equals(tier(admin)));
       cluster.refused(ExitCode.OUT_OF_SPACE, CREATE.formatted("next", "256M"));
       assertThat(cluster.read("hot", 0)).isEqualTo(1);
 

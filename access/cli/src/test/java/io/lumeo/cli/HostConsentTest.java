@@ -86,6 +86,7 @@ class HostConsentTest {
     var known = new TreeSet<>(ASKING);
     known.addAll(commands.ofPools("--yes", "--dir"));
     known.add("cluster remove"); // needs a cluster: ClusterCommandsTest sees it ask
+    known.add("cluster revoke"); // the same
 
     assertThat(commands.having("--yes")).isEqualTo(known);
   }

@@ -58,6 +58,9 @@ public final class ClusterCommands {
   /// What `remove` prints for programs.
   record Removed(String removed) {}
 
+  /// What `revoke` prints for programs.
+  record Revoked(String revoked, Role role) {}
+
   @Command(
       name = "status",
       description =
@@ -242,7 +245,7 @@ public final class ClusterCommands {
   @Command(
       name = "remove",
       description = {
-        "Removes a master, datanode or gateway from the cluster, and asks first.",
+        "Removes a master, datanode or gateway from the cluster, revokes its certificate, and asks first.",
         "A datanode must be stopped, and is refused while it has the only current replica of anything. A master is refused while another is away."
       })
   void remove(
@@ -266,6 +269,40 @@ public final class ClusterCommands {
         "remove " + node,
         () -> cluster.administration().remove(node));
     printer(options).done(node + " is removed", new Removed(node));
+  }
+
+  @Command(
+      name = "revoke",
+      description = {
+        "Shuts an administrator or a node out of the cluster within seconds, and asks first.",
+        "With an administrator's certificate, all tokens that are not yet spent end too. The name can join again with a new token."
+      })
+  void revoke(
+      @Mixin ClusterOptions options,
+      @Parameters(
+              paramLabel = "ROLE",
+              description = "What it is: admin, datanode, gateway or master.")
+          Role role,
+      @Parameters(paramLabel = "NAME", description = "The name that it has joined with.")
+          String name,
+      @Option(
+              names = {"-y", "--yes"},
+              description = "Do it without asking.")
+          boolean yes)
+      throws StorageFailure, IOException {
+    var cluster = cluster(options);
+    var whose = "the certificate of %s %s".formatted(Records.word(role), name);
+    console.requireConsent(yes, whose + " is refused from now on");
+    var revoked =
+        cluster.change(
+            "cluster.revoke",
+            "cluster",
+            "revoke " + whose,
+            () -> {
+              cluster.administration().revoke(new Peer(Peer.Role.valueOf(role.name()), name));
+              return new Revoked(name, role);
+            });
+    printer(options).done(whose + " is revoked", revoked);
   }
 
   private ChosenCluster cluster(ClusterOptions options) throws StorageFailure, IOException {

@@ -123,6 +123,7 @@ public record NodeRoutes(ClusterCalls calls) {
         known.role() == Peer.Role.MASTER
             ? new AdminRequest.RemoveMaster(node)
             : new AdminRequest.RemoveNode(node));
+    calls.leader(new AdminRequest.Revoke(new Peer(known.role(), node)));
     return known;
   }
 

@@ -9,6 +9,7 @@ import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import java.time.Duration;
+import java.util.LinkedHashSet;
 import java.util.List;
 
 /// What operators do to the nodes of a cluster: the [extension][StorageSystem#extension] of its
@@ -73,7 +74,7 @@ public final class ClusterAdministration {
     return node(node);
   }
 
-  /// Removes a node of any role, and returns it as it was.
+  /// Removes a node of any role, revokes its certificate, and returns it as it was.
   ///
   /// @throws StorageFailure.Refused if data would be lost, or the masters their majority
   public NodeView remove(String node) throws StorageFailure {
@@ -84,7 +85,32 @@ public final class ClusterAdministration {
     } else {
       masters.call(what, new AdminRequest.RemoveNode(node));
     }
+    masters.call(
+        "revoke the certificate of the removed node " + node,
+        new AdminRequest.Revoke(new Peer(known.role(), node)));
     return known;
+  }
+
+  /// Has all nodes refuse the certificates that `peer` has got so far, within seconds. The name can
+  /// join again with a new token.
+  ///
+  /// @throws StorageFailure.NotFound if the cluster knows no such node or administrator
+  /// @throws StorageFailure.Refused for the caller itself, and for a master that is a member
+  public void revoke(Peer peer) throws StorageFailure {
+    var what = "revoke the certificate of " + peer.id();
+    var known = new LinkedHashSet<>(List.of(Peer.FIRST_ADMIN));
+    status().nodes().forEach(node -> known.add(new Peer(node.role(), node.name())));
+    masters
+        .call(what, new AdminRequest.ListEnrolled(-1))
+        .enrolled()
+        .forEach(each -> known.add(each.peer()));
+    if (!known.contains(peer)) {
+      var names = known.stream().filter(it -> it.role() == peer.role()).map(Peer::id).toList();
+      throw new StorageFailure.NotFound(
+          "nobody of that role is called %s; the cluster knows [%s]"
+              .formatted(peer.id(), String.join(", ", names)));
+    }
+    masters.call(what, new AdminRequest.Revoke(peer));
   }
 
   /// Makes a master that runs a member of the group.

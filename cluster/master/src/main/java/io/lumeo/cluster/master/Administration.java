@@ -69,6 +69,9 @@ final class Administration {
       case AdminRequest.Rebalance(var running) -> rebalancer.setRunning(running);
       case AdminRequest.LimitRepair(var bytesPerSecond) -> rebalancer.setLimit(bytesPerSecond);
       case AdminRequest.AddToken token -> addToken(token);
+      case AdminRequest.Revoke(var peer) -> new Enrollments(term).revoke(peer);
+      case AdminRequest.ListEnrolled(var known) ->
+          completedFuture(new Enrollments(term).list(known));
     };
   }
 

@@ -36,7 +36,7 @@ final class Gateways {
     return heard.containsKey(node);
   }
 
-  /// Whether there was such a gateway. One that still runs is listed again at its next heartbeat.
+  /// Whether there was such a gateway. One that still runs is listed again, unless it is revoked.
   boolean forget(String node) {
     return heard.remove(node) != null;
   }

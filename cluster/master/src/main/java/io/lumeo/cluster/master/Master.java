@@ -7,7 +7,7 @@ import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
-import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Enrolled;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Network;
 import io.lumeo.cluster.protocol.Peer;
@@ -101,9 +101,9 @@ public final class Master implements Service {
 
   /// Uses up a join token; the same node and key may repeat that. Fails with `NOT_LEADER` on a
   /// follower, and with `DENIED` if the token is unknown, spent, too old, or for another role.
-  public CompletableFuture<Done> spendToken(String secretHash, Peer node, String keyHash) {
+  public CompletableFuture<Enrolled> spendToken(String secretHash, Peer node, String keyHash) {
     var command = new Command.SpendToken(secretHash, node, keyHash, loop.now());
-    return ask(it -> it.term().commit(command)).thenApply(_ -> Done.DONE);
+    return ask(it -> new Enrollments(it.term()).spend(command)).thenApply(Enrolled.class::cast);
   }
 
   /// At most a tenth of a second old. May be called from any thread.

@@ -3,6 +3,7 @@ package io.lumeo.cluster.metadata;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.Enrolled;
 import io.lumeo.cluster.protocol.Explanation;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.Segment;
@@ -258,6 +259,24 @@ public final class ClusterState {
   /// The limit of repair per receiving datanode, or 0 for none.
   public long repairBytesPerSecond() {
     return tables.repair.bytesPerSecond();
+  }
+
+  // Certificates
+
+  /// Whether a token would be accepted; changes nothing.
+  ///
+  /// @return the revocations that the node's certificate is to bear
+  /// @throws ClusterException `DENIED`, as the command would be refused
+  public int checkToken(Command.SpendToken command) throws ClusterException {
+    new Membership(tables).goodToken(command);
+    return tables.enrolled.getOrDefault(command.node(), 0);
+  }
+
+  /// Who has joined with a token or was revoked, by role and id.
+  public List<Enrolled> enrolled() {
+    return tables.enrolled.entrySet().stream()
+        .map(each -> new Enrolled(each.getKey(), each.getValue()))
+        .toList();
   }
 
   // Datanodes and space

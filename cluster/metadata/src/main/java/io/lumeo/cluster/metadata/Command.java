@@ -79,6 +79,10 @@ public sealed interface Command {
   /// Spends a token; the same node and key may repeat that.
   record SpendToken(String secretHash, Peer node, String keyHash, Instant at) implements Command {}
 
+  /// Counts a revocation, and voids the tokens that `peer` has spent. If it could make tokens,
+  /// those that nobody has spent are void too.
+  record Revoke(Peer peer) implements Command {}
+
   // Leases
 
   /// Refused while the volume has a lease, or an extent that is not closed. The epoch is the

@@ -58,6 +58,7 @@ public final class CommandCodec {
               .text(c.node().id())
               .text(c.keyHash())
               .instant(c.at());
+      case Command.Revoke c -> out.number(30).constant(c.peer().role()).text(c.peer().id());
       case Command.GrantLease c ->
           out.number(11)
               .text(c.volume())
@@ -116,6 +117,7 @@ public final class CommandCodec {
               new Peer(in.constant(Peer.Role.values()), in.text()),
               in.text(),
               in.instant());
+      case 30 -> new Command.Revoke(new Peer(in.constant(Peer.Role.values()), in.text()));
       case 11 ->
           new Command.GrantLease(
               in.text(), in.text(), in.text(), in.number(), in.number(), in.number());

@@ -35,6 +35,7 @@ final class Decisions {
       case Command.RemoveNode c -> done(() -> new Membership(tables).remove(c));
       case Command.AddToken c -> done(() -> new Membership(tables).addToken(c));
       case Command.SpendToken c -> done(() -> new Membership(tables).spendToken(c));
+      case Command.Revoke c -> done(() -> new Membership(tables).revoke(c));
       case Command.SetRepair c -> done(() -> new Repairs(tables).configure(c));
       case Command.GrantLease c -> done(() -> new Leases(tables).grant(c));
       case Command.EndLease c -> done(() -> new Leases(tables).end(c));

@@ -3,10 +3,14 @@ package io.lumeo.cluster.metadata;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeStatus;
+import io.lumeo.cluster.protocol.Peer;
 import java.util.Locale;
 
 /// The rules by which nodes join, report and leave.
 final class Membership {
+  /// The spender of a token that nobody may use.
+  private static final String VOID = "";
+
   private final Tables tables;
 
   Membership(Tables tables) {
@@ -80,20 +84,45 @@ final class Membership {
   }
 
   void spendToken(Command.SpendToken command) throws ClusterException {
+    var token = goodToken(command);
+    tables.tokens.values().removeIf(other -> !command.at().isBefore(other.expires()));
+    tables.tokens.put(
+        command.secretHash(), new Tables.Token(token.role(), token.expires(), spender(command)));
+    tables.enrolled.putIfAbsent(command.node(), 0);
+  }
+
+  Tables.Token goodToken(Command.SpendToken command) throws ClusterException {
     var token = tables.tokens.get(command.secretHash());
-    var spender = command.node().id() + "/" + command.keyHash();
     if (token == null || !command.at().isBefore(token.expires())) {
       throw denied("is unknown or has expired");
     }
     if (token.role() != command.node().role()) {
       throw denied("is for the role " + token.role().name().toLowerCase(Locale.ROOT));
     }
-    if (token.spentBy() != null && !token.spentBy().equals(spender)) {
+    if (VOID.equals(token.spentBy())) {
+      throw denied("was revoked");
+    }
+    if (token.spentBy() != null && !token.spentBy().equals(spender(command))) {
       throw denied("has been used already");
     }
-    tables.tokens.values().removeIf(other -> !command.at().isBefore(other.expires()));
-    tables.tokens.put(
-        command.secretHash(), new Tables.Token(token.role(), token.expires(), spender));
+    return token;
+  }
+
+  void revoke(Command.Revoke command) {
+    var peer = command.peer();
+    boolean makesTokens = peer.role() == Peer.Role.ADMIN || peer.role() == Peer.Role.MASTER;
+    tables.enrolled.merge(peer, 1, Integer::sum);
+    tables.tokens.replaceAll((_, token) -> {
+      boolean mayHoldIt =
+          token.spentBy() == null
+              ? makesTokens
+              : token.role() == peer.role() && token.spentBy().startsWith(peer.id() + "/");
+      return mayHoldIt ? new Tables.Token(token.role(), token.expires(), VOID) : token;
+    });
+  }
+
+  private static String spender(Command.SpendToken command) {
+    return command.node().id() + "/" + command.keyHash();
   }
 
   private NodeRow register(DatanodeStatus status) throws ClusterException {

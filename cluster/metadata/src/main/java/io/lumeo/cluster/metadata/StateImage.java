@@ -18,9 +18,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/// The saved form of the state: a head, then datanodes, extents, volumes, leases, tokens, recent
-/// changes and stale lineages, each as a count and its rows, in [Frames] that end between rows.
-/// Indexes and counts of referrers are not saved, but computed again.
+/// The saved form of the state: a head, then datanodes, extents, volumes, leases, tokens, enrolled
+/// peers, recent changes and stale lineages, each as a count and its rows, in [Frames] that end
+/// between rows. Indexes and counts of referrers are not saved, but computed again.
 final class StateImage {
   private static final String MAGIC = "lumeofs-state";
   private static final int FORMAT = 2;
@@ -66,6 +66,7 @@ final class StateImage {
       rows(tables.volumes.values(), this::volume);
       rows(tables.leases.values(), this::lease);
       rows(tables.tokens.entrySet(), each -> token(each.getKey(), each.getValue()));
+      rows(tables.enrolled.entrySet(), each -> enrolled(each.getKey(), each.getValue()));
       rows(
           tables.recentChanges.entrySet(), each -> out.text(each.getKey()).number(each.getValue()));
       rows(tables.staleLineages, this::lineage);
@@ -124,6 +125,10 @@ final class StateImage {
       out.optionalText(token.spentBy());
     }
 
+    private void enrolled(Peer peer, int revocations) {
+      out.constant(peer.role()).text(peer.id()).number(revocations);
+    }
+
     /// Its id, and the first time the rest.
     private void lineage(Lineage lineage) {
       out.number(lineage.id);
@@ -164,6 +169,7 @@ final class StateImage {
       rows(this::volume);
       rows(this::lease);
       rows(this::token);
+      rows(this::enrolled);
       rows(() -> tables.recentChanges.put(in.text(), in.number()));
       rows(() -> tables.staleLineages.add(lineage()));
       tables.extents.all().forEach(extent -> tables.ledger.count(extent, 1));
@@ -278,6 +284,10 @@ final class StateImage {
       tables.tokens.put(
           in.text(),
           new Tables.Token(in.constant(Peer.Role.values()), in.instant(), in.optionalText()));
+    }
+
+    private void enrolled() {
+      tables.enrolled.put(new Peer(in.constant(Peer.Role.values()), in.text()), in.integer());
     }
 
     private Lineage lineage() {

@@ -7,6 +7,7 @@ import io.lumeo.cluster.protocol.Peer;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class Tables {
   /// A token with which a node joins.
   ///
-  /// @param spentBy the node and its key, or null
+  /// @param spentBy the node and its key; null if it is unspent, empty if it is void
   record Token(Peer.Role role, Instant expires, @Nullable String spentBy) {}
 
   /// How far volumes may make the state grow. Thin ones cost no space, and a command that masters
@@ -39,6 +40,10 @@ final class Tables {
   final TreeMap<String, Holder> leases = new TreeMap<>();
   final TreeMap<String, NodeRow> nodes = new TreeMap<>();
   final TreeMap<String, Token> tokens = new TreeMap<>();
+
+  /// How often the certificates of each were revoked.
+  final TreeMap<Peer, Integer> enrolled =
+      new TreeMap<>(Comparator.comparing(Peer::role).thenComparing(Peer::id));
 
   /// The decisions of the last volume changes by id, the oldest first.
   final LinkedHashMap<String, Long> recentChanges = new LinkedHashMap<>();

@@ -18,12 +18,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.Enrolled;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.Lease;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.cluster.protocol.VolumeInfo;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -206,6 +208,30 @@ class ClusterStateTest {
     cluster.apply(new Command.SpendToken("secret", node, "key", now));
     cluster.apply(token);
     cluster.refuse(Code.DENIED, new Command.SpendToken("secret", node, "other", now));
+  }
+
+  @Test
+  void aRevocationVoidsTheTokensThatItsHolderMayHaveAndIsSaved() throws IOException {
+    var now = Instant.EPOCH;
+    var node = new Peer(Peer.Role.DATANODE, "d9");
+    for (var secret : List.of("spent", "next", "spare")) {
+      cluster.apply(new Command.AddToken(secret, Peer.Role.DATANODE, now.plusSeconds(60)));
+    }
+    var first = new Command.SpendToken("spent", node, "key", now);
+    cluster.apply(first);
+
+    cluster.apply(new Command.Revoke(node));
+    cluster.refuse(Code.DENIED, first);
+    var again = new Command.SpendToken("next", node, "key", now);
+    cluster.apply(again);
+    assertEquals(1, state.checkToken(again));
+
+    cluster.apply(new Command.Revoke(Peer.FIRST_ADMIN));
+    cluster.refuse(Code.DENIED, new Command.SpendToken("spare", node, "key", now));
+    var loaded = new ClusterState(state.geometry());
+    loaded.load(new ByteArrayInputStream(image(state)));
+    assertEquals(
+        List.of(new Enrolled(node, 1), new Enrolled(Peer.FIRST_ADMIN, 1)), loaded.enrolled());
   }
 
   @Test

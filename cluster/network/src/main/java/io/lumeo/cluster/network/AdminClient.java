@@ -55,7 +55,7 @@ public final class AdminClient implements AutoCloseable {
               .formatted(dir.resolve(MASTERS)));
     }
     var opened = new AdminClient(credentials, masters);
-    CertificateRenewal.start(opened.loop, credentials, opened.client);
+    CertificateUpkeep.startRenewal(opened.loop, credentials, opened.client);
     return opened;
   }
 

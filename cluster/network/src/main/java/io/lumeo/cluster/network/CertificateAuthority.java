@@ -1,6 +1,7 @@
 package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Enrolled;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.Peer;
 import java.io.IOException;
@@ -80,17 +81,20 @@ public final class CertificateAuthority {
     try {
       var keys = Pem.newKeyPair();
       return Credentials.store(
-          dir, certificate, keys.getPrivate(), issue(node, keys.getPublic(), now));
+          dir, certificate, keys.getPrivate(), issue(new Enrolled(node, 0), keys.getPublic(), now));
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this JDK cannot sign with P-256", e);
     }
   }
 
-  JoinRequest.Issued issue(Peer node, PublicKey publicKey, Instant now)
+  JoinRequest.Issued issue(Enrolled holder, PublicKey publicKey, Instant now)
       throws IOException, GeneralSecurityException {
+    var node = holder.peer();
     Subject.check(node);
     var signer = new CertificateSigner(certificate.getSubjectX500Principal(), key);
-    var issued = signer.node(new Subject(node, clusterUuid()), publicKey, now, NODE_VALIDITY);
+    var issued =
+        signer.node(
+            new Subject(node, clusterUuid(), holder.revocations()), publicKey, now, NODE_VALIDITY);
     return new JoinRequest.Issued(
         Pem.of(issued), node.role() == Peer.Role.MASTER ? Pem.of(key) : null);
   }

@@ -1,7 +1,8 @@
 package io.lumeo.cluster.network;
 
+import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Enrolled;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.Peer;
@@ -11,41 +12,56 @@ import io.lumeo.storage.Records;
 import io.lumeo.storage.Sha256;
 import java.security.GeneralSecurityException;
 import java.security.PublicKey;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /// The part of a master's service that issues certificates: for a token, and as a renewal. Other
-/// requests are passed on.
+/// requests are passed on; a revocation among them holds here before it is answered.
 public final class CertificateService implements Service {
   private static final System.Logger LOG = System.getLogger(CertificateService.class.getName());
+
+  /// A stranger has one request at a time and few connections, so this limits its attempts. Unlike
+  /// a shared quota it cannot be used up to keep a node with a good token out.
+  private static final Duration AFTER_BAD_TOKEN = Duration.ofSeconds(1);
 
   /// The masters' record of tokens.
   public interface Tokens {
     /// Succeeds if the token is good for this node, or was spent by the same node and key.
-    CompletableFuture<Done> spend(String secretHash, Peer node, String keyHash);
+    CompletableFuture<Enrolled> spend(String secretHash, Peer node, String keyHash);
   }
 
   private final EventLoop loop;
   private final CertificateAuthority authority;
+  private final RevocationList revoked;
   private final Tokens tokens;
   private final Service others;
 
   public CertificateService(
-      EventLoop loop, CertificateAuthority authority, Tokens tokens, Service others) {
+      EventLoop loop,
+      CertificateAuthority authority,
+      Credentials own,
+      Tokens tokens,
+      Service others) {
     this.loop = loop;
     this.authority = authority;
+    this.revoked = own.revoked();
     this.tokens = tokens;
     this.others = others;
   }
 
   @Override
   public CompletableFuture<? extends Record> handle(Peer from, Request<?> request) {
+    if (request instanceof AdminRequest.Revoke revocation) {
+      return revoke(from, revocation);
+    }
     if (!(request instanceof JoinRequest asked)) {
       return others.handle(from, request);
     }
     try {
       return switch (asked) {
         case JoinRequest.Join join -> join(join);
-        case JoinRequest.Reissue reissue -> issue(from, Pem.publicKey(reissue.publicKey()));
+        case JoinRequest.Reissue reissue ->
+            issue(new Enrolled(from, reissue.revocations()), Pem.publicKey(reissue.publicKey()));
       };
     } catch (GeneralSecurityException _) {
       return ClusterException.failure(
@@ -55,6 +71,27 @@ public final class CertificateService implements Service {
     }
   }
 
+  private CompletableFuture<? extends Record> revoke(Peer from, AdminRequest.Revoke request) {
+    try {
+      Subject.check(request.peer());
+    } catch (ClusterException invalid) {
+      return CompletableFuture.failedFuture(invalid);
+    }
+    if (from.role() == Peer.Role.ADMIN && from.equals(request.peer())) {
+      return ClusterException.failure(
+          ClusterException.Code.REFUSED,
+          "%s cannot revoke its own certificate; let another administrator join and do it"
+              .formatted(from.id()));
+    }
+    return others
+        .handle(from, request)
+        .thenApply(AdminRequest.Enrollments.class::cast)
+        .thenApply(reply -> {
+          revoked.add(reply.enrolled());
+          return reply;
+        });
+  }
+
   /// Checks all else first, so that a mistake does not cost the token.
   private CompletableFuture<JoinRequest.Issued> join(JoinRequest.Join join)
       throws GeneralSecurityException, ClusterException {
@@ -62,17 +99,27 @@ public final class CertificateService implements Service {
     var key = Pem.publicKey(join.publicKey());
     return tokens
         .spend(Sha256.hex(join.secret()), join.node(), Sha256.hex(key.getEncoded()))
-        .thenCompose(_ -> issue(join.node(), key));
+        .exceptionallyCompose(thrown -> slowly(ClusterException.of(thrown)))
+        .thenCompose(holder -> issue(holder, key));
   }
 
-  private CompletableFuture<JoinRequest.Issued> issue(Peer node, PublicKey key) {
+  private CompletableFuture<Enrolled> slowly(ClusterException failure) {
+    var result = new CompletableFuture<Enrolled>();
+    loop.schedule(
+        failure.code() == ClusterException.Code.DENIED ? AFTER_BAD_TOKEN : Duration.ZERO,
+        () -> result.completeExceptionally(failure));
+    return result;
+  }
+
+  private CompletableFuture<JoinRequest.Issued> issue(Enrolled holder, PublicKey key) {
+    var node = holder.peer();
     LOG.log(
         System.Logger.Level.INFO,
         "issuing a certificate to %s %s".formatted(Records.word(node.role()), node.id()));
     var now = loop.now();
     return loop.blocking(() -> {
       try {
-        return authority.issue(node, key, now);
+        return authority.issue(holder, key, now);
       } catch (GeneralSecurityException e) {
         throw new ClusterException(
             ClusterException.Code.INVALID,

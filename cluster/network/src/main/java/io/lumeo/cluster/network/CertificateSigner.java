@@ -5,7 +5,6 @@ import java.math.BigInteger;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
-import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -33,7 +32,7 @@ record CertificateSigner(X500Principal issuer, PrivateKey key) {
   X509Certificate authority(PublicKey publicKey, Instant now, Duration validity)
       throws GeneralSecurityException, IOException {
     return sign(
-        builder(issuer, publicKey, now, validity)
+        builder(issuer, Subject.newSerial(0), publicKey, now, validity)
             .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
             .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign)));
   }
@@ -48,7 +47,12 @@ record CertificateSigner(X500Principal issuer, PrivateKey key) {
     };
     KeyPurposeId[] purposes = {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
     return sign(
-        builder(subject.principal(), publicKey, now, validity)
+        builder(
+                subject.principal(),
+                Subject.newSerial(subject.revocations()),
+                publicKey,
+                now,
+                validity)
             .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
             .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
             .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes))
@@ -56,8 +60,11 @@ record CertificateSigner(X500Principal issuer, PrivateKey key) {
   }
 
   private X509v3CertificateBuilder builder(
-      X500Principal subject, PublicKey publicKey, Instant now, Duration validity) {
-    var serial = new BigInteger(127, new SecureRandom()).setBit(126);
+      X500Principal subject,
+      BigInteger serial,
+      PublicKey publicKey,
+      Instant now,
+      Duration validity) {
     return new JcaX509v3CertificateBuilder(
         issuer,
         serial,

@@ -16,6 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,7 @@ final class Client {
 
   private final EventLoop loop;
   private final String address;
+  private final RevocationList revoked;
   private final BufferedSocket socket = new BufferedSocket();
   private final AtomicLong ids = new AtomicLong();
   private final Map<Long, Call> waiting = new ConcurrentHashMap<>();
@@ -54,8 +56,9 @@ final class Client {
   /// When the first request since the last reply was written, in the loop's nanoseconds.
   private final AtomicReference<@Nullable Long> askedAt = new AtomicReference<>();
 
-  Client(EventLoop loop, String address) {
+  Client(EventLoop loop, String address, RevocationList revoked) {
     this.loop = loop;
+    this.revoked = revoked;
     this.address = address;
   }
 
@@ -109,6 +112,9 @@ final class Client {
   }
 
   private void write(Connection connection, Call call) throws IOException {
+    if (revoked.revokes(connection.subject())) {
+      throw new SSLPeerUnverifiedException(ClusterTrust.REVOKED);
+    }
     var role = connection.peer().role();
     if (!Roles.mayAnswer(role, call.request)) {
       fail(

@@ -13,6 +13,7 @@ import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
@@ -20,15 +21,23 @@ import javax.net.ssl.X509ExtendedTrustManager;
 /// authority is known by its fingerprint, which is all that a joining node has. Host names play no
 /// part, so a node may change its address.
 final class ClusterTrust extends X509ExtendedTrustManager {
+  static final String REVOKED = "its certificate is revoked";
+
   private final String fingerprint;
   private final List<Peer.Role> roles;
+  private final Predicate<Subject> revoked;
   private final X509Certificate[] issuers;
 
   /// @param roles none for all
   /// @param issuers to name to clients
-  ClusterTrust(String fingerprint, Peer.Role[] roles, X509Certificate... issuers) {
+  ClusterTrust(
+      String fingerprint,
+      Peer.Role[] roles,
+      Predicate<Subject> revoked,
+      X509Certificate... issuers) {
     this.fingerprint = fingerprint;
     this.roles = List.of(roles);
+    this.revoked = revoked;
     this.issuers = issuers;
   }
 
@@ -54,7 +63,11 @@ final class ClusterTrust extends X509ExtendedTrustManager {
                   e.getMessage()),
           e);
     }
-    var role = Subject.of(chain[0]).peer().role();
+    var subject = Subject.of(chain[0]);
+    if (revoked.test(subject)) {
+      throw new CertificateException(REVOKED);
+    }
+    var role = subject.peer().role();
     if (!roles.isEmpty() && !roles.contains(role)) {
       throw new CertificateException("its certificate has the role " + Records.word(role));
     }

@@ -43,7 +43,7 @@ final class Connection {
   private final BufferedSocket socket;
   private final boolean http;
   private final List<Certificate> chain;
-  private final Peer peer;
+  private final Subject subject;
   private final DataInputStream input;
   private final OutputStream output;
 
@@ -65,10 +65,7 @@ final class Connection {
     }
     this.socket = socket;
     this.chain = chain(tls);
-    this.peer =
-        chain.isEmpty()
-            ? new Peer(Peer.Role.ANONYMOUS, socket.getInetAddress().getHostAddress())
-            : peer(chain);
+    this.subject = chain.isEmpty() ? new Subject(stranger(socket), "", 0) : subject(chain);
     this.input = new DataInputStream(tls.getInputStream());
     this.output = new BufferedOutputStream(tls.getOutputStream(), TLS_RECORD_BYTES);
   }
@@ -102,11 +99,17 @@ final class Connection {
   }
 
   Peer peer() {
-    return peer;
+    return subject.peer();
   }
 
-  /// Its streams, if the client has asked for HTTP or for no protocol at all.
-  Optional<HttpConnection> asHttp() {
+  Subject subject() {
+    return subject;
+  }
+
+  /// Its streams, if the client has asked for HTTP or for no protocol at all. One whose certificate
+  /// is revoked is a stranger there.
+  Optional<HttpConnection> asHttp(RevocationList revoked) {
+    var peer = revoked.revokes(subject) ? stranger(socket) : peer();
     return http ? Optional.of(new HttpConnection(peer, socket, input, output)) : Optional.empty();
   }
 
@@ -130,6 +133,10 @@ final class Connection {
     socket.uncork();
   }
 
+  private static Peer stranger(BufferedSocket socket) {
+    return new Peer(Peer.Role.ANONYMOUS, socket.getInetAddress().getHostAddress());
+  }
+
   private static List<Certificate> chain(SSLSocket tls) {
     try {
       return List.of(tls.getSession().getPeerCertificates());
@@ -138,9 +145,9 @@ final class Connection {
     }
   }
 
-  private static Peer peer(List<Certificate> chain) throws SSLException {
+  private static Subject subject(List<Certificate> chain) throws SSLException {
     try {
-      return Subject.of((X509Certificate) chain.getFirst()).peer();
+      return Subject.of((X509Certificate) chain.getFirst());
     } catch (CertificateException e) {
       throw new SSLException(e);
     }

@@ -26,6 +26,7 @@ public final class Credentials {
   private final X509Certificate authority;
   private final Subject subject;
   private final NodeKeys keys;
+  private final RevocationList revoked;
 
   private Credentials(CredentialsFolder folder, X509Certificate authority, String node)
       throws GeneralSecurityException {
@@ -35,6 +36,7 @@ public final class Credentials {
     this.authority = authority;
     this.subject = Subject.of(certificate);
     this.keys = new NodeKeys(matching(Pem.privateKey(node), certificate), certificate, authority);
+    this.revoked = RevocationList.load(folder);
   }
 
   /// Whether `dir` holds credentials.
@@ -99,9 +101,23 @@ public final class Credentials {
     return keys;
   }
 
-  /// Accepts certificates of this cluster with one of these roles, or with any if none is named.
+  /// Accepts certificates of this cluster with one of these roles, or with any if none is named,
+  /// unless they are revoked.
   public X509ExtendedTrustManager trustManager(Peer.Role... roles) {
-    return new ClusterTrust(fingerprint(), roles, authority);
+    return new ClusterTrust(fingerprint(), roles, revoked::revokes, authority);
+  }
+
+  /// Also accepts those that are revoked, for a server that tells their holders so.
+  X509ExtendedTrustManager issuedTrustManager() {
+    return new ClusterTrust(fingerprint(), new Peer.Role[0], _ -> false, authority);
+  }
+
+  RevocationList revoked() {
+    return revoked;
+  }
+
+  Subject subject() {
+    return subject;
   }
 
   /// The SHA-256 of the authority's certificate, in hex.

@@ -25,7 +25,10 @@ record CredentialsFolder(Path path) {
   /// The key pair of a join that has not ended.
   static final String JOINING = "joining.pem";
 
-  private static final int MAX_BYTES = 64 << 10;
+  /// Whose certificates are refused, as the masters last told it.
+  static final String REVOKED = "revoked";
+
+  private static final int MAX_BYTES = 4 << 20;
 
   /// Parses a file.
   interface Parser<T> {

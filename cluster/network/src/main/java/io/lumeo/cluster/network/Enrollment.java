@@ -3,6 +3,7 @@ package io.lumeo.cluster.network;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.storage.RetryWindow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,7 +12,6 @@ import java.security.PrivateKey;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SSLSocketFactory;
 
 /// How a new node gets its credentials for a [JoinToken].
@@ -36,8 +36,9 @@ public final class Enrollment {
       throws IOException {
     Subject.check(node);
     var tls =
-        Connection.tls(new ClusterTrust(token.fingerprint(), new Peer.Role[] {Peer.Role.MASTER}));
-    long deadline = System.nanoTime() + patience.toNanos();
+        Connection.tls(
+            new ClusterTrust(token.fingerprint(), new Peer.Role[] {Peer.Role.MASTER}, _ -> false));
+    var retries = new RetryWindow(patience, PAUSE);
     var keys = keys(new CredentialsFolder(dir));
     var request = new JoinRequest.Join(token.secret(), node, Pem.of(keys.getPublic()));
     var untried = new ArrayDeque<>(masters);
@@ -53,15 +54,12 @@ public final class Enrollment {
             failure.code() == ClusterException.Code.UNREACHABLE
                 || failure.code() == ClusterException.Code.NOT_LEADER
                 || failure.code() == ClusterException.Code.BUSY;
-        if (!passes
-            || System.nanoTime() - deadline >= 0
-            || Thread.currentThread().isInterrupted()) {
+        if (!passes || !retries.goesOn()) {
           throw failure;
         }
         if (failure.leader() != null && !untried.contains(failure.leader())) {
           untried.addFirst(failure.leader());
         }
-        LockSupport.parkNanos(PAUSE.toNanos());
       }
     }
   }

@@ -3,6 +3,7 @@ package io.lumeo.cluster.network;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.EventLoop;
+import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Service;
@@ -30,14 +31,21 @@ final class Responder {
   private final Service service;
   private final BufferedSocket socket;
   private final Connection connection;
+  private final RevocationList revoked;
   private final Semaphore window = new Semaphore(WINDOW_BYTES);
   private final BlockingQueue<Reply> replies = new LinkedBlockingQueue<>();
 
-  Responder(EventLoop loop, Service service, BufferedSocket socket, Connection connection) {
+  Responder(
+      EventLoop loop,
+      Service service,
+      BufferedSocket socket,
+      Connection connection,
+      RevocationList revoked) {
     this.loop = loop;
     this.service = service;
     this.socket = socket;
     this.connection = connection;
+    this.revoked = revoked;
   }
 
   /// Serves until the connection ends.
@@ -77,7 +85,17 @@ final class Responder {
 
   private Request<?> authorized(Request<?> request) throws ClusterException {
     var peer = connection.peer();
-    if (!Roles.maySend(peer, request)) {
+    if (revoked.revokes(connection.subject())) {
+      throw new ClusterException(
+          ClusterException.Code.DENIED,
+          "the certificate of %s '%s' is revoked; to join again, move its folder away and use a new token from 'lumeo cluster token'"
+              .formatted(Records.word(peer.role()), peer.id()));
+    }
+    // Or a renewal at a master that has not heard of a revocation would undo it.
+    boolean claimsAnother =
+        request instanceof JoinRequest.Reissue reissue
+            && reissue.revocations() != connection.subject().revocations();
+    if (claimsAnother || !Roles.maySend(peer, request)) {
       throw new ClusterException(
           ClusterException.Code.DENIED,
           "the certificate of %s '%s' does not allow %s; check that the node's id and role are those it joined with"

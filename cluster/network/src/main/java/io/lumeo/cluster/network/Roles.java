@@ -31,7 +31,8 @@ final class Roles {
           DatanodeRequest.Provision _,
           GatewayRequest<?> _ ->
           role == MASTER;
-      case DatanodeRequest<?> _, JoinRequest.Reissue _ -> role != ANONYMOUS;
+      case DatanodeRequest<?> _, JoinRequest.Reissue _, AdminRequest.ListEnrolled _ ->
+          role != ANONYMOUS;
       case MasterRequest.Heartbeat beat -> from.equals(new Peer(DATANODE, beat.status().node()));
       case MasterRequest.Renew renew -> isGateway(from, renew.status());
       case MasterRequest.Acquire acquire -> isGateway(from, acquire.gateway());

@@ -2,13 +2,19 @@ package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Peer;
+import java.math.BigInteger;
+import java.security.SecureRandom;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.regex.Pattern;
 import javax.security.auth.x500.X500Principal;
 
 /// Whom a certificate names: `CN=` the node, `OU=` its role, `O=` the cluster's uuid.
-record Subject(Peer peer, String cluster) {
+///
+/// @param revocations see [io.lumeo.cluster.protocol.Enrolled]; the high bits of the serial number
+record Subject(Peer peer, String cluster, int revocations) {
+  private static final int RANDOM_BITS = 127;
+
   /// What needs no escaping in a distinguished name, a log line or a file name.
   private static final String ID = "[A-Za-z0-9][A-Za-z0-9._@-]{0,62}";
 
@@ -20,7 +26,10 @@ record Subject(Peer peer, String cluster) {
     if (!name.matches()) {
       throw new CertificateException("the certificate names no node of a cluster");
     }
-    return new Subject(new Peer(Peer.Role.valueOf(name.group(2)), name.group(1)), name.group(3));
+    return new Subject(
+        new Peer(Peer.Role.valueOf(name.group(2)), name.group(1)),
+        name.group(3),
+        certificate.getSerialNumber().shiftRight(RANDOM_BITS).intValue());
   }
 
   /// Refuses a peer that no certificate can name.
@@ -30,6 +39,12 @@ record Subject(Peer peer, String cluster) {
           ClusterException.Code.INVALID,
           "a node needs a role, and an id of 1 to 63 letters, digits, '.', '_', '@' and '-' that begins with a letter or digit");
     }
+  }
+
+  static BigInteger newSerial(int revocations) {
+    return BigInteger.valueOf(revocations)
+        .shiftLeft(RANDOM_BITS)
+        .or(new BigInteger(RANDOM_BITS, new SecureRandom()).setBit(RANDOM_BITS - 1));
   }
 
   X500Principal principal() {

@@ -17,11 +17,13 @@ import javax.net.ssl.SSLSocketFactory;
 public final class TlsNetwork implements Network, AutoCloseable {
   private final EventLoop loop;
   private final SSLSocketFactory tls;
+  private final RevocationList revoked;
   private final Map<String, Client> clients = new HashMap<>();
   private boolean closed;
 
   public TlsNetwork(EventLoop loop, Credentials credentials) {
     this.loop = loop;
+    this.revoked = credentials.revoked();
     this.tls = Connection.tls(credentials.trustManager(), credentials.keyManager());
   }
 
@@ -46,7 +48,7 @@ public final class TlsNetwork implements Network, AutoCloseable {
   private synchronized Client client(String address) {
     var client = clients.get(address);
     if (client == null || client.hasFailed()) {
-      client = new Client(loop, address);
+      client = new Client(loop, address, revoked);
       clients.put(address, client);
       if (closed) {
         client.fail(Client.STOPPING);

@@ -40,6 +40,7 @@ public final class TlsServer implements AutoCloseable {
   private final BufferedSocket.Acceptor listener;
   private final EventLoop loop;
   private final SSLSocketFactory tls;
+  private final RevocationList revoked;
   private final Service service;
   private final HttpConnection.Server http;
   private final Set<BufferedSocket> sockets = ConcurrentHashMap.newKeySet();
@@ -54,7 +55,8 @@ public final class TlsServer implements AutoCloseable {
       HttpConnection.Server http) {
     this.listener = listener;
     this.loop = loop;
-    this.tls = Connection.tls(credentials.trustManager(), credentials.keyManager());
+    this.tls = Connection.tls(credentials.issuedTrustManager(), credentials.keyManager());
+    this.revoked = credentials.revoked();
     this.service = service;
     this.http = http;
     this.acceptor =
@@ -155,15 +157,15 @@ public final class TlsServer implements AutoCloseable {
 
   private void serveTls(BufferedSocket socket) throws IOException, InterruptedException {
     var connection = Connection.accept(socket, tls);
-    if (connection.peer().role() != Peer.Role.ANONYMOUS) {
+    if (connection.peer().role() != Peer.Role.ANONYMOUS && !revoked.revokes(connection.subject())) {
       strangers.remove(socket);
       socket.setSoTimeout(IDLE_MILLIS);
     }
-    var asHttp = connection.asHttp();
+    var asHttp = connection.asHttp(revoked);
     if (asHttp.isPresent()) {
       http.serve(asHttp.get());
     } else {
-      new Responder(loop, service, socket, connection).run();
+      new Responder(loop, service, socket, connection, revoked).run();
     }
   }
 }

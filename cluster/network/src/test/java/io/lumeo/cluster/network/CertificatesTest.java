@@ -11,7 +11,9 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
+import io.lumeo.cluster.protocol.Enrolled;
 import io.lumeo.cluster.protocol.JoinRequest;
+import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Peer.Role;
 import io.lumeo.cluster.protocol.Service;
@@ -40,6 +42,7 @@ class CertificatesTest {
   private Nodes nodes;
   private JoinToken token;
   private String master;
+  private volatile int revocations;
   private final Map<String, String> spent = new ConcurrentHashMap<>();
   private final AtomicBoolean losesTheAnswer = new AtomicBoolean();
   private final CompletableFuture<Done> statusAsked = new CompletableFuture<>();
@@ -54,25 +57,37 @@ class CertificatesTest {
             statusAsked.complete(Done.DONE);
             return new CompletableFuture<Done>();
           }
+          if (request instanceof AdminRequest.Revoke(var peer)) {
+            return completedFuture(
+                new AdminRequest.Enrollments(
+                    List.of(new Enrolled(peer, ++revocations)), List.of()));
+          }
+          if (request instanceof AdminRequest.ListEnrolled) {
+            return completedFuture(
+                new AdminRequest.Enrollments(
+                    List.of(new Enrolled(DATANODE, revocations)), List.of()));
+          }
           return request instanceof AdminRequest.Scan
               ? completedFuture(Done.DONE)
               : ClusterException.<Done>failure(Code.REFUSED, "not that");
         };
+    var own = nodes.enroll(Role.MASTER, "m1");
     master =
-        nodes.serve(
-            Role.MASTER,
-            "m1",
-            new CertificateService(nodes.loop, nodes.authority, this::spend, others));
+        Nodes.address(
+            nodes.listen(
+                own,
+                0,
+                new CertificateService(nodes.loop, nodes.authority, own, this::spend, others)));
   }
 
-  private CompletableFuture<Done> spend(String secretHash, Peer node, String keyHash) {
+  private CompletableFuture<Enrolled> spend(String secretHash, Peer node, String keyHash) {
     if (!secretHash.equals(token.secretHash())
         || !spent.computeIfAbsent(secretHash, _ -> keyHash).equals(keyHash)) {
       return ClusterException.failure(Code.DENIED, "the token is unknown or spent");
     }
     return losesTheAnswer.getAndSet(false)
         ? ClusterException.failure(Code.NOT_LEADER, "deposed")
-        : completedFuture(Done.DONE);
+        : completedFuture(new Enrolled(node, revocations));
   }
 
   @AfterEach
@@ -172,7 +187,7 @@ class CertificatesTest {
         nodes.authority.enroll(DATANODE, folder, Instant.now().minus(Duration.ofDays(31)));
     var before = credentials.expires();
 
-    CertificateRenewal.start(nodes.loop, nodes.network(credentials), credentials, List.of(master));
+    CertificateUpkeep.start(nodes.loop, nodes.network(credentials), credentials, List.of(master));
     await().atMost(HANG).until(() -> credentials.expires().isAfter(before));
 
     assertThat(credentials.isDue(Instant.now())).isFalse();
@@ -188,6 +203,76 @@ class CertificatesTest {
         .network(nodes.enroll(Role.GATEWAY, "g1"))
         .call(address, new DatanodeRequest.Ping(null), HANG)
         .join();
+  }
+
+  @Test
+  void aRevokedCertificateIsRefusedOnOpenConnectionsInBothDirectionsAndAfterARestart()
+      throws IOException {
+    Service agrees = (_, _) -> completedFuture(Done.DONE);
+    var ping = new DatanodeRequest.Ping(null);
+    var old = nodes.enroll(Role.DATANODE, "d1");
+    var other = nodes.enroll(Role.DATANODE, "d2");
+    var ofOld = Nodes.address(nodes.listen(old, 0, agrees));
+    var ofOther = Nodes.address(nodes.listen(other, 0, agrees));
+    var fromOld = nodes.network(old);
+    var fromOther = nodes.network(other);
+    fromOld.call(ofOther, ping, HANG).join();
+    fromOther.call(ofOld, ping, HANG).join();
+
+    revoke(DATANODE).join();
+    var renewal = new JoinRequest.Reissue(Pem.of(Pem.newKeyPair().getPublic()), 0);
+    assertThat(Nodes.failureOf(fromOld.call(master, renewal, HANG)))
+        .hasMessageContaining("is revoked");
+    CertificateUpkeep.start(nodes.loop, fromOther, other, List.of(master));
+    await().until(() -> other.revoked().saved() == 1);
+
+    assertThat(Nodes.failureOf(fromOld.call(ofOther, ping, HANG)).code()).isEqualTo(Code.DENIED);
+    assertThat(Nodes.failureOf(fromOther.call(ofOld, ping, HANG)))
+        .hasMessageContaining("is revoked");
+    var trustOfRaft = Credentials.load(dir.resolve("d2")).trustManager();
+    assertThatThrownBy(
+            () -> trustOfRaft.checkClientTrusted(old.keyManager().getCertificateChain("0"), "EC"))
+        .hasMessageContaining("is revoked");
+
+    var anew = Enrollment.join(token, DATANODE, List.of(master), dir.resolve("anew"));
+    CertificateUpkeep.renew(
+            nodes.loop, anew, new MasterClient(nodes.loop, nodes.network(anew), List.of(master)))
+        .join();
+    nodes.network(anew).call(ofOther, ping, HANG).join();
+  }
+
+  @Test
+  void aRenewalCannotOutrunARevocationAndNobodyRevokesItself() throws IOException {
+    var renewal = new JoinRequest.Reissue(Pem.of(Pem.newKeyPair().getPublic()), 1);
+    var network = nodes.network(nodes.enroll(Role.DATANODE, "d1"));
+
+    assertThat(Nodes.failureOf(network.call(master, renewal, HANG)).code()).isEqualTo(Code.DENIED);
+    assertThat(
+            Nodes.failureOf(network.call(master, new AdminRequest.Revoke(Peer.FIRST_ADMIN), HANG))
+                .code())
+        .isEqualTo(Code.DENIED);
+    assertThat(Nodes.failureOf(revoke(Peer.FIRST_ADMIN)).code()).isEqualTo(Code.REFUSED);
+    assertThat(Nodes.failureOf(revoke(new Peer(Role.ADMIN, "a b"))).code()).isEqualTo(Code.INVALID);
+  }
+
+  @Test
+  void aDamagedListOfRevocationsRevokesNobodyElse() throws IOException {
+    var list = nodes.enroll(Role.DATANODE, "d2").revoked();
+    list.add(List.of(new Enrolled(DATANODE, 1)));
+    list.save();
+    var file = dir.resolve("d2/revoked");
+    Files.writeString(file, Files.readString(file).replace(" d1 ", " d2 "));
+
+    var loaded = Credentials.load(dir.resolve("d2"));
+
+    assertThat(loaded.revoked().revokes(loaded.subject())).isFalse();
+    assertThat(loaded.revoked().saved()).as("so all is fetched again").isZero();
+  }
+
+  private CompletableFuture<?> revoke(Peer peer) throws IOException {
+    return nodes
+        .network(Credentials.load(dir.resolve("admin")))
+        .call(master, new AdminRequest.Revoke(peer), HANG);
   }
 
   @ParameterizedTest

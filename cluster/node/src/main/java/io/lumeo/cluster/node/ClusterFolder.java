@@ -74,7 +74,7 @@ public record ClusterFolder(Path path) {
     for (var master : masters) {
       consensus.bootstrap(master.raftFolder(), members);
     }
-    authority.enroll(new Peer(Peer.Role.ADMIN, "admin"), credentials());
+    authority.enroll(Peer.FIRST_ADMIN, credentials());
     write(configuration(), configurationText());
     var addresses = new LinkedHashSet<String>();
     masters.forEach(master -> addresses.add(master.endpoint()));

@@ -3,7 +3,7 @@ package io.lumeo.cluster.node;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.datanode.Datanode;
 import io.lumeo.cluster.datanode.Datanode.Counters;
-import io.lumeo.cluster.network.CertificateRenewal;
+import io.lumeo.cluster.network.CertificateUpkeep;
 import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.network.TlsNetwork;
 import io.lumeo.cluster.protocol.EventLoop;
@@ -59,7 +59,7 @@ final class DatanodeWiring implements NodeReport {
             disks);
     loop.execute(() -> {
       datanode.start();
-      CertificateRenewal.start(loop, network, credentials, configuration.masters());
+      CertificateUpkeep.start(loop, network, credentials, configuration.masters());
     });
     node.listen(
         loop, credentials, datanode, new DatanodeWiring(loop, datanode, network), List.of());

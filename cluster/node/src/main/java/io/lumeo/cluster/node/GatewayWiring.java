@@ -5,7 +5,7 @@ import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.files.FileClient;
 import io.lumeo.cluster.gateway.Gateway;
 import io.lumeo.cluster.gateway.GatewayExports;
-import io.lumeo.cluster.network.CertificateRenewal;
+import io.lumeo.cluster.network.CertificateUpkeep;
 import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.network.TlsNetwork;
 import io.lumeo.cluster.protocol.Geometry;
@@ -51,7 +51,7 @@ final class GatewayWiring implements NodeReport {
     loop.execute(() -> {
       gateway.start();
       fileClient.compactForever();
-      CertificateRenewal.start(loop, network, credentials, configuration.masters());
+      CertificateUpkeep.start(loop, network, credentials, configuration.masters());
     });
     node.atStop(gateway::stop);
     node.own(new ClusterFiles(fileClient));

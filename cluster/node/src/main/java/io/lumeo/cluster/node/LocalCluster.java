@@ -5,6 +5,7 @@ import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.Enrolled;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
@@ -170,7 +171,7 @@ public final class LocalCluster {
   }
 
   /// The datanodes and gateways that the leader does not count as up, and the masters that it does
-  /// not hear.
+  /// not hear. One that was once revoked is not expected.
   ///
   /// @throws ClusterException if no leader answers
   private List<String> absent(AdminClient admin) throws IOException {
@@ -184,7 +185,18 @@ public final class LocalCluster {
     status.gateways().stream()
         .filter(gateway -> gateway.up() && isServing(gateway.node()))
         .forEach(gateway -> present.add(gateway.node()));
-    return nodes.stream().map(NodeConfiguration::id).filter(id -> !present.contains(id)).toList();
+    var removed =
+        admin
+            .call(new AdminRequest.ListEnrolled(0), STATUS_TIMEOUT, STATUS_TIMEOUT)
+            .enrolled()
+            .stream()
+            .filter(each -> each.revocations() > 0)
+            .map(Enrolled::peer)
+            .toList();
+    return nodes.stream()
+        .filter(node -> !present.contains(node.id()) && !removed.contains(node.peer()))
+        .map(NodeConfiguration::id)
+        .toList();
   }
 
   /// Waits until the leader hears every master, and counts every other node as up.

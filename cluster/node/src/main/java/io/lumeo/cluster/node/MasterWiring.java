@@ -6,8 +6,8 @@ import io.lumeo.cluster.api.NodeRoutes;
 import io.lumeo.cluster.api.Route;
 import io.lumeo.cluster.master.Master;
 import io.lumeo.cluster.network.CertificateAuthority;
-import io.lumeo.cluster.network.CertificateRenewal;
 import io.lumeo.cluster.network.CertificateService;
+import io.lumeo.cluster.network.CertificateUpkeep;
 import io.lumeo.cluster.network.Consensus;
 import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.network.TlsNetwork;
@@ -60,14 +60,14 @@ final class MasterWiring implements NodeReport {
             .join();
     loop.execute(() -> {
       master.start();
-      CertificateRenewal.start(loop, network, credentials, List.of(configuration.endpoint()));
+      CertificateUpkeep.start(loop, network, credentials, List.of(configuration.endpoint()));
       // Only a master that has never been a member asks: one that was removed stays out.
       if (log.status().members().isEmpty() && !configuration.masters().isEmpty()) {
         var others = new MasterClient(loop, network, configuration.masters());
         askForAdmission(loop, others, configuration.member(role));
       }
     });
-    var service = new CertificateService(loop, authority, master::spendToken, master);
+    var service = new CertificateService(loop, authority, credentials, master::spendToken, master);
     var calls = new ClusterCalls(loop, network, configuration.endpoint());
     node.listen(loop, credentials, service, new MasterWiring(log, master), routes(calls));
   }

@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -102,6 +103,39 @@ class NodeTest {
               ClusterException.class,
               e -> assertThat(e.code()).isEqualTo(ClusterException.Code.DENIED));
     }
+  }
+
+  @Test
+  void aBadTokenWritesNothingToTheLogOfTheMasters() throws IOException {
+    try (var cluster = InProcessCluster.start(folder, 1, 0, 0);
+        var admin = AdminClient.open(cluster.credentials())) {
+      var master = cluster.layout().node("master-1");
+      var guess = JoinToken.create(admin.credentials());
+      long before = settledIndex(master);
+
+      assertThatThrownBy(
+              () -> cluster.start(joining(master, Peer.Role.GATEWAY, "g", 20_001, guess)))
+          .hasMessageContaining("is unknown");
+
+      assertThat(appliedIndex(master)).isEqualTo(before);
+    }
+  }
+
+  /// Ratis follows a commit with an entry of its own.
+  private static long settledIndex(NodeConfiguration master) {
+    var last = new AtomicLong(-1);
+    await()
+        .during(Duration.ofMillis(300))
+        .until(() -> {
+          long index = appliedIndex(master);
+          return last.getAndSet(index) == index;
+        });
+    return last.get();
+  }
+
+  private static long appliedIndex(NodeConfiguration master) throws IOException {
+    return Long.parseLong(
+        get(master, "/metrics").replaceFirst("(?s).*raft_applied_index\\{[^}]*} (\\d+).*", "$1"));
   }
 
   @Test

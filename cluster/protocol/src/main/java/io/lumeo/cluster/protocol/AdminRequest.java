@@ -82,6 +82,23 @@ public sealed interface AdminRequest<R extends Record> extends Request<R> {
   /// Refused if the others would be left without a majority that answers.
   record RemoveMaster(String node) implements AdminRequest<Done> {}
 
+  /// Revokes all certificates that were issued to `peer` so far, and the tokens with which it could
+  /// get another. Refused for an administrator that asks it for itself, and for a master that is a
+  /// member.
+  record Revoke(Peer peer) implements AdminRequest<Enrollments> {}
+
+  /// Who has joined or was revoked. Every node may ask, and the leader does not confirm that it
+  /// leads: an old answer is only incomplete.
+  ///
+  /// @param knownRevocations their sum as the sender knows it, or -1; if there are no more, nobody
+  ///   is listed
+  record ListEnrolled(long knownRevocations) implements AdminRequest<Enrollments> {}
+
+  /// The reply to [Revoke] and [ListEnrolled].
+  ///
+  /// @param masters their addresses
+  record Enrollments(List<Enrolled> enrolled, List<String> masters) {}
+
   /// Makes a one-time token with which one node of this role joins.
   ///
   /// @param secretHash the SHA-256 of its secret, in hex

@@ -8,7 +8,9 @@ public sealed interface JoinRequest extends Request<JoinRequest.Issued> {
   record Join(String secret, Peer node, String publicKey) implements JoinRequest {}
 
   /// Asks for a new certificate for the sender.
-  record Reissue(String publicKey) implements JoinRequest {}
+  ///
+  /// @param revocations what its present certificate bears; see [Enrolled]
+  record Reissue(String publicKey, int revocations) implements JoinRequest {}
 
   /// A new certificate.
   ///

@@ -1,0 +1,92 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.Enrolled;
+import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.storage.Sha256;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.security.DigestException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+
+/// Whose certificates a node refuses. It only grows, and is kept in a file, so that it also holds
+/// after a restart while the masters are away.
+///
+/// The file has a SHA-256 of the rest in its first line, then role, id and count, one peer a line.
+/// Thread-safe.
+final class RevocationList {
+  private static final System.Logger LOG = System.getLogger(RevocationList.class.getName());
+
+  private final CredentialsFolder folder;
+  private final Map<Peer, Integer> counts = new ConcurrentHashMap<>();
+  private volatile long saved;
+
+  private RevocationList(CredentialsFolder folder) {
+    this.folder = folder;
+  }
+
+  /// A damaged file counts as empty: the masters tell all of it again.
+  static RevocationList load(CredentialsFolder folder) {
+    var list = new RevocationList(folder);
+    if (folder.has(CredentialsFolder.REVOKED)) {
+      try {
+        list.add(folder.read(CredentialsFolder.REVOKED, RevocationList::parse));
+        list.saved = sum(list.counts);
+      } catch (IOException e) {
+        LOG.log(
+            Level.WARNING,
+            "the list of revoked certificates in %s cannot be read; it is fetched again"
+                .formatted(folder.path()));
+        LOG.log(Level.DEBUG, "why it cannot be read", e);
+      }
+    }
+    return list;
+  }
+
+  boolean revokes(Subject subject) {
+    return subject.revocations() < counts.getOrDefault(subject.peer(), 0);
+  }
+
+  /// Takes effect at once, and never blocks.
+  void add(List<Enrolled> enrolled) {
+    enrolled.stream()
+        .filter(each -> each.revocations() > 0)
+        .forEach(each -> counts.merge(each.peer(), each.revocations(), Math::max));
+  }
+
+  /// How many revocations the file has.
+  long saved() {
+    return saved;
+  }
+
+  synchronized void save() throws IOException {
+    var now = Map.copyOf(counts);
+    var lines =
+        now.entrySet().stream()
+            .map(it -> it.getKey().role() + " " + it.getKey().id() + " " + it.getValue() + "\n")
+            .sorted()
+            .collect(Collectors.joining());
+    folder.write(CredentialsFolder.REVOKED, Sha256.hex(lines) + "\n" + lines);
+    saved = sum(now);
+  }
+
+  private static List<Enrolled> parse(String text) throws DigestException {
+    var parts = text.split("\n", 2);
+    if (parts.length < 2 || !parts[0].equals(Sha256.hex(parts[1]))) {
+      throw new DigestException("its checksum does not match");
+    }
+    return parts[1]
+        .lines()
+        .map(line -> line.split(" ", 3))
+        .map(words ->
+            new Enrolled(
+                new Peer(Peer.Role.valueOf(words[0]), words[1]), Integer.parseInt(words[2])))
+        .toList();
+  }
+
+  private static long sum(Map<Peer, Integer> counts) {
+    return counts.values().stream().mapToLong(Integer::longValue).sum();
+  }
+}
