@@ -36,7 +36,7 @@ final class Messages {
   /// Classes among them that write for other readers.
   private static final Pattern SILENT =
       Pattern.compile(
-          ".*/(Metric\\w*|OpenApi|PrometheusRules|AutoscalerImport|helper/\\w+"
+          ".*/(Metric\\w*|OpenApi|PrometheusRules|AutoscalerImport|helper/\\w+|RollingUpgrade"
               + "|metadata/(Invariants|StateImage|\\w*Codec|Decoder|Encoder|Frames))\\b.*");
 
   /// Calls whose texts are for logs, programmers and reference documents.

@@ -28,6 +28,9 @@ class EveryCommandInTheDocsIT {
   /// Those that need a host with an LVM of its own: [EveryCommandAboutHostsIT] runs them.
   private static final Set<String> ABOUT_HOSTS = Set.of("lvm.md", "agent.md");
 
+  /// It restarts nine processes in a row: [ClusterUpgradeIT] runs it at night.
+  static final String UPGRADE = "cluster-upgrade.md";
+
   @TempDir Path scratch = Path.of("");
 
   /// Side by side: in a row they would outlast all else in the check of a change.
@@ -52,6 +55,7 @@ class EveryCommandInTheDocsIT {
           .map(EveryCommandInTheDocsIT::read)
           .filter(document -> !document.steps().isEmpty())
           .filter(document -> !ABOUT_HOSTS.contains(String.valueOf(document.file().getFileName())))
+          .filter(document -> !document.file().endsWith(UPGRADE))
           .toList();
     }
   }

@@ -71,7 +71,7 @@ class PackagesIT {
   @Test
   void theArchiveRunsWhereItIsUnpackedWithAJavaOfItsOwn() throws IOException {
     var place = Files.createDirectory(scratch.resolve("a place"));
-    Tool.named("tar").run("-xf", made("*.tar.gz"), "-C", place).expectSuccess();
+    Tool.named("tar").run("-xf", made("lumeofs-linux-*.tar.gz"), "-C", place).expectSuccess();
     Path home;
     try (var unpacked = Files.list(place)) {
       home = unpacked.findFirst().orElseThrow();
@@ -120,7 +120,7 @@ class PackagesIT {
   void theRuntimeHasWhatTheJarsAskOfJava() throws IOException {
     var home = Files.createDirectory(scratch.resolve("modules"));
     Tool.named("tar")
-        .run("-xf", made("*.tar.gz"), "--strip-components=1", "-C", home)
+        .run("-xf", made("lumeo-*.tar.gz"), "--strip-components=1", "-C", home)
         .expectSuccess();
     var has =
         modulesIn(

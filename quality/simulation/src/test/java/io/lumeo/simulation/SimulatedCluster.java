@@ -16,6 +16,7 @@ import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.Network;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.ReplicatedLog.Member;
 import io.lumeo.cluster.protocol.Request;
@@ -91,6 +92,10 @@ final class SimulatedCluster {
 
   final Shape shape;
   final Timings timings;
+
+  /// What the masters are told of the oldest among them.
+  ProtocolVersion oldestMaster = ProtocolVersion.CURRENT;
+
   final SimulatedClock clock = new SimulatedClock();
   final SimulatedNetwork network;
   final SimulatedLog log;
@@ -389,7 +394,12 @@ final class SimulatedCluster {
     machines.put(name, machine);
     var replicated = log.start(member(name), loop, new Observed(machine));
     var master =
-        new Master(loop, peers, replicated, machine, new Master.Settings("simulated", timings));
+        new Master(
+            loop,
+            peers,
+            replicated,
+            machine,
+            new Master.Settings("simulated", timings, () -> oldestMaster));
     master.start();
     return master;
   }

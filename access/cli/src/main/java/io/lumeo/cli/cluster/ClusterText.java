@@ -10,8 +10,12 @@ import io.lumeo.cluster.protocol.ClusterStatus;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.storage.Records;
 import io.lumeo.storage.Words;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Prints the state of a cluster for people.
@@ -30,6 +34,7 @@ final class ClusterText {
               .ifWide(),
           Column.number("EXTENTS", NodeView::extents),
           Column.number("VOLUMES", NodeView::volumes),
+          Column.<NodeView>text("VERSION", NodeView::version).ifWide(),
           Column.<NodeView>text("URI", NodeView::uri).ifWide());
 
   static final List<Column<ExtentView>> EXTENTS =
@@ -68,12 +73,30 @@ final class ClusterText {
                 : "%s leads, in term %d".formatted(cluster.leader(), cluster.term())));
     printer.line("space:    " + space(cluster.space()));
     printer.line("extents:  " + healing(cluster));
+    versions(cluster).ifPresent(line -> printer.line("version:  " + line));
     printer.line("");
     printer.table(cluster.nodes(), NODES);
     if (!cluster.attention().isEmpty()) {
       printer.line("");
       printer.steps("Needs you:", cluster.attention());
     }
+  }
+
+  /// The one that all nodes run, or each with its nodes.
+  private static Optional<String> versions(ClusterView cluster) {
+    var nodes = new TreeMap<String, List<String>>();
+    for (var node : cluster.nodes()) {
+      if (node.version() != null) {
+        nodes.computeIfAbsent(node.version(), _ -> new ArrayList<>()).add(node.name());
+      }
+    }
+    if (nodes.size() < 2) {
+      return nodes.keySet().stream().findFirst();
+    }
+    return Optional.of(
+        nodes.entrySet().stream()
+            .map(each -> each.getKey() + " on " + String.join(", ", each.getValue()))
+            .collect(Collectors.joining("; ", "mixed: ", "")));
   }
 
   static String space(ClusterStatus.Space space) {

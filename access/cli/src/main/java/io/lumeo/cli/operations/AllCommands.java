@@ -5,6 +5,7 @@ import io.lumeo.cli.Console;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.StopSignal;
 import io.lumeo.cli.cluster.ClusterCommands;
+import io.lumeo.cli.cluster.UpgradeCommand;
 import io.lumeo.cli.lvm.LvmCommands;
 import io.lumeo.cli.pools.PoolVerbs;
 import io.lumeo.cli.storage.StorageCommands;
@@ -31,7 +32,7 @@ public final class AllCommands {
             StorageCommands.entries(storage),
             PoolVerbs.entries(storage, new LocalPoolAudit(environment, console), console),
             ClusterCommands.entries(session, console),
-            List.of(LvmCommands.entry(storage)),
+            List.of(UpgradeCommand.entry(session, console, stop), LvmCommands.entry(storage)),
             operations(session, monitoring))
         .flatMap(List::stream)
         .toList();

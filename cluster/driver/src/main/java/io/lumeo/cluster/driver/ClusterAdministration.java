@@ -157,6 +157,11 @@ public final class ClusterAdministration {
         node, scrub.running(), scrub.checkedBytes(), scrub.damagedBlocks(), scrub.lastFinished());
   }
 
+  /// An upgrade to the version of this program, which has not begun.
+  public RollingUpgrade upgrade(RollingUpgrade.Settings settings) {
+    return new RollingUpgrade(masters, settings);
+  }
+
   private void requireDatanode(String node) throws StorageFailure {
     if (node(node).role() != Peer.Role.DATANODE) {
       throw new StorageFailure.InvalidArgument(

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// @param remainingExtents what a decommission has still to move
 /// @param volumes how many leases a gateway holds
 /// @param uri what clients of a gateway connect to, with `{name}` for a volume's name
+/// @param version what it ran when it last answered the leader: `0.1.0 (protocol 1.1)`
 public record NodeView(
     String name,
     Peer.Role role,
@@ -35,7 +36,8 @@ public record NodeView(
     @Nullable Boolean safeToStop,
     @Nullable Integer remainingExtents,
     @Nullable Integer volumes,
-    @Nullable String uri) {
+    @Nullable String uri,
+    @Nullable String version) {
   /// Whether it answers the leading master.
   public enum State {
     UP,
@@ -72,7 +74,8 @@ public record NodeView(
         null,
         null,
         null,
-        null);
+        null,
+        version(name, status));
   }
 
   private static NodeView of(ClusterStatus.Datanode datanode, ClusterStatus status) {
@@ -92,7 +95,8 @@ public record NodeView(
         datanode.safeToStop() && !status.stale(),
         datanode.remainingExtents(),
         null,
-        null);
+        null,
+        version(told.node(), status));
   }
 
   private static NodeView of(ClusterStatus.Gateway gateway, ClusterStatus status) {
@@ -111,7 +115,16 @@ public record NodeView(
         null,
         null,
         gateway.volumes(),
-        gateway.uri());
+        gateway.uri(),
+        version(gateway.node(), status));
+  }
+
+  private static @Nullable String version(String node, ClusterStatus status) {
+    return status.versions().stream()
+        .filter(version -> version.node().equals(node))
+        .map(version -> version.software().toString())
+        .findFirst()
+        .orElse(null);
   }
 
   private static State state(boolean up, ClusterStatus status) {

@@ -11,6 +11,7 @@ import io.lumeo.cluster.protocol.Enrolled;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Network;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Service;
@@ -22,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A master of a cluster. While it leads it decides, through a [Leader]; otherwise it names the one
@@ -33,7 +35,10 @@ public final class Master implements Service {
   private static final Duration TICK = Duration.ofMillis(100);
 
   /// How a master is set up.
-  public record Settings(String clusterUuid, Timings timings) {}
+  ///
+  /// @param oldestMaster the lowest version among the masters, beyond which the log must not go
+  public record Settings(
+      String clusterUuid, Timings timings, Supplier<ProtocolVersion> oldestMaster) {}
 
   /// Figures to watch.
   ///
@@ -181,8 +186,7 @@ public final class Master implements Service {
           log.propose(MasterStateMachine.emptyEntry()),
           tenure -> {
             if (term == leading && leader == null) {
-              var begun =
-                  new Term(loop, network, log, machine.state(), settings.timings(), (Long) tenure);
+              var begun = new Term(loop, network, log, machine.state(), settings, (Long) tenure);
               leader = new Leader(begun, settings);
             }
           },
@@ -202,6 +206,7 @@ public final class Master implements Service {
     LOG.log(Level.INFO, () -> "master " + log.status().self() + " is no longer the leader");
     leader.term().end();
     leader = null;
+    latencyMillis.reset(); // a follower gives few answers, and would keep the last figure for ever
     var failure = notLeader();
     for (var reply : unanswered.values()) {
       loop.execute(() -> reply.completeExceptionally(failure));

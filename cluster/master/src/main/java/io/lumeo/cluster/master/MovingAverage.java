@@ -8,6 +8,10 @@ final class MovingAverage {
     value += (sample - value) / 100;
   }
 
+  void reset() {
+    value = 0;
+  }
+
   double value() {
     return value;
   }

@@ -157,7 +157,8 @@ final class StatusReport {
         gateways,
         state.space(),
         healing,
-        List.copyOf(attention));
+        List.copyOf(attention),
+        List.of());
   }
 
   private static List<ClusterStatus.Wait> tally(Stream<String> reasons) {

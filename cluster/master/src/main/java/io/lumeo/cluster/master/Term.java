@@ -48,15 +48,15 @@ final class Term {
       Network network,
       ReplicatedLog log,
       ClusterState state,
-      Timings timings,
+      Master.Settings settings,
       long tenure) {
     this.loop = loop;
     this.network = network;
     this.log = log;
     this.state = state;
-    this.timings = timings;
+    this.timings = settings.timings();
     this.tenure = tenure;
-    this.proposals = new Proposals(this);
+    this.proposals = new Proposals(this, settings.oldestMaster());
   }
 
   void end() {

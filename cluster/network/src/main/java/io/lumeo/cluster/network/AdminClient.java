@@ -96,6 +96,11 @@ public final class AdminClient implements AutoCloseable {
     return await(() -> network.call(address, request, timeout));
   }
 
+  /// Asks one node what it runs.
+  public Greeting greet(String address, Duration timeout) throws IOException {
+    return await(() -> network.greet(address, timeout));
+  }
+
   /// Ends the connections; calls that wait fail.
   @Override
   public void close() {

@@ -1,6 +1,7 @@
 package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.storage.Records;
@@ -31,11 +32,14 @@ final class Client {
 
   private static final class Call {
     final long id;
-    final Request<?> request;
+
+    /// Null if it only asks whether the peer that has greeted is still there.
+    final @Nullable Request<?> request;
+
     final CompletableFuture<Record> result = new CompletableFuture<>();
     EventLoop.Timer timer = () -> {};
 
-    Call(long id, Request<?> request) {
+    Call(long id, @Nullable Request<?> request) {
       this.id = id;
       this.request = request;
     }
@@ -67,6 +71,14 @@ final class Client {
   }
 
   CompletableFuture<Record> call(Request<?> request, Duration timeout) {
+    return send(request, timeout);
+  }
+
+  CompletableFuture<Greeting> greet(Duration timeout) {
+    return send(null, timeout).thenApply(Greeting.class::cast);
+  }
+
+  private CompletableFuture<Record> send(@Nullable Request<?> request, Duration timeout) {
     var call = new Call(ids.incrementAndGet(), request);
     long id = call.id;
     call.timer = loop.schedule(timeout, () -> timeOut(call, timeout));
@@ -116,15 +128,26 @@ final class Client {
       throw new SSLPeerUnverifiedException(ClusterTrust.REVOKED);
     }
     var role = connection.peer().role();
-    if (!Roles.mayAnswer(role, call.request)) {
+    var request = call.request;
+    if (request != null && !Roles.mayAnswer(role, request)) {
       fail(
           call, unreachable("a %s listens there; check the address".formatted(Records.word(role))));
+      return;
+    }
+    var conflict = connection.conflict();
+    if (request != null && conflict.isPresent()) {
+      var software = connection.greeting().software();
+      fail(call, unreachable("it runs %s: %s".formatted(software, conflict.get())));
       return;
     }
     if (askedAt.get() == null) {
       askedAt.set(loop.nanos());
     }
-    connection.write(Codec.request(call.id, call.request));
+    connection.write(
+        request == null
+            // It is no request, so every version refuses it; and that answer is all that is wanted.
+            ? Codec.reply(call.id, Done.DONE, Dialect.OWN)
+            : Codec.request(call.id, request, connection.dialect()));
   }
 
   private void read(Connection connection) {
@@ -134,7 +157,7 @@ final class Client {
         askedAt.set(null);
         var call = waiting.get(frame.id());
         if (call != null) {
-          answer(call, frame);
+          answer(connection, call, frame);
         }
       }
     } catch (IOException e) {
@@ -144,9 +167,9 @@ final class Client {
     }
   }
 
-  private void answer(Call call, Frame frame) {
+  private void answer(Connection connection, Call call, Frame frame) {
     try {
-      var reply = Codec.reply(frame, call.request);
+      var reply = call.request == null ? connection.greeting() : Codec.reply(frame, call.request);
       forget(call);
       loop.execute(() -> call.result.complete(reply));
     } catch (ClusterException refusal) {

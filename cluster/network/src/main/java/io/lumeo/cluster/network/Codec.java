@@ -4,6 +4,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.Request;
+import io.lumeo.cluster.protocol.Software;
 import io.lumeo.storage.InvalidJson;
 import io.lumeo.storage.Json;
 import io.lumeo.storage.Records;
@@ -33,6 +34,10 @@ final class Codec {
   private Codec() {}
 
   static Frame request(long id, Request<?> request) {
+    return request(id, request, Dialect.OWN);
+  }
+
+  static Frame request(long id, Request<?> request, Dialect dialect) {
     if (request instanceof DatanodeRequest.Write write) {
       var body =
           pack(
@@ -55,7 +60,7 @@ final class Codec {
           pack(read.pid(), read.generation(), read.sequence(), read.offset(), read.lengthBytes());
       return new Frame(Frame.Kind.READ, id, body, Frame.NO_DATA);
     }
-    var fields = Records.fields((Record) request);
+    var fields = dialect.fields((Record) request);
     fields.put(REQUEST, name(request.getClass()));
     return json(id, request.getClass(), fields);
   }
@@ -87,7 +92,10 @@ final class Codec {
           var fields = fields(frame);
           var type = REQUESTS.get(String.valueOf(fields.remove(REQUEST)));
           if (type == null) {
-            throw unreadable("this version does not know the request");
+            throw new ClusterException(
+                ClusterException.Code.INVALID,
+                "a node that runs %s does not know the request; finish 'lumeo cluster upgrade'"
+                    .formatted(Software.CURRENT));
           }
           yield (Request<?>) bind(fields, frame, type);
         }
@@ -98,14 +106,14 @@ final class Codec {
     }
   }
 
-  static Frame reply(long id, Record reply) {
+  static Frame reply(long id, Record reply, Dialect dialect) {
     if (reply instanceof Done) {
       return new Frame(Frame.Kind.DONE, id, EMPTY, Frame.NO_DATA);
     }
     if (reply instanceof DatanodeRequest.Data data) {
       return new Frame(Frame.Kind.DATA, id, EMPTY, data.bytes());
     }
-    return json(id, reply.getClass(), Records.fields(reply));
+    return json(id, reply.getClass(), dialect.fields(reply));
   }
 
   /// Decodes the reply to `request`.

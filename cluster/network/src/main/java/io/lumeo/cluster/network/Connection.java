@@ -25,8 +25,11 @@ final class Connection {
   /// The largest frame: twice the largest request of NBD.
   static final int MAX_FRAME_BYTES = 64 << 20;
 
-  /// The protocol and its version, agreed on by ALPN.
-  private static final String PROTOCOL = "lumeofs/1";
+  /// The name for ALPN. The versions follow in a [Greeting].
+  private static final String PROTOCOL = "lumeofs";
+
+  /// The name by which version 1.0 knows it, which does not greet.
+  static final String FIRST_PROTOCOL = "lumeofs/1";
 
   /// What a server also offers, for its REST API.
   private static final String HTTP = "http/1.1";
@@ -46,20 +49,26 @@ final class Connection {
   private final Subject subject;
   private final DataInputStream input;
   private final OutputStream output;
+  private final Greeting greeting;
+  private final Optional<String> conflict;
+  private final Dialect dialect;
 
-  private Connection(BufferedSocket socket, SSLSocket tls) throws IOException {
+  private Connection(BufferedSocket socket, SSLSocket tls, Greeting own) throws IOException {
     var parameters = tls.getSSLParameters();
     parameters.setProtocols(new String[] {"TLSv1.3"});
     parameters.setCipherSuites(new String[] {"TLS_AES_128_GCM_SHA256"});
     parameters.setApplicationProtocols(
-        tls.getUseClientMode() ? new String[] {PROTOCOL} : new String[] {PROTOCOL, HTTP});
+        tls.getUseClientMode()
+            ? new String[] {PROTOCOL, FIRST_PROTOCOL}
+            : new String[] {PROTOCOL, FIRST_PROTOCOL, HTTP});
     // Not needed: a node that joins has no certificate yet.
     parameters.setWantClientAuth(true);
     tls.setSSLParameters(parameters);
     socket.setTcpNoDelay(true);
     socket.setSoTimeout(HANDSHAKE_MILLIS);
     tls.startHandshake();
-    this.http = !PROTOCOL.equals(tls.getApplicationProtocol());
+    boolean greets = PROTOCOL.equals(tls.getApplicationProtocol());
+    this.http = !greets && !FIRST_PROTOCOL.equals(tls.getApplicationProtocol());
     if (http && tls.getUseClientMode()) {
       throw new ProtocolException("it does not speak " + PROTOCOL);
     }
@@ -68,6 +77,10 @@ final class Connection {
     this.subject = chain.isEmpty() ? new Subject(stranger(socket), "", 0) : subject(chain);
     this.input = new DataInputStream(tls.getInputStream());
     this.output = new BufferedOutputStream(tls.getOutputStream(), TLS_RECORD_BYTES);
+    this.greeting = greets ? exchange(own) : Greeting.OF_FIRST_VERSION;
+    var protocol = greeting.software().protocol();
+    this.conflict = protocol.conflictWith(own.software().protocol());
+    this.dialect = conflict.isPresent() ? Dialect.OWN : Dialect.of(protocol);
   }
 
   /// The TLS of a node; without keys that of one that joins.
@@ -89,13 +102,16 @@ final class Connection {
     var remote = Addresses.resolve(address);
     socket.connect(remote, CONNECT_MILLIS);
     // No host name, so no session is resumed: each connection shows its certificate as it is now.
-    var connection = new Connection(socket, (SSLSocket) tls.createSocket(socket, null, -1, true));
+    var connection =
+        new Connection(
+            socket, (SSLSocket) tls.createSocket(socket, null, -1, true), Greeting.OF_CALLER);
     socket.setSoTimeout(0);
     return connection;
   }
 
-  static Connection accept(BufferedSocket socket, SSLSocketFactory tls) throws IOException {
-    return new Connection(socket, (SSLSocket) tls.createSocket(socket, null, true));
+  static Connection accept(BufferedSocket socket, SSLSocketFactory tls, Greeting own)
+      throws IOException {
+    return new Connection(socket, (SSLSocket) tls.createSocket(socket, null, true), own);
   }
 
   Peer peer() {
@@ -111,6 +127,20 @@ final class Connection {
   Optional<HttpConnection> asHttp(RevocationList revoked) {
     var peer = revoked.revokes(subject) ? stranger(socket) : peer();
     return http ? Optional.of(new HttpConnection(peer, socket, input, output)) : Optional.empty();
+  }
+
+  /// That of the peer.
+  Greeting greeting() {
+    return greeting;
+  }
+
+  /// Why the versions of the two ends do not run together; then no request may be carried out.
+  Optional<String> conflict() {
+    return conflict;
+  }
+
+  Dialect dialect() {
+    return dialect;
   }
 
   /// The certificate of the authority that vouches for the peer.
@@ -135,6 +165,12 @@ final class Connection {
 
   private static Peer stranger(BufferedSocket socket) {
     return new Peer(Peer.Role.ANONYMOUS, socket.getInetAddress().getHostAddress());
+  }
+
+  private Greeting exchange(Greeting own) throws IOException {
+    write(own.frame());
+    flush();
+    return Greeting.of(Frame.read(input, Greeting.MAX_BYTES));
   }
 
   private static List<Certificate> chain(SSLSocket tls) {

@@ -84,7 +84,7 @@ public final class Enrollment {
     try (var socket = new BufferedSocket()) {
       connection = Connection.connect(socket, address, tls);
       socket.setSoTimeout(Connection.HANDSHAKE_MILLIS);
-      connection.write(Codec.request(1, request));
+      connection.write(Codec.request(1, request, connection.dialect()));
       connection.flush();
       reply = connection.read();
     } catch (IOException e) {

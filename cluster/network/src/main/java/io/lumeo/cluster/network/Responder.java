@@ -69,6 +69,7 @@ final class Responder {
     long id = frame.id();
     Request<?> request;
     try {
+      requireNoConflict();
       request = authorized(Codec.request(frame));
     } catch (ClusterException refusal) {
       replies.add(new Reply(() -> Codec.failure(id, refusal), admit(0)));
@@ -79,8 +80,20 @@ final class Responder {
     loop.execute(() ->
         loop.when(
             service.handle(connection.peer(), request),
-            reply -> replies.add(new Reply(() -> Codec.reply(id, reply), weight)),
+            reply ->
+                replies.add(new Reply(() -> Codec.reply(id, reply, connection.dialect()), weight)),
             failure -> replies.add(new Reply(() -> Codec.failure(id, failure), weight))));
+  }
+
+  /// `UNREACHABLE`, so that the caller goes on to another node, as if this one were down.
+  private void requireNoConflict() throws ClusterException {
+    var conflict = connection.conflict();
+    if (conflict.isPresent()) {
+      throw new ClusterException(
+          ClusterException.Code.UNREACHABLE,
+          "%s is refused, as it runs %s: %s"
+              .formatted(connection.peer().id(), connection.greeting().software(), conflict.get()));
+    }
   }
 
   private Request<?> authorized(Request<?> request) throws ClusterException {

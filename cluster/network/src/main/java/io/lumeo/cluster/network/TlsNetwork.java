@@ -34,6 +34,11 @@ public final class TlsNetwork implements Network, AutoCloseable {
     return (CompletableFuture<R>) client(address).call(request, timeout);
   }
 
+  /// Asks the node at an address what it runs now. That works between all versions.
+  public CompletableFuture<Greeting> greet(String address, Duration timeout) {
+    return client(address).greet(timeout);
+  }
+
   /// Closes all connections. Calls that wait, and later ones, fail with `UNREACHABLE`.
   @Override
   public void close() {

@@ -3,6 +3,7 @@ package io.lumeo.cluster.network;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Service;
+import io.lumeo.cluster.protocol.Software;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
@@ -41,6 +42,7 @@ public final class TlsServer implements AutoCloseable {
   private final EventLoop loop;
   private final SSLSocketFactory tls;
   private final RevocationList revoked;
+  private final Greeting greeting;
   private final Service service;
   private final HttpConnection.Server http;
   private final Set<BufferedSocket> sockets = ConcurrentHashMap.newKeySet();
@@ -52,7 +54,9 @@ public final class TlsServer implements AutoCloseable {
       EventLoop loop,
       Credentials credentials,
       Service service,
-      HttpConnection.Server http) {
+      HttpConnection.Server http,
+      Software software) {
+    this.greeting = Greeting.ofNewIncarnation(software);
     this.listener = listener;
     this.loop = loop;
     this.tls = Connection.tls(credentials.issuedTrustManager(), credentials.keyManager());
@@ -78,6 +82,18 @@ public final class TlsServer implements AutoCloseable {
       Service service,
       HttpConnection.Server http)
       throws IOException {
+    return listen(address, loop, credentials, service, http, Software.CURRENT);
+  }
+
+  /// The same, claiming to be that version.
+  static TlsServer listen(
+      InetSocketAddress address,
+      EventLoop loop,
+      Credentials credentials,
+      Service service,
+      HttpConnection.Server http,
+      Software software)
+      throws IOException {
     var listener = new BufferedSocket.Acceptor();
     try {
       listener.setReuseAddress(true);
@@ -88,7 +104,7 @@ public final class TlsServer implements AutoCloseable {
           "cannot listen on %s:%d: %s; choose another address or port, or stop what uses it"
               .formatted(address.getHostString(), address.getPort(), e.getMessage()));
     }
-    var server = new TlsServer(listener, loop, credentials, service, http);
+    var server = new TlsServer(listener, loop, credentials, service, http, software);
     server.acceptor.start();
     return server;
   }
@@ -156,7 +172,7 @@ public final class TlsServer implements AutoCloseable {
   }
 
   private void serveTls(BufferedSocket socket) throws IOException, InterruptedException {
-    var connection = Connection.accept(socket, tls);
+    var connection = Connection.accept(socket, tls, greeting);
     if (connection.peer().role() != Peer.Role.ANONYMOUS && !revoked.revokes(connection.subject())) {
       strangers.remove(socket);
       socket.setSoTimeout(IDLE_MILLIS);

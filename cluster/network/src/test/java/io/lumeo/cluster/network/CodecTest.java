@@ -33,7 +33,8 @@ class CodecTest {
       seen.add(request.getClass());
       assertSame(Codec.request(overTheWire(Codec.request(1, request))), request);
       for (var reply : RecordSamples.of(Codec.REPLIES.get(request.getClass()))) {
-        assertSame(Codec.reply(overTheWire(Codec.reply(1, (Record) reply)), request), reply);
+        assertSame(
+            Codec.reply(overTheWire(Codec.reply(1, (Record) reply, Dialect.OWN)), request), reply);
       }
     }
     assertThat(seen).containsExactlyInAnyOrderElementsOf(Records.subtypes(Request.class));
@@ -64,7 +65,8 @@ class CodecTest {
 
   @Test
   void aReplyOfAnotherKindIsRefused() {
-    assertThatThrownBy(() -> Codec.reply(Codec.reply(1, Done.DONE), new AdminRequest.Status(false)))
+    assertThatThrownBy(() ->
+            Codec.reply(Codec.reply(1, Done.DONE, Dialect.OWN), new AdminRequest.Status(false)))
         .hasMessageContaining("another kind");
   }
 

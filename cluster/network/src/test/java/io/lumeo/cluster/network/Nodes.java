@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Service;
+import io.lumeo.cluster.protocol.Software;
 import io.lumeo.testing.Timeouts;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -49,8 +50,13 @@ final class Nodes implements AutoCloseable {
   }
 
   TlsServer listen(Credentials credentials, int port, Service service) throws IOException {
+    return listen(credentials, port, service, Software.CURRENT);
+  }
+
+  TlsServer listen(Credentials credentials, int port, Service service, Software software)
+      throws IOException {
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
-    var server = TlsServer.listen(address, loop, credentials, service, Nodes::echoLine);
+    var server = TlsServer.listen(address, loop, credentials, service, Nodes::echoLine, software);
     open.push(server);
     return server;
   }

@@ -53,13 +53,17 @@ final class MasterWiring implements NodeReport {
             node.onFatal());
     var raft = new RaftStart(configuration, settings, credentials, loop, network).open(consensus());
     var log = node.own(raft.log());
-    var own = new Master.Settings(credentials.clusterUuid(), configuration.timings());
+    var versions = new PeerVersions(loop, network, log, node.onFatal());
+    var own =
+        new Master.Settings(
+            credentials.clusterUuid(), configuration.timings(), versions::ofOldestMaster);
     // On the loop, where entries are being applied already.
     var master =
         CompletableFuture.supplyAsync(() -> new Master(loop, network, log, raft.state(), own), loop)
             .join();
     loop.execute(() -> {
       master.start();
+      versions.start();
       CertificateUpkeep.start(loop, network, credentials, List.of(configuration.endpoint()));
       // Only a master that has never been a member asks: one that was removed stays out.
       if (log.status().members().isEmpty() && !configuration.masters().isEmpty()) {
@@ -67,7 +71,9 @@ final class MasterWiring implements NodeReport {
         askForAdmission(loop, others, configuration.member(role));
       }
     });
-    var service = new CertificateService(loop, authority, credentials, master::spendToken, master);
+    var service =
+        new CertificateService(
+            loop, authority, credentials, master::spendToken, versions.addedTo(master));
     var calls = new ClusterCalls(loop, network, configuration.endpoint());
     node.listen(loop, credentials, service, new MasterWiring(log, master), routes(calls));
   }

@@ -6,6 +6,7 @@ import java.util.List;
 ///
 /// @param stale whether it comes from a master that could not confirm that it leads
 /// @param attention what needs an operator, the most urgent first, each with what to do
+/// @param versions what the nodes ran when they last answered the leader; empty if it is stale
 public record ClusterStatus(
     String uuid,
     boolean stale,
@@ -16,7 +17,10 @@ public record ClusterStatus(
     List<Gateway> gateways,
     Space space,
     Healing healing,
-    List<String> attention) {
+    List<String> attention,
+    List<Version> versions) {
+  public record Version(String node, Software software) {}
+
   /// A datanode.
   ///
   /// @param safeToStop whether every extent has a current replica on another datanode that is up

@@ -1,0 +1,282 @@
+package io.lumeo.cluster.driver;
+
+import io.lumeo.cluster.network.Greeting;
+import io.lumeo.cluster.protocol.AdminRequest;
+import io.lumeo.cluster.protocol.ClusterStatus;
+import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.Peer.Role;
+import io.lumeo.cluster.protocol.Software;
+import io.lumeo.storage.Records;
+import io.lumeo.storage.RetryWindow;
+import io.lumeo.storage.StorageFailure;
+import io.lumeo.storage.Units;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/// Brings a running cluster to the version of this program by restarting one node at a time:
+/// datanodes, gateways, the followers, and last the leader, which hands over as it stops.
+///
+/// No node is touched unless the whole cluster is well. Nothing is remembered: run again, it goes
+/// on with the nodes that still run another version. For use by one thread.
+public final class RollingUpgrade {
+  private static final List<Role> ORDER = List.of(Role.DATANODE, Role.GATEWAY, Role.MASTER);
+  private static final Duration PAUSE = Duration.ofMillis(250);
+  private static final Duration ANSWER = Duration.ofSeconds(15);
+
+  /// A node to restart.
+  ///
+  /// @param address `host:port`
+  /// @param runs its version now
+  public record Step(String node, Role role, String address, String runs) {}
+
+  /// Stops a node cleanly and starts it with the new program. It need not wait until that runs.
+  @FunctionalInterface
+  public interface Restart {
+    void of(Step step) throws StorageFailure;
+  }
+
+  /// How an upgrade is run.
+  ///
+  /// @param patience how long to wait for one thing, such as a node to come back
+  /// @param progress gets a line for each step, and for what it waits for
+  /// @param stopAsked ends the upgrade at its next wait
+  public record Settings(
+      Restart restart, Duration patience, Consumer<String> progress, BooleanSupplier stopAsked) {}
+
+  /// What is still waited for, if anything.
+  @FunctionalInterface
+  private interface Obstacle {
+    Optional<String> find() throws StorageFailure;
+  }
+
+  private final Masters masters;
+  private final Settings settings;
+
+  RollingUpgrade(Masters masters, Settings settings) {
+    this.masters = masters;
+    this.settings = settings;
+  }
+
+  /// The nodes that run another version, in their order. Changes nothing.
+  ///
+  /// @param all also those that run this one
+  /// @throws StorageFailure.Refused if the cluster is not well, a node's version is newer or too
+  ///   old, or a restart would leave data without a replica
+  public List<Step> plan(boolean all) throws StorageFailure {
+    var status = masters.status();
+    var steps = new ArrayList<Step>();
+    requireNone(trouble(status));
+    for (var node : NodeView.all(status)) {
+      var software = greet(node.name(), node.address()).software();
+      requireNone(unfit(node.name(), software));
+      if (all || !software.equals(Software.CURRENT)) {
+        requireNone(soleReplica(node));
+        steps.add(new Step(node.name(), node.role(), node.address(), software.toString()));
+      }
+    }
+    steps.sort(order(status));
+    return steps;
+  }
+
+  /// Restarts the nodes of a plan. However it ends, it takes a datanode out of maintenance again,
+  /// so that the cluster can replace one that has not come back.
+  ///
+  /// @throws StorageFailure.Partial with the cause and the nodes that are left
+  public void run(List<Step> plan) throws StorageFailure {
+    var left = new ArrayList<>(plan);
+    try {
+      while (!left.isEmpty()) {
+        awaitWell();
+        left.sort(order(masters.status())); // another master may lead by now
+        var step = left.getFirst();
+        int number = plan.size() - left.size() + 1;
+        settings
+            .progress()
+            .accept("%d/%d restarting %s".formatted(number, plan.size(), step.node()));
+        switch (step.role()) {
+          case DATANODE -> datanode(step);
+          case GATEWAY -> gateway(step);
+          case MASTER -> master(step);
+          case ADMIN, ANONYMOUS -> throw new IllegalArgumentException(step + " is no node");
+        }
+        left.removeFirst();
+      }
+      awaitWell();
+    } catch (StorageFailure cause) {
+      var names = left.stream().map(Step::node).toList();
+      throw new StorageFailure.Partial(
+          "the upgrade has stopped: %s; run it again to go on; nodes left: %s"
+              .formatted(cause.getMessage(), names.isEmpty() ? "0" : String.join(", ", names)),
+          cause);
+    }
+  }
+
+  private void datanode(Step step) throws StorageFailure {
+    var node = step.node();
+    long before = incarnation(node);
+    try (var _ = new Maintenance(node)) {
+      setMode(node, NodeMode.MAINTENANCE);
+      await(() -> soleReplica(ClusterView.of(masters.status()).node(node)));
+      restart(step);
+      await(
+          () -> unless(incarnation(node) != before, "the leader has not heard from %s yet", node));
+    }
+  }
+
+  /// The leader counts the old process as up for a while, so the new one must outlast that.
+  private void gateway(Step step) throws StorageFailure {
+    restart(step);
+    long end = System.nanoTime() + masters.status().timings().down().toNanos();
+    await(() -> unless(System.nanoTime() - end > 0, "watching whether %s stays up", step.node()));
+  }
+
+  private void master(Step step) throws StorageFailure {
+    long committed = masters.status().masters().appliedIndex();
+    restart(step);
+    await(() -> {
+      var own =
+          masters
+              .with(
+                  "ask " + step.node(),
+                  client -> client.call(step.address(), new AdminRequest.Status(true), ANSWER))
+              .masters();
+      return unless(
+          own.leader() != null && own.appliedIndex() >= committed,
+          "%s has not caught up with the masters' log yet",
+          step.node());
+    });
+  }
+
+  private void restart(Step step) throws StorageFailure {
+    var node = step.node();
+    var before = greet(node, step.address());
+    settings.restart().of(step);
+    await(() -> {
+      var now = greet(node, step.address());
+      if (!now.equals(before) && !now.software().equals(Software.CURRENT)) {
+        throw new StorageFailure.Refused(
+            "%s has come back with %s; install %s on its machine"
+                .formatted(node, now.software(), Software.CURRENT));
+      }
+      // Version 1.0 does not tell a new process from the old one.
+      return unless(!now.equals(before), "%s still runs the program that it ran before", node);
+    });
+  }
+
+  private void awaitWell() throws StorageFailure {
+    await(() -> trouble(masters.status()));
+  }
+
+  private void await(Obstacle obstacle) throws StorageFailure {
+    var window = new RetryWindow(settings.patience(), PAUSE);
+    var said = "";
+    while (true) {
+      if (settings.stopAsked().getAsBoolean()) {
+        throw new StorageFailure.Cancelled("it was cancelled");
+      }
+      var found = look(obstacle);
+      if (found.isEmpty()) {
+        return;
+      }
+      if (!found.get().equals(said)) {
+        said = found.get();
+        settings.progress().accept("    " + said);
+      }
+      if (!window.goesOn()) {
+        throw new StorageFailure.TimedOut(
+            "after %s: %s".formatted(Units.text(settings.patience()), said));
+      }
+    }
+  }
+
+  private static Optional<String> look(Obstacle obstacle) throws StorageFailure {
+    try {
+      return obstacle.find();
+    } catch (StorageFailure.Unreachable away) {
+      return Optional.of(String.valueOf(away.getMessage()));
+    }
+  }
+
+  private static Optional<String> trouble(ClusterStatus status) {
+    if (status.stale()) {
+      return Optional.of("no master leads");
+    }
+    for (var node : NodeView.all(status)) {
+      var mode = node.mode();
+      if (node.state() != NodeView.State.UP) {
+        return Optional.of("%s is down".formatted(node.name()));
+      }
+      if (mode != null && mode != NodeMode.IN_SERVICE) {
+        return Optional.of("%s is not in service: %s".formatted(node.name(), Records.word(mode)));
+      }
+    }
+    int unwell = status.healing().degraded() + status.healing().damaged();
+    return unless(unwell == 0, "%d extents lack a sound replica", unwell);
+  }
+
+  private static Optional<String> unfit(String node, Software software) {
+    var target = Software.CURRENT.protocol();
+    return target.isBefore(software.protocol())
+        ? Optional.of("%s runs %s, and there is no way back".formatted(node, software))
+        : software.protocol().conflictWith(target);
+  }
+
+  private static Optional<String> soleReplica(NodeView node) {
+    return unless(
+        !Boolean.FALSE.equals(node.safeToStop()),
+        "%s has the only current replica of some extents",
+        node.name());
+  }
+
+  private static Optional<String> unless(boolean holds, String obstacle, Object subject) {
+    return holds ? Optional.empty() : Optional.of(obstacle.formatted(subject));
+  }
+
+  private static void requireNone(Optional<String> obstacle) throws StorageFailure {
+    if (obstacle.isPresent()) {
+      throw new StorageFailure.Refused(
+          "the upgrade does not begin: %s; see 'lumeo cluster status'".formatted(obstacle.get()));
+    }
+  }
+
+  private static Comparator<Step> order(ClusterStatus status) {
+    return Comparator.<Step>comparingInt(step -> ORDER.indexOf(step.role()))
+        .thenComparing(step -> step.node().equals(status.masters().leader()));
+  }
+
+  private Greeting greet(String node, String address) throws StorageFailure {
+    return masters.with("ask " + node, client -> client.greet(address, ANSWER));
+  }
+
+  private long incarnation(String node) throws StorageFailure {
+    return masters.status().datanodes().stream()
+        .map(ClusterStatus.Datanode::status)
+        .filter(datanode -> datanode.node().equals(node))
+        .findFirst()
+        .orElseThrow(() -> new StorageFailure.NotFound("there is no datanode " + node))
+        .incarnation();
+  }
+
+  private void setMode(String node, NodeMode mode) throws StorageFailure {
+    masters.call("change the mode of " + node, new AdminRequest.SetMode(node, mode));
+  }
+
+  /// Ends the maintenance of a datanode when it is closed.
+  private final class Maintenance implements AutoCloseable {
+    private final String node;
+
+    Maintenance(String node) {
+      this.node = node;
+    }
+
+    @Override
+    public void close() throws StorageFailure {
+      setMode(node, NodeMode.IN_SERVICE);
+    }
+  }
+}

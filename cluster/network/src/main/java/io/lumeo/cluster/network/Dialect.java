@@ -1,0 +1,102 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.ProtocolVersion;
+import io.lumeo.storage.Records;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.reflect.RecordComponent;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/// The fields of messages that a peer knows. A receiver refuses an unknown field, so the newer of
+/// two leaves out what the recording of the older version, `wire-1.0.txt`, does not have.
+///
+/// Immutable.
+final class Dialect {
+  /// For a peer that knows all that this build does.
+  static final Dialect OWN = new Dialect(Map.of());
+
+  private static final Map<ProtocolVersion, Dialect> OLDER = new ConcurrentHashMap<>();
+
+  /// By the name of their record. One that is not here is sent whole.
+  private final Map<String, Set<String>> known;
+
+  private Dialect(Map<String, Set<String>> known) {
+    this.known = known;
+  }
+
+  /// @param peer a version that does not conflict with this build's
+  static Dialect of(ProtocolVersion peer) {
+    return peer.isBefore(ProtocolVersion.CURRENT)
+        ? OLDER.computeIfAbsent(peer, Dialect::read)
+        : OWN;
+  }
+
+  /// As [Records#fields].
+  Map<String, @Nullable Object> fields(Record message) {
+    var tree = Records.fields(message);
+    if (!known.isEmpty()) {
+      trim(message, tree);
+    }
+    return tree;
+  }
+
+  private void trim(@Nullable Object value, @Nullable Object tree) {
+    switch (value) {
+      case Record item when tree instanceof Map<?, ?> fields -> {
+        var names = known.get(Codec.name(item.getClass()));
+        for (var component : item.getClass().getRecordComponents()) {
+          if (names == null || names.contains(component.getName())) {
+            trim(valueOf(component, item), fields.get(component.getName()));
+          } else {
+            fields.remove(component.getName());
+          }
+        }
+      }
+      case Collection<?> items when tree instanceof List<?> trees -> {
+        var next = trees.iterator();
+        items.forEach(item -> trim(item, next.next()));
+      }
+      case Map<?, ?> items when tree instanceof Map<?, ?> trees ->
+          items.forEach((key, item) -> trim(item, trees.get(key)));
+      case Optional<?> optional -> optional.ifPresent(item -> trim(item, tree));
+      case null, default -> {} // it has no fields
+    }
+  }
+
+  private static @Nullable Object valueOf(RecordComponent component, Record item) {
+    try {
+      return component.getAccessor().invoke(item);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(component + " of a message cannot be read", e);
+    }
+  }
+
+  private static Dialect read(ProtocolVersion version) {
+    var file = "wire-%s.txt".formatted(version);
+    var known = new HashMap<String, Set<String>>();
+    try (var text = Objects.requireNonNull(Dialect.class.getResourceAsStream(file), file)) {
+      for (var line : new String(text.readAllBytes(), StandardCharsets.UTF_8).lines().toList()) {
+        var words = line.split(" ", -1);
+        if (words[0].equals("record") || words[0].equals("field")) {
+          var names = known.computeIfAbsent(words[1], _ -> new HashSet<>());
+          if (words[0].equals("field")) {
+            names.add(words[2]);
+          }
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return new Dialect(known);
+  }
+}

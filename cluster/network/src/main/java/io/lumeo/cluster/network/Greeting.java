@@ -1,0 +1,46 @@
+package io.lumeo.cluster.network;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.lumeo.cluster.protocol.ProtocolVersion;
+import io.lumeo.cluster.protocol.Software;
+import java.net.ProtocolException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.regex.Pattern;
+
+/// What each end of a connection says first. All versions must read it, so it is a line of text,
+/// `1.1 0.1.0 4711`, to which later ones may add words.
+///
+/// @param incarnation new each time a node starts to listen; 0 if it does not tell
+public record Greeting(Software software, long incarnation) {
+  static final int MAX_BYTES = 512;
+
+  /// Stands for a peer that does not greet.
+  static final Greeting OF_FIRST_VERSION =
+      new Greeting(new Software(null, ProtocolVersion.FIRST), 0);
+
+  /// That of the calling end.
+  static final Greeting OF_CALLER = new Greeting(Software.CURRENT, 0);
+
+  private static final Pattern LINE =
+      Pattern.compile("(\\d{1,4})\\.(\\d{1,4}) ([!-~]{1,64}) (\\d{1,10})(?: .*)?");
+
+  static Greeting ofNewIncarnation(Software software) {
+    return new Greeting(software, ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE));
+  }
+
+  static Greeting of(Frame frame) throws ProtocolException {
+    var line = LINE.matcher(new String(frame.body(), US_ASCII));
+    if (!line.matches()) {
+      throw new ProtocolException("it does not tell its version");
+    }
+    var protocol =
+        new ProtocolVersion(Integer.parseInt(line.group(1)), Integer.parseInt(line.group(2)));
+    return new Greeting(new Software(line.group(3), protocol), Long.parseLong(line.group(4)));
+  }
+
+  Frame frame() {
+    var line = software.protocol() + " " + software.release() + " " + incarnation;
+    return new Frame(Frame.Kind.DATA, 0, line.getBytes(US_ASCII), Frame.NO_DATA);
+  }
+}

@@ -1,0 +1,89 @@
+package io.lumeo.cluster.network;
+
+import io.lumeo.cluster.protocol.DatanodeRequest;
+import io.lumeo.cluster.protocol.Request;
+import io.lumeo.storage.Records;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/// Describes all that this build can put on the wire, as lines that each state one fact. A later
+/// version is compatible if it only adds lines.
+final class WireFormat {
+  private final SortedSet<String> facts = new TreeSet<>();
+  private final Set<Class<?>> seen = new HashSet<>();
+
+  private WireFormat() {}
+
+  static SortedSet<String> facts() throws IOException {
+    var format = new WireFormat();
+    for (var request : Records.subtypes(Request.class)) {
+      format.add("request", format.visit(request), format.visit(Codec.REPLIES.get(request)));
+    }
+    format.visit(Codec.Failure.class);
+    format.visit(Frame.Kind.class);
+    var data = MemorySegment.ofArray(new byte[] {6});
+    for (var packed :
+        List.<Request<?>>of(
+            new DatanodeRequest.Write(1, 2, 3, 4, data, true),
+            new DatanodeRequest.Flush(1, 2, 3),
+            new DatanodeRequest.Read(1, 2, 3, 4, 5))) {
+      var bytes = new ByteArrayOutputStream();
+      Codec.request(7, packed).write(bytes);
+      format.add(
+          "frame", Codec.name(packed.getClass()), HexFormat.of().formatHex(bytes.toByteArray()));
+    }
+    return format.facts;
+  }
+
+  /// Describes a type and those within it, and returns its name.
+  private String visit(Type type) {
+    if (type instanceof ParameterizedType generic) {
+      return Arrays.stream(generic.getActualTypeArguments())
+          .map(this::visit)
+          .collect(Collectors.joining(",", visit(generic.getRawType()) + "<", ">"));
+    }
+    var plain = (Class<?>) type;
+    if (!plain.getName().startsWith("io.lumeo.")) {
+      return plain.getSimpleName();
+    }
+    if (seen.add(plain)) {
+      describe(plain, Codec.name(plain));
+    }
+    return Codec.name(plain);
+  }
+
+  private void describe(Class<?> type, String name) {
+    if (type.isEnum()) {
+      var constants = type.getEnumConstants();
+      for (int place = 0; place < constants.length; place++) {
+        add("constant", name, "%02d".formatted(place), Records.word((Enum<?>) constants[place]));
+      }
+    } else if (type.isRecord()) {
+      add("record", name);
+      for (var component : type.getRecordComponents()) {
+        var need =
+            Records.isNullable(component)
+                ? "nullable"
+                : Records.mayBeLeftOut(component) ? "optional" : "required";
+        add("field", name, component.getName(), visit(component.getGenericType()), need);
+      }
+    } else {
+      Records.subtypes(type).forEach(subtype -> add("subtype", name, visit(subtype)));
+    }
+  }
+
+  private void add(String... words) {
+    facts.add(String.join(" ", words));
+  }
+}

@@ -1,0 +1,31 @@
+package io.lumeo.cluster.protocol;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// Which Lumeo a node runs.
+///
+/// @param release such as `0.1.0`; null with [ProtocolVersion#FIRST], which did not tell it
+public record Software(@Nullable String release, ProtocolVersion protocol) {
+  /// This build.
+  public static final Software CURRENT = new Software(readRelease(), ProtocolVersion.CURRENT);
+
+  /// `0.1.0 (protocol 1.1)`
+  @Override
+  public String toString() {
+    return release == null
+        ? "protocol " + protocol
+        : "%s (protocol %s)".formatted(release, protocol);
+  }
+
+  private static String readRelease() {
+    try (var text = Objects.requireNonNull(Software.class.getResourceAsStream("release.txt"))) {
+      return new String(text.readAllBytes(), StandardCharsets.UTF_8).strip();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

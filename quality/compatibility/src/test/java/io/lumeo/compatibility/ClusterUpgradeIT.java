@@ -1,0 +1,128 @@
+package io.lumeo.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.lumeo.cluster.protocol.Software;
+import io.lumeo.server.WholeCommand;
+import io.lumeo.testing.Launcher;
+import io.lumeo.testing.Nightly;
+import io.lumeo.testing.Repository;
+import io.lumeo.testing.Timeouts;
+import io.lumeo.testing.Tool;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// `lumeo cluster upgrade` on real processes, from an earlier build to this one.
+///
+/// The earlier one is built from [#EARLIER_COMMIT], unless `-Dlumeo.earlier=` names its
+/// `bin/lumeo`.
+@Nightly
+@Tag("network")
+@Tag("metadata")
+@Tag("cli")
+class ClusterUpgradeIT {
+  /// The last commit with the protocol before the present one.
+  private static final String EARLIER_COMMIT = "8ef5f6be";
+
+  /// Between the steps of the client, which shares its processors with ten processes.
+  private static final Duration PACE = Duration.ofMillis(50);
+
+  @TempDir Path folder;
+
+  @Test
+  void noCallOfAClientFails() throws IOException {
+    // The supervisor starts nodes by the name that it was called by; so this link is installed.
+    var installed = Files.createSymbolicLink(folder.resolve("lumeo"), earlierBuild());
+    try (var up = program(installed).start("cluster", "up", cluster(), "--restart-after", "1s")) {
+      up.await(() -> Files.exists(cluster().resolve("server.json")));
+      lumeo("volume", "create", "db", PatientClient.VOLUME_BYTES).expectSuccess();
+      try (var client = new PatientClient(cluster().resolve("nbd.sock"), "db")) {
+        client.step();
+        Files.delete(installed);
+        Files.createSymbolicLink(installed, Path.of(Launcher.path()));
+        var upgrade = underLoad(client).expectSuccess();
+
+        assertThat(upgrade.stdout()).contains("1/9 restarting datanode-1", "9/9 restarting master");
+        client.readAll();
+      }
+      assertThat(lumeo("cluster", "status").stdout()).contains("version:  " + Software.CURRENT);
+      assertThat(up.output()).doesNotContain("has failed", "was killed");
+      lumeo("cluster", "scrub").expectSuccess();
+      Tool.named("kill").run(up.pid()).expectSuccess();
+      assertThat(up.awaitEnd()).isZero();
+    }
+  }
+
+  @Test
+  void theManualDoesWhatItSays() throws IOException, InterruptedException {
+    var page = Repository.path(Path.of("docs/manual", EveryCommandInTheDocsIT.UPGRADE));
+    new PageRunner(folder).run(Document.read(page));
+  }
+
+  /// Upgrades while `client` works, and snapshots are taken.
+  private Tool.Result underLoad(PatientClient client) {
+    var restart = "kill $(cat \"$0\"/{node}/pid)";
+    var upgrade =
+        CompletableFuture.supplyAsync(
+            () ->
+                WholeCommand.run(
+                    "cluster", "upgrade", "--dir", cluster(), "--", "sh", "-c", restart, cluster()),
+            Thread::startVirtualThread);
+    var steps = new AtomicInteger();
+    await()
+        .atMost(Timeouts.LONG_JOB)
+        .pollInSameThread()
+        .pollInterval(PACE)
+        .until(() -> {
+          client.step();
+          if (steps.incrementAndGet() % 40 == 0) {
+            lumeo("snapshot", "create", "db@at-" + System.nanoTime()).expectSuccess();
+          }
+          return upgrade.isDone();
+        });
+    assertThat(steps).hasValueGreaterThan(1);
+    return upgrade.join();
+  }
+
+  private Tool.Result lumeo(Object... words) {
+    return WholeCommand.run(
+        Stream.concat(Stream.of(words), Stream.of("--dir", cluster())).toArray());
+  }
+
+  private Path cluster() {
+    return folder.resolve("c");
+  }
+
+  private Path earlierBuild() throws IOException {
+    var given = System.getProperty("lumeo.earlier");
+    if (given != null) {
+      return Path.of(given).toAbsolutePath();
+    }
+    var checkout = Files.createDirectory(folder.resolve("earlier"));
+    var archive = folder.resolve("earlier.tar");
+    Tool.named("git")
+        .run("-C", Repository.path(Path.of("")), "archive", "--output", archive, EARLIER_COMMIT)
+        .expectSuccess();
+    Tool.named("tar").run("-xf", archive, "-C", checkout).expectSuccess();
+    var launcher = checkout.resolve("bin/lumeo");
+    program(launcher).run("--version").expectSuccess(); // builds it
+    return launcher;
+  }
+
+  private static Tool program(Path launcher) {
+    return Tool.of(List.of(launcher.toString()))
+        .with("JAVA_HOME", System.getProperty("java.home"))
+        .with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED)
+        .within(Timeouts.LONG_JOB);
+  }
+}
