@@ -24,7 +24,10 @@ import java.util.function.Consumer;
 final class StateImage {
   private static final String MAGIC = "lumeofs-state";
   private static final int FORMAT = 2;
-  private static final int FORMAT_WITHOUT_FILES = 1;
+
+  /// That of version 1.0, without enrolled peers and files.
+  private static final int FIRST_FORMAT = 1;
+
   private static final int FRAME_BYTES = 64 << 10;
 
   private StateImage() {}
@@ -169,11 +172,13 @@ final class StateImage {
       rows(this::volume);
       rows(this::lease);
       rows(this::token);
-      rows(this::enrolled);
+      if (format != FIRST_FORMAT) {
+        rows(this::enrolled);
+      }
       rows(() -> tables.recentChanges.put(in.text(), in.number()));
       rows(() -> tables.staleLineages.add(lineage()));
       tables.extents.all().forEach(extent -> tables.ledger.count(extent, 1));
-      if (format != FORMAT_WITHOUT_FILES) {
+      if (format != FIRST_FORMAT) {
         FileImage.read(tables.files, stream);
       }
       return tables;
@@ -183,7 +188,7 @@ final class StateImage {
     private int head() throws ClusterException {
       Decoder.require(in.text().equals(MAGIC), "is something else");
       int format = in.integer();
-      if (format != FORMAT && format != FORMAT_WITHOUT_FILES) {
+      if (format != FORMAT && format != FIRST_FORMAT) {
         throw new ClusterException(
             Code.INVALID,
             "the saved state of a master has format %d, and this release reads %d; upgrade Lumeo"

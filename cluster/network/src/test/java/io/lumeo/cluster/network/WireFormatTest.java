@@ -21,11 +21,17 @@ class WireFormatTest {
     if (Boolean.getBoolean("rewrite")) {
       Files.write(recording(CURRENT), WireFormat.facts());
     }
-    assertThat(WireFormat.facts())
+    var differences = WireFormat.facts();
+    for (var fact : Files.readAllLines(recording(CURRENT))) {
+      if (!differences.remove(fact)) {
+        differences.add("gone: " + fact);
+      }
+    }
+    assertThat(differences)
         .as(
             "the messages have changed: raise ProtocolVersion.CURRENT unless %s was never released, and record them with -Drewrite=true",
             CURRENT)
-        .containsExactlyElementsOf(Files.readAllLines(recording(CURRENT)));
+        .isEmpty();
   }
 
   @Test
@@ -42,9 +48,10 @@ class WireFormatTest {
     var added = WireFormat.facts();
     added.removeAll(before);
     assertThat(added)
+        .filteredOn(fact ->
+            fact.endsWith(" required") && before.contains("record " + fact.split(" ", -1)[1]))
         .as("make these @Nullable")
-        .noneMatch(fact ->
-            fact.endsWith(" required") && before.contains("record " + fact.split(" ", -1)[1]));
+        .isEmpty();
   }
 
   private static Path recording(ProtocolVersion version) {

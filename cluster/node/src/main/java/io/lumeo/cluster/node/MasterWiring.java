@@ -5,6 +5,7 @@ import io.lumeo.cluster.api.ClusterCalls;
 import io.lumeo.cluster.api.NodeRoutes;
 import io.lumeo.cluster.api.Route;
 import io.lumeo.cluster.master.Master;
+import io.lumeo.cluster.master.MasterStateMachine;
 import io.lumeo.cluster.network.CertificateAuthority;
 import io.lumeo.cluster.network.CertificateService;
 import io.lumeo.cluster.network.CertificateUpkeep;
@@ -32,10 +33,12 @@ final class MasterWiring implements NodeReport {
 
   private final ReplicatedLog log;
   private final Master master;
+  private final MasterStateMachine machine;
 
-  private MasterWiring(ReplicatedLog log, Master master) {
+  private MasterWiring(ReplicatedLog log, Master master, MasterStateMachine machine) {
     this.log = log;
     this.master = master;
+    this.machine = machine;
   }
 
   static void start(Node node, Credentials credentials, NodeConfiguration.MasterRole role)
@@ -75,7 +78,8 @@ final class MasterWiring implements NodeReport {
         new CertificateService(
             loop, authority, credentials, master::spendToken, versions.addedTo(master));
     var calls = new ClusterCalls(loop, network, configuration.endpoint());
-    node.listen(loop, credentials, service, new MasterWiring(log, master), routes(calls));
+    node.listen(
+        loop, credentials, service, new MasterWiring(log, master, raft.state()), routes(calls));
   }
 
   private static List<Route> routes(ClusterCalls calls) {
@@ -129,5 +133,20 @@ final class MasterWiring implements NodeReport {
         "heartbeat_failure_ratio",
         "The recent share of heartbeats that were due and did not reach the leader.",
         figures.heartbeatFailureRatio());
+    if (log.leadingTerm() > 0) {
+      measureCluster(metrics);
+    }
+  }
+
+  /// Only the leader tells these, so that no old figure raises an alarm or is counted twice.
+  private void measureCluster(Metrics metrics) {
+    var state = machine.state();
+    metrics.gauge(
+        "degraded_extents", "Extents with fewer replicas up than wanted.", state.degradedExtents());
+    metrics.gauge("unavailable_extents", "Extents with no replica up.", state.unavailableExtents());
+    var space = state.space();
+    metrics.gauge("capacity_bytes", "The size of all disks that work.", space.validBytes());
+    metrics.gauge("allocated_bytes", "What volumes have been given of it.", space.allocatedBytes());
+    metrics.gauge("reserve_bytes", "What is kept free for repair.", space.reserveBytes());
   }
 }
